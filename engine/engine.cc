@@ -30,8 +30,7 @@ namespace {
 // Sets the keys, keyspaces and bytes of `status`.
 void SumShards(DataSet& data, int databases, EngineStatus& status) {
   const std::string map = data.MapBytes();
-  for (int i = 0; i < databases; ++i)
-    status.keyspaces.push_back({.database = i});
+  for (int i = 0; i < databases; ++i) status.keyspaces.push_back({.database = i});
   for (size_t shard_id = 0; shard_id < data.shards(); ++shard_id) {
     data.Read(shard_id, [&](const Shard& shard) {
       status.bytes += shard.bytes();
@@ -47,20 +46,17 @@ void SumShards(DataSet& data, int databases, EngineStatus& status) {
       }
     });
   }
-  std::erase_if(status.keyspaces,
-                [](const KeyspaceStatus& sum) { return sum.keys == 0; });
+  std::erase_if(status.keyspaces, [](const KeyspaceStatus& sum) { return sum.keys == 0; });
 }
 
 // Completes `memory` with what the shards take, and with the total.
-void AddShardMemory(const ShardBytes& bytes, size_t idle_page_bytes,
-                    MemoryStatus& memory) {
+void AddShardMemory(const ShardBytes& bytes, size_t idle_page_bytes, MemoryStatus& memory) {
   memory.entries_bytes = bytes.cells;
   memory.table_bytes = bytes.table + bytes.directory;
   memory.overhead_bytes = bytes.policy;
   memory.free_bytes = bytes.empty_pages() + idle_page_bytes;
-  memory.total_bytes = memory.used_bytes + memory.log_bytes +
-                       memory.free_bytes + memory.storage_bytes +
-                       memory.staging_bytes + memory.unfreed_bytes;
+  memory.total_bytes = memory.used_bytes + memory.log_bytes + memory.free_bytes +
+                       memory.storage_bytes + memory.staging_bytes + memory.unfreed_bytes;
   if (bytes.small_cells == 0) return;
   memory.fragmentation = static_cast<double>(bytes.pages + idle_page_bytes) /
                          static_cast<double>(bytes.small_cells + bytes.table);
@@ -84,8 +80,7 @@ struct Engine::Parts {
   Stats stats{options.slow_log_threshold, options.slow_log_length};
   SnapshotCache snapshots{};
   RunningBodies bodies{data.shards()};
-  MemoryLimit memory{
-      options.max_memory, options.eviction, data, log, *reclaimer, clock};
+  MemoryLimit memory{options.max_memory, options.eviction, data, log, *reclaimer, clock};
   Persistence persistence{options, data, log, storage.get(), logger};
   WritePath writes{{.max_key_bytes = options.max_key_bytes,
                     .max_value_bytes = options.max_value_bytes,
@@ -98,40 +93,37 @@ struct Engine::Parts {
                    bodies,
                    stats,
                    clock};
-  Housekeeper housekeeper{
-      data,
-      log,
-      *pool,
-      *reclaimer,
-      *tasks,
-      clock,
-      options.housekeeping_period,
-      std::bind_front(&MemoryLimit::EvictSurplus, &memory),
-      std::bind_front(&WritePath::ExpireFields, &writes),
-      [this](const internal::Command& command, uint64_t gate) {
-        internal::Outcome outcome;
-        if (!writes.Execute(command, outcome, {.gate = gate}).ok())
-          outcome.tuple.clear();
-        return outcome;
-      }};
-  Applier applier{data, log, persistence, *reclaimer, housekeeper.digester(),
-                  clock};
-  Resyncer resyncer{options, data,      log,    persistence,
-                    *pool,   snapshots, *tasks, memory};
+  Housekeeper housekeeper{data,
+                          log,
+                          *pool,
+                          *reclaimer,
+                          *tasks,
+                          clock,
+                          options.housekeeping_period,
+                          std::bind_front(&MemoryLimit::EvictSurplus, &memory),
+                          std::bind_front(&WritePath::ExpireFields, &writes),
+                          [this](const internal::Command& command, uint64_t gate) {
+                            internal::Outcome outcome;
+                            if (!writes.Execute(command, outcome, {.gate = gate}).ok())
+                              outcome.tuple.clear();
+                            return outcome;
+                          }};
+  Applier applier{data, log, persistence, *reclaimer, housekeeper.digester(), clock};
+  Resyncer resyncer{options, data, log, persistence, *pool, snapshots, *tasks, memory};
 };
 
-absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
-    const EngineOptions& options, std::unique_ptr<Storage> storage,
-    const Clock& clock, const Logger& logger,
-    TaskRegistry::Listener on_progress, const Limit& limit) {
+absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(const EngineOptions& options,
+                                                     std::unique_ptr<Storage> storage,
+                                                     const Clock& clock, const Logger& logger,
+                                                     TaskRegistry::Listener on_progress,
+                                                     const Limit& limit) {
   OutOfMemoryError().IgnoreError();
   auto tasks = std::make_unique<TaskRegistry>(clock, std::move(on_progress));
   const auto shards = static_cast<size_t>(options.shards);
   auto pool = std::make_unique<PagePool>(options.max_memory);
-  auto reclaimer =
-      std::make_shared<Reclaimer>(pool->wakeup(), options.max_memory);
+  auto reclaimer = std::make_shared<Reclaimer>(pool->wakeup(), options.max_memory);
   auto waiters = std::make_shared<KeyWaiters>();
-  const uint64_t hash_seed = storage != nullptr ? storage->snapshot().hash_seed
+  const uint64_t hash_seed = storage != nullptr       ? storage->snapshot().hash_seed
                              : options.hash_seed != 0 ? options.hash_seed
                                                       : RandomFromSystem();
   const ShardOptions shard_options = {.hash_seed = hash_seed,
@@ -146,15 +138,13 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
     values = *std::move(stored);
     pool->BeginLoading();
     absl::StatusOr<Recovered> loaded =
-        Recover(*storage, std::move(recovered.shard_set),
-                options.log_memory_bytes, *tasks, limit);
+        Recover(*storage, std::move(recovered.shard_set), options.log_memory_bytes, *tasks, limit);
     pool->EndLoading();
     if (!loaded.ok()) return loaded.status();
     recovered = *std::move(loaded);
-    vigil::LogMessage(
-        logger, LogSeverity::kNotice,
-        absl::StrCat("data loaded: log ends at ", recovered.ring.last_index(),
-                     ", checkpoint at ", storage->checkpoint()));
+    vigil::LogMessage(logger, LogSeverity::kNotice,
+                      absl::StrCat("data loaded: log ends at ", recovered.ring.last_index(),
+                                   ", checkpoint at ", storage->checkpoint()));
   }
   recovered.ring.CopyTrimmedTo(options.trimmed_log);
   Storage* const disk = storage.get();
@@ -170,12 +160,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(
       .meta = MetaTable(disk, std::move(values)),
       .data = DataSet(std::move(recovered.shard_set),
                       /*metered=*/options.max_memory > 0),
-      .log =
-          Log(std::move(recovered.ring), options.log_memory_bytes,
-              /*memory_only=*/disk == nullptr,
-              options.on_storage_failure == OnStorageFailure::kContinueInMemory,
-              reclaimer, options.log_shrinks,
-              disk == nullptr ? nullptr : disk->shortage())})));
+      .log = Log(std::move(recovered.ring), options.log_memory_bytes,
+                 /*memory_only=*/disk == nullptr,
+                 options.on_storage_failure == OnStorageFailure::kContinueInMemory, reclaimer,
+                 options.log_shrinks, disk == nullptr ? nullptr : disk->shortage())})));
 }
 
 Engine::Engine(std::unique_ptr<Parts> parts)
@@ -213,8 +201,8 @@ size_t Engine::max_memory() const { return parts_->memory.max_memory(); }
 
 Eviction Engine::eviction() const { return parts_->memory.policy(); }
 
-void Engine::SetLimits(int databases, size_t max_key_bytes,
-                       size_t max_value_bytes, FormatGate formats) {
+void Engine::SetLimits(int databases, size_t max_key_bytes, size_t max_value_bytes,
+                       FormatGate formats) {
   writes_.limits().Set({.max_key_bytes = max_key_bytes,
                         .max_value_bytes = max_value_bytes,
                         .patch_above_bytes = parts_->options.patch_above_bytes,
@@ -247,9 +235,7 @@ void Engine::StopThreads() {
 // --- Writes
 
 RunningBodies& Engine::running_bodies() const { return parts_->bodies; }
-const std::shared_ptr<KeyWaiters>& Engine::waiters() const {
-  return parts_->waiters;
-}
+const std::shared_ptr<KeyWaiters>& Engine::waiters() const { return parts_->waiters; }
 
 void Engine::EndWrites() { parts_->log.EndWaits(); }
 
@@ -267,8 +253,7 @@ uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
 }
 
 uint64_t Engine::AppendMarker(const Marker& marker) {
-  const uint64_t index =
-      parts_->log.Append({.type = marker.type, .value = marker.value});
+  const uint64_t index = parts_->log.Append({.type = marker.type, .value = marker.value});
   parts_->log.Announce();
   return index;
 }
@@ -278,21 +263,16 @@ uint64_t Engine::gate() const { return parts_->log.gate(); }
 
 // --- The replica's side
 
-absl::Status Engine::Apply(std::string_view records) {
-  return parts_->applier.Apply(records);
-}
+absl::Status Engine::Apply(std::string_view records) { return parts_->applier.Apply(records); }
 
 absl::Status Engine::BeginStaging(uint64_t begin_index, uint64_t keys_estimate,
                                   uint64_t hash_seed) {
   return parts_->resyncer.BeginFullSync(begin_index, keys_estimate, hash_seed);
 }
 
-absl::Status Engine::SetDamagedAside() {
-  return parts_->resyncer.SetDamagedAside();
-}
+absl::Status Engine::SetDamagedAside() { return parts_->resyncer.SetDamagedAside(); }
 
-absl::StatusOr<std::vector<std::string>> Engine::BeginRewind(uint64_t common,
-                                                             size_t bytes_max) {
+absl::StatusOr<std::vector<std::string>> Engine::BeginRewind(uint64_t common, size_t bytes_max) {
   return parts_->resyncer.BeginRewind(common, bytes_max);
 }
 
@@ -300,9 +280,7 @@ absl::Status Engine::StageEntries(std::string records, uint64_t floor) {
   return parts_->resyncer.AddEntries(std::move(records), floor);
 }
 
-absl::Status Engine::StageLog(std::string_view records) {
-  return parts_->resyncer.AddLog(records);
-}
+absl::Status Engine::StageLog(std::string_view records) { return parts_->resyncer.AddLog(records); }
 
 absl::Status Engine::CommitStaging(const MetaMap& meta) {
   parts_->housekeeper.digester().Reset();
@@ -312,8 +290,7 @@ absl::Status Engine::CommitStaging(const MetaMap& meta) {
 void Engine::DropStaging() { parts_->resyncer.Drop(); }
 bool Engine::loading() const { return parts_->data.unloaded(); }
 const std::atomic<int>& Engine::absent() const { return parts_->data.absent(); }
-const std::atomic<ExternalReplicaPhase>& Engine::external_replica_phase()
-    const {
+const std::atomic<ExternalReplicaPhase>& Engine::external_replica_phase() const {
   return parts_->data.external_replica_phase();
 }
 
@@ -328,8 +305,7 @@ std::optional<TakenDigest> Engine::TakeDigest() {
 }
 
 void Engine::AppendVerdict(std::string_view verdict) {
-  const std::string key =
-      static_cast<char>(NoteKind::kVerdict) + std::string(verdict);
+  const std::string key = static_cast<char>(NoteKind::kVerdict) + std::string(verdict);
   parts_->log.Append({.type = RecordType::kBatch, .key = key});
   parts_->log.Announce();
 }
@@ -338,9 +314,7 @@ std::optional<std::string> Engine::TakeVerdict() {
   return parts_->housekeeper.digester().TakeVerdict();
 }
 
-Digest::Bucket Engine::DigestNow() const {
-  return parts_->housekeeper.digester().DigestNow();
-}
+Digest::Bucket Engine::DigestNow() const { return parts_->housekeeper.digester().DigestNow(); }
 
 void Engine::RunDigests() { parts_->housekeeper.digester().RunOnce(); }
 
@@ -348,33 +322,25 @@ void Engine::RunDigests() { parts_->housekeeper.digester().RunOnce(); }
 
 std::unique_ptr<SnapshotIterator> Engine::NewSnapshotIterator(
     const std::optional<SnapshotResume>& resume) const {
-  return std::make_unique<SnapshotIterator>(parts_->data, parts_->log,
-                                            parts_->snapshots, resume);
+  return std::make_unique<SnapshotIterator>(parts_->data, parts_->log, parts_->snapshots, resume);
 }
 
-uint64_t Engine::shared_snapshot_chunks() const {
-  return parts_->snapshots.taken();
-}
+uint64_t Engine::shared_snapshot_chunks() const { return parts_->snapshots.taken(); }
 
 // --- The log
 
 uint64_t Engine::visible_index() const { return parts_->log.visible_index(); }
 uint64_t Engine::last_index() const { return parts_->log.last_index(); }
-uint64_t Engine::persisted_index() const {
-  return parts_->log.persisted_index();
-}
+uint64_t Engine::persisted_index() const { return parts_->log.persisted_index(); }
 uint64_t Engine::durable_index() const { return parts_->log.durable_index(); }
 uint64_t Engine::appended_bytes() const { return parts_->log.appended_bytes(); }
 
 void Engine::PersistNow() { parts_->log.PersistNow(); }
 void Engine::ArmFollower() { parts_->log.ArmFollower(); }
 void Engine::WakeFollower() { parts_->log.WakeFollower(); }
-void Engine::WakeOnPersisted(uint64_t index) {
-  parts_->log.WakeOnPersisted(index);
-}
+void Engine::WakeOnPersisted(uint64_t index) { parts_->log.WakeOnPersisted(index); }
 
-std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from,
-                                              size_t bytes_max) const {
+std::optional<LogSlice> Engine::ReadRecentLog(uint64_t from, size_t bytes_max) const {
   return parts_->log.ReadRecent(from, bytes_max);
 }
 
@@ -390,12 +356,9 @@ absl::Status Engine::Persist() { return parts_->persistence.PersistHere(); }
 absl::Status Engine::Sync() { return parts_->persistence.Sync(); }
 absl::Status Engine::Checkpoint() { return parts_->persistence.Checkpoint(); }
 
-void Engine::RequestSync(uint64_t index) {
-  parts_->persistence.RequestSync(index);
-}
+void Engine::RequestSync(uint64_t index) { parts_->persistence.RequestSync(index); }
 
-absl::StatusOr<LogSlice> Engine::ReadLog(uint64_t from,
-                                         size_t bytes_max) const {
+absl::StatusOr<LogSlice> Engine::ReadLog(uint64_t from, size_t bytes_max) const {
   return parts_->persistence.ReadLog(from, bytes_max);
 }
 
@@ -407,38 +370,30 @@ uint64_t Engine::FirstReadable(uint64_t after, uint64_t end) const {
   return end;
 }
 
-absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels,
-                            const Limit& limit) {
+absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels, const Limit& limit) {
   if (memory_only()) {
-    return absl::FailedPreconditionError(
-        "a node without data_dir has no files to back up");
+    return absl::FailedPreconditionError("a node without data_dir has no files to back up");
   }
-  if (absl::Status s = parts_->persistence.PersistUnlessFull(limit); !s.ok())
-    return s;
+  if (absl::Status s = parts_->persistence.PersistUnlessFull(limit); !s.ok()) return s;
   MetaMap all_labels = labels;
   // While the keys are on disk only, the storage knows about how many there are.
-  const uint64_t keys =
-      loading() ? parts_->storage->snapshot().sums.entries : status().keys;
+  const uint64_t keys = loading() ? parts_->storage->snapshot().sums.entries : status().keys;
   all_labels[std::string(kKeysLabel)] = absl::StrCat(keys);
   return parts_->storage->Backup(dir, all_labels, *parts_->tasks, limit);
 }
 
 absl::Status Engine::WriteMeta(std::string_view name, std::string_view value) {
   const Log::Mark mark = parts_->log.persisted_mark();
-  if (absl::Status s = parts_->meta.Write(name, value); !s.ok())
-    return parts_->log.FailWith(s);
+  if (absl::Status s = parts_->meta.Write(name, value); !s.ok()) return parts_->log.FailWith(s);
   parts_->log.MarkDurable(mark);
   return absl::OkStatus();
 }
 
-std::string Engine::ReadMeta(std::string_view name) const {
-  return parts_->meta.Read(name);
-}
+std::string Engine::ReadMeta(std::string_view name) const { return parts_->meta.Read(name); }
 
 // --- Status
 
-std::set<std::string> Engine::RecipeNames(std::string_view prefix,
-                                          size_t count) const {
+std::set<std::string> Engine::RecipeNames(std::string_view prefix, size_t count) const {
   std::set<std::string> first;
   for (size_t shard_id = 0; shard_id < parts_->data.shards(); ++shard_id) {
     parts_->data.Read(shard_id, [&](const Shard& shard) {
@@ -461,8 +416,7 @@ EngineStatus Engine::status() const {
   SumShards(parts_->data, limits().databases, status);
   // Read the lowest index first, so that they are in order although writers go
   // on.
-  const StoredSnapshot snapshot =
-      memory_only() ? StoredSnapshot{} : parts_->storage->snapshot();
+  const StoredSnapshot snapshot = memory_only() ? StoredSnapshot{} : parts_->storage->snapshot();
   status.checkpoint_index = snapshot.begin_index;
   status.durable_index = durable_index();
   status.persisted_index = persisted_index();
@@ -471,8 +425,7 @@ EngineStatus Engine::status() const {
   status.expired_keys = parts_->housekeeper.expired();
   status.evicted_keys = parts_->memory.evicted_keys();
 
-  const StorageSize disk =
-      memory_only() ? StorageSize{} : parts_->storage->size();
+  const StorageSize disk = memory_only() ? StorageSize{} : parts_->storage->size();
   status.persistent = !memory_only();
   status.state_disk_bytes = snapshot.sums.bytes;
   status.log_disk_bytes = disk.log_bytes;
@@ -482,23 +435,20 @@ EngineStatus Engine::status() const {
   const Reclaimer::Counts freeing = parts_->reclaimer->counts();
   status.back_pressure = parts_->log.back_pressure();
   freeing.delays.AddTo(status.back_pressure);
-  status.back_pressure.refused.memory =
-      parts_->memory.refused_writes() + freeing.refused;
+  status.back_pressure.refused.memory = parts_->memory.refused_writes() + freeing.refused;
 
   const size_t limit = parts_->memory.max_memory();
-  status.idle_page_bytes = parts_->pool->idle_bytes() +
-                           parts_->pool->ready_bytes() + freeing.free_bytes;
-  status.memory = {
-      .limit_bytes = limit,
-      // With a limit: the very number that writers compare with it.
-      .used_bytes =
-          limit != 0 ? parts_->data.used_bytes() : status.bytes.used(),
-      .log_bytes = parts_->log.bytes(),
-      .storage_bytes = disk.memory_bytes,
-      .staging_bytes = parts_->resyncer.bytes(),
-      .unfreed_values = freeing.waiting,
-      .unfreed_bytes = freeing.waiting_bytes,
-      .freed_values = freeing.freed};
+  status.idle_page_bytes =
+      parts_->pool->idle_bytes() + parts_->pool->ready_bytes() + freeing.free_bytes;
+  status.memory = {.limit_bytes = limit,
+                   // With a limit: the very number that writers compare with it.
+                   .used_bytes = limit != 0 ? parts_->data.used_bytes() : status.bytes.used(),
+                   .log_bytes = parts_->log.bytes(),
+                   .storage_bytes = disk.memory_bytes,
+                   .staging_bytes = parts_->resyncer.bytes(),
+                   .unfreed_values = freeing.waiting,
+                   .unfreed_bytes = freeing.waiting_bytes,
+                   .freed_values = freeing.freed};
   AddShardMemory(status.bytes, status.idle_page_bytes, status.memory);
   return status;
 }
@@ -508,8 +458,7 @@ const Stats& Engine::stats() const { return parts_->stats; }
 std::vector<BigKey> Engine::big_keys() const {
   const DatabaseNumbers numbers(parts_->data.MapBytes());
   std::vector<BigKey> largest = parts_->housekeeper.big_keys().Top();
-  for (BigKey& big : largest)
-    big.database = numbers.Logical(static_cast<uint8_t>(big.database));
+  for (BigKey& big : largest) big.database = numbers.Logical(static_cast<uint8_t>(big.database));
   return largest;
 }
 
@@ -527,19 +476,14 @@ absl::Status Engine::storage_health() const {
   return parts_->log.healthy() ? absl::OkStatus() : parts_->log.health();
 }
 
-bool Engine::owes_failure_mark() const {
-  return parts_->persistence.owes_failure_mark();
-}
+bool Engine::owes_failure_mark() const { return parts_->persistence.owes_failure_mark(); }
 
 void Engine::TryFailureMark() { parts_->persistence.TryFailureMark(); }
 
-bool Engine::HasFailureMark() const {
-  return !memory_only() && parts_->storage->HasFailureMark();
-}
+bool Engine::HasFailureMark() const { return !memory_only() && parts_->storage->HasFailureMark(); }
 
 absl::Status Engine::ClearFailureMark() {
-  return memory_only() ? absl::OkStatus()
-                       : parts_->storage->SetFailureMark(false);
+  return memory_only() ? absl::OkStatus() : parts_->storage->SetFailureMark(false);
 }
 
 absl::Status Engine::shortage() const { return parts_->log.shortage(); }

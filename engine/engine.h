@@ -78,10 +78,11 @@ class Engine {
   // `on_progress` is called during long operations: this load, and later ones.
   // If `limit` is reached, the load ends with its error.
   // kDataLoss: the storage is damaged; nothing was changed on disk.
-  static absl::StatusOr<std::unique_ptr<Engine>> Open(
-      const EngineOptions& options, std::unique_ptr<Storage> storage,
-      const Clock& clock, const Logger& logger,
-      TaskRegistry::Listener on_progress = nullptr, const Limit& limit = {});
+  static absl::StatusOr<std::unique_ptr<Engine>> Open(const EngineOptions& options,
+                                                      std::unique_ptr<Storage> storage,
+                                                      const Clock& clock, const Logger& logger,
+                                                      TaskRegistry::Listener on_progress = nullptr,
+                                                      const Limit& limit = {});
   ~Engine();
   // Syncs the log and ends all threads, the storage's too, but frees nothing:
   // reads go on. For a process that exits.
@@ -115,24 +116,18 @@ class Engine {
   std::optional<Entry> Get(std::string_view key, int database = 0) const {
     return reads_.Get(key, database);
   }
-  std::optional<PinnedEntry> GetPinned(std::string_view key,
-                                       int database = 0) const {
+  std::optional<PinnedEntry> GetPinned(std::string_view key, int database = 0) const {
     return reads_.GetPinned(key, database);
   }
-  void VisitMany(
-      absl::Span<const std::string_view> keys, int database,
-      absl::FunctionRef<void(size_t, const EntryView&)> found) const {
+  void VisitMany(absl::Span<const std::string_view> keys, int database,
+                 absl::FunctionRef<void(size_t, const EntryView&)> found) const {
     reads_.VisitMany(keys, database, found);
   }
   std::optional<KeyInfo> Inspect(std::string_view key, int database = 0) const {
     return reads_.Inspect(key, database);
   }
-  bool Exists(std::string_view key, int database = 0) const {
-    return reads_.Exists(key, database);
-  }
-  bool Touch(std::string_view key, int database = 0) const {
-    return reads_.Touch(key, database);
-  }
+  bool Exists(std::string_view key, int database = 0) const { return reads_.Exists(key, database); }
+  bool Touch(std::string_view key, int database = 0) const { return reads_.Touch(key, database); }
   void MarkUsed(const KeyName& key) const { reads_.MarkUsed(key); }
   std::optional<Entry> ReadDedupEntry(std::string_view key) const {
     return reads_.ReadDedupEntry(key);
@@ -145,42 +140,30 @@ class Engine {
   const CacheReader& caches() const { return caches_; }
 
   // --- Reads of a whole database (transaction/scanner.h).
-  ScanPage Scan(const ScanOptions& options) const {
-    return scanner_.Scan(options);
-  }
-  uint64_t ScanStored(const ScanOptions& options,
-                      Scanner::Visitor visit) const {
+  ScanPage Scan(const ScanOptions& options) const { return scanner_.Scan(options); }
+  uint64_t ScanStored(const ScanOptions& options, Scanner::Visitor visit) const {
     return scanner_.ScanStored(options, visit);
   }
   std::optional<std::string> RandomKey(int database = 0) const {
     return scanner_.RandomKey(database);
   }
-  uint64_t KeyCount(int database = 0) const {
-    return scanner_.KeyCount(database);
-  }
-  void ForEach(
-      absl::FunctionRef<void(std::string_view key, const Entry&)> visit,
-      int database = 0) const {
+  uint64_t KeyCount(int database = 0) const { return scanner_.KeyCount(database); }
+  void ForEach(absl::FunctionRef<void(std::string_view key, const Entry&)> visit,
+               int database = 0) const {
     scanner_.ForEach(visit, database);
   }
 
   // --- Writes (transaction/write_path.h).
-  absl::StatusOr<uint64_t> Execute(const internal::Command& command,
-                                   internal::Outcome& outcome,
+  absl::StatusOr<uint64_t> Execute(const internal::Command& command, internal::Outcome& outcome,
                                    const TransactionScope& scope = kPlainWrite,
-                                   const Deadline& deadline = {},
-                                   DedupEntry* dedup = nullptr) {
+                                   const Deadline& deadline = {}, DedupEntry* dedup = nullptr) {
     return writes_.Execute(command, outcome, scope, deadline, dedup);
   }
-  absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
-                                    TransactionBody body,
-                                    const Deadline& deadline = {},
-                                    DedupEntry* dedup = nullptr) {
+  absl::StatusOr<uint64_t> Transact(const TransactionScope& scope, TransactionBody body,
+                                    const Deadline& deadline = {}, DedupEntry* dedup = nullptr) {
     return writes_.Transact(scope, body, deadline, dedup);
   }
-  absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline) {
-    return writes_.AppendEmpty(deadline);
-  }
+  absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline) { return writes_.AppendEmpty(deadline); }
   // The transactions that hold locks. It takes none itself.
   RunningBodies& running_bodies() const;
   // Those who wait for keys to change. They may leave after the engine has ended.
@@ -216,8 +199,7 @@ class Engine {
   absl::Status BeginStaging(uint64_t begin_index, uint64_t keys_estimate = 0,
                             uint64_t hash_seed = 0);  // a full sync
   absl::Status SetDamagedAside();
-  absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common,
-                                                       size_t bytes_max);
+  absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common, size_t bytes_max);
   absl::Status StageEntries(std::string records, uint64_t floor = 0);
   absl::Status StageLog(std::string_view records);
   absl::Status CommitStaging(const MetaMap& meta);
@@ -280,8 +262,7 @@ class Engine {
   // writes go on. Adds the approximate number of keys to `labels` (kKeysLabel).
   // Takes no longer than `limit`, unless the disk does not answer. Errors: as
   // Storage::Backup, and kFailedPrecondition without a storage.
-  absl::Status Backup(const std::string& dir, const MetaMap& labels,
-                      const Limit& limit = {});
+  absl::Status Backup(const std::string& dir, const MetaMap& labels, const Limit& limit = {});
   // Named values, synced by every write; only in memory without a storage.
   absl::Status WriteMeta(std::string_view name, std::string_view value);
   std::string ReadMeta(std::string_view name) const;  // empty: never written
@@ -293,8 +274,7 @@ class Engine {
   // The largest keys that the housekeeper found in its last complete scan.
   std::vector<BigKey> big_keys() const;
   // The first `count` names of the queues or locks whose keys begin with `prefix`, without that.
-  std::set<std::string> RecipeNames(std::string_view prefix,
-                                    size_t count) const;
+  std::set<std::string> RecipeNames(std::string_view prefix, size_t count) const;
   // The current mapping of the application's database numbers (databases.h).
   std::string database_map() const;
   // The index of the record that made this mapping; 0: nothing was swapped.

@@ -57,16 +57,14 @@ class Database {
     return Run("PRAGMA journal_mode = WAL;"
                "CREATE TABLE products (id INTEGER PRIMARY KEY, price INTEGER);"
                "WITH ids(id) AS (SELECT 0 UNION SELECT id + 1 FROM ids LIMIT " +
-               std::to_string(kProducts) +
-               ") INSERT INTO products SELECT id, 0 FROM ids")
+               std::to_string(kProducts) + ") INSERT INTO products SELECT id, 0 FROM ids")
         .status();
   }
   absl::StatusOr<int> ReadPrice(const std::string& id) {
     return Run("SELECT price FROM products WHERE id = " + id);
   }
   absl::StatusOr<int> RaisePrice(const std::string& id) {
-    return Run("UPDATE products SET price = price + 1 WHERE id = " + id +
-               " RETURNING price");
+    return Run("UPDATE products SET price = price + 1 WHERE id = " + id + " RETURNING price");
   }
 
  private:
@@ -88,8 +86,7 @@ class Database {
 // Each product has one process that changes it.
 int WriterOf(int product) { return product % kProcesses; }
 
-void ChangeProducts(int self, const vigil::Cache<int>& prices,
-                    Scoreboard& board) {
+void ChangeProducts(int self, const vigil::Cache<int>& prices, Scoreboard& board) {
   Database database;
   for (int product = 0;; product = (product + 1) % kProducts) {
     if (WriterOf(product) != self) continue;
@@ -104,8 +101,7 @@ void ChangeProducts(int self, const vigil::Cache<int>& prices,
   }
 }
 
-void ServeRequests(int self, const vigil::Cache<int>& prices,
-                   Scoreboard& board) {
+void ServeRequests(int self, const vigil::Cache<int>& prices, Scoreboard& board) {
   Database database;
   for (std::mt19937 random(self);; std::this_thread::sleep_for(100us)) {
     const int product = random() % kProducts;
@@ -140,8 +136,7 @@ void RunProcess(int self, Scoreboard& board) {
     options.members.push_back({name, "unix:" + socket.string()});
   }
   options.node_id = options.members[self].name;
-  options.logger = [](auto...) {
-  };  // the warnings about dead members would hide the table
+  options.logger = [](auto...) {};  // the warnings about dead members would hide the table
   const auto node = vigil::Node::Open(options).value();
   // A cache needs no master. This wait only makes the first phase begin with a whole group.
   if (!node->WaitUntilReady().ok()) return;
@@ -156,8 +151,8 @@ void RunProcess(int self, Scoreboard& board) {
 void ShowPhase(const char* name, Scoreboard& board) {
   std::this_thread::sleep_for(1500ms);
   std::printf("%-18s", name);
-  for (auto* count : {&board.requests, &board.failed, &board.stale,
-                      &board.stale_own, &board.queries, &board.slowest_ms})
+  for (auto* count : {&board.requests, &board.failed, &board.stale, &board.stale_own,
+                      &board.queries, &board.slowest_ms})
     std::printf("%12d", count->exchange(0));
   std::puts("");
 }
@@ -166,10 +161,10 @@ void ShowPhase(const char* name, Scoreboard& board) {
 
 int main() {
   char folder[] = "/tmp/vigil-cache-XXXXXX";
-  void* const shared = mmap(nullptr, sizeof(Scoreboard), PROT_READ | PROT_WRITE,
-                            MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  if (shared == MAP_FAILED || mkdtemp(folder) == nullptr ||
-      chdir(folder) != 0 || !Database().Create().ok()) {
+  void* const shared =
+      mmap(nullptr, sizeof(Scoreboard), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (shared == MAP_FAILED || mkdtemp(folder) == nullptr || chdir(folder) != 0 ||
+      !Database().Create().ok()) {
     std::perror("cannot create the database");
     return 1;
   }
@@ -190,11 +185,10 @@ int main() {
     return 1;
   }
 
-  std::printf("%-18s%12s%12s%12s%12s%12s%12s\n", "", "requests", "failed",
-              "stale", "stale own", "queries", "slowest ms");
+  std::printf("%-18s%12s%12s%12s%12s%12s%12s\n", "", "requests", "failed", "stale", "stale own",
+              "queries", "slowest ms");
   int victim = board.master;
-  for (const char* phase :
-       {"all are alive", "the master is dead", "two are dead"}) {
+  for (const char* phase : {"all are alive", "the master is dead", "two are dead"}) {
     ShowPhase(phase, board);
     kill(processes[victim], SIGKILL);
     waitpid(processes[victim], nullptr, 0);

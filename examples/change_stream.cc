@@ -12,8 +12,7 @@ void Print(const vigil::Change& change) {
     case vigil::ChangeKind::kSet:
       std::cout << change.key << " = " << change.value << "\n";
       break;
-    case vigil::ChangeKind::
-        kPatched:  // of a large value, only what has changed
+    case vigil::ChangeKind::kPatched:  // of a large value, only what has changed
       std::cout << change.key << " changed at byte " << change.offset << "\n";
       break;
     case vigil::ChangeKind::kElement:
@@ -40,21 +39,19 @@ absl::Status Run(vigil::Node& node) {
   std::counting_semaphore<> expired(0);
 
   // The callback runs on a thread of the node until `watch` is destroyed.
-  auto watch =
-      node.Watch({.prefix = "session:"}, [&](const vigil::ChangeBatch& batch) {
-        if (batch.gap) std::cout << "changes were missed: reload with Scan\n";
-        for (const vigil::Change& change : batch.changes) {
-          Print(change);
-          if (change.kind == vigil::ChangeKind::kExpired) expired.release();
-        }
-      });
+  auto watch = node.Watch({.prefix = "session:"}, [&](const vigil::ChangeBatch& batch) {
+    if (batch.gap) std::cout << "changes were missed: reload with Scan\n";
+    for (const vigil::Change& change : batch.changes) {
+      Print(change);
+      if (change.kind == vigil::ChangeKind::kExpired) expired.release();
+    }
+  });
   if (!watch.ok()) return watch.status();
 
-  auto logins =
-      node.Write(vigil::Batch()
-                     .Set("session:1", "ada")
-                     .Set("session:2", "bob", {.ttl = absl::Seconds(1)})
-                     .Increment("logins", 2));  // not watched
+  auto logins = node.Write(vigil::Batch()
+                               .Set("session:1", "ada")
+                               .Set("session:2", "bob", {.ttl = absl::Seconds(1)})
+                               .Increment("logins", 2));  // not watched
   if (!logins.ok()) return logins.status();
   auto logout = node.Delete("session:1");
   if (!logout.ok()) return logout.status();

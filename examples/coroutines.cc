@@ -18,16 +18,14 @@ using namespace std::chrono_literals;
 // own loop, not on the node's callback thread.
 asio::awaitable<std::string> Serve(vigil::Store& store) {
   const vigil::RateLimiter visits(store, "visits", {.limit = 2, .window = 1h});
-  const auto visit =
-      co_await vigil::Await(visits.async().Take("ann"), asio::use_awaitable);
+  const auto visit = co_await vigil::Await(visits.async().Take("ann"), asio::use_awaitable);
   if (!visit.ok()) co_return visit.status().ToString();
   if (!visit->allowed) co_return "too many visits";
 
   const vigil::Cache<std::string> pages(store, "pages", {.ttl = 10min});
   // A real loader would start a request, and call `loaded` with its answer.
   const auto load = [](auto loaded) { loaded("welcome"); };
-  const auto page = co_await vigil::Await(pages.async().Get("home", load),
-                                          asio::use_awaitable);
+  const auto page = co_await vigil::Await(pages.async().Get("home", load), asio::use_awaitable);
   co_return page.ok() ? *page : page.status().ToString();
 }
 

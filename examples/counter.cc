@@ -36,8 +36,8 @@ int main(int argc, char** argv) {
     // The same call on every node: a replica forwards it to the master.
     auto next = node.Increment("tickets", 1, {.ack = vigil::Ack::kQuorum});
     if (next.ok()) {
-      std::cout << "ticket " << next->value << " (master " << node.role().master
-                << ")" << std::endl;
+      std::cout << "ticket " << next->value << " (master " << node.role().master << ")"
+                << std::endl;
     } else if (absl::IsUnavailable(next.status())) {
       // No master, or no quorum. Nothing was applied.
       std::cerr << "trying again: " << next.status() << "\n";

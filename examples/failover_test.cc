@@ -7,8 +7,8 @@
 
 // The code under test. With Ack::kMemory a failover could repeat a number.
 int64_t NextTicket(vigil::Node& node) {
-  const auto ticket = node.Increment(
-      "ticket", 1, {.ack = vigil::Ack::kQuorum, .timeout = absl::Minutes(1)});
+  const auto ticket =
+      node.Increment("ticket", 1, {.ack = vigil::Ack::kQuorum, .timeout = absl::Minutes(1)});
   return ticket.ok() ? ticket->value : -1;
 }
 

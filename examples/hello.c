@@ -37,8 +37,7 @@ int main(void) {
 
   char* value;
   size_t size;
-  if (vigil_get(node, NULL, "greeting", 8, &value, &size, &error))
-    return fail(error);
+  if (vigil_get(node, NULL, "greeting", 8, &value, &size, &error)) return fail(error);
   puts(value);
   vigil_free(value);
   return vigil_close(node, &error) ? fail(error) : 0;

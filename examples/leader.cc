@@ -6,13 +6,12 @@
 #include <thread>
 
 absl::Status Run(vigil::Store& store) {
-  return vigil::LeaderElection(store, "cron")
-      .WhileLeader([](std::stop_token stop, uint64_t) {
-        for (int tick = 1; tick <= 3 && !stop.stop_requested(); ++tick) {
-          std::cout << "tick " << tick << std::endl;
-          std::this_thread::sleep_for(std::chrono::milliseconds(100));
-        }
-      });
+  return vigil::LeaderElection(store, "cron").WhileLeader([](std::stop_token stop, uint64_t) {
+    for (int tick = 1; tick <= 3 && !stop.stop_requested(); ++tick) {
+      std::cout << "tick " << tick << std::endl;
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+  });
 }
 
 int main() {

@@ -7,19 +7,14 @@
 
 absl::Status Play(vigil::Node& node) {
   auto board = node.SortedSet("scores");
-  for (const auto& [player, points] : {std::pair("ann", 30),
-                                       {"bob", 50},
-                                       {"eve", 10},
-                                       {"joe", 20},
-                                       {"ann", 40}}) {
-    if (auto sum = board.Increment(player, points); !sum.ok())
-      return sum.status();
+  for (const auto& [player, points] :
+       {std::pair("ann", 30), {"bob", 50}, {"eve", 10}, {"joe", 20}, {"ann", 40}}) {
+    if (auto sum = board.Increment(player, points); !sum.ok()) return sum.status();
   }
 
   auto top = board.Range({.count = 3, .reverse = true});
   if (!top.ok()) return top.status();
-  for (const auto& [player, score] : *top)
-    std::cout << player << " " << score << "\n";
+  for (const auto& [player, score] : *top) std::cout << player << " " << score << "\n";
 
   auto rank = board.Rank("eve", vigil::ScoreEnd::kMax);
   if (rank.ok()) std::cout << "eve is in place " << *rank + 1 << "\n";

@@ -14,8 +14,7 @@ absl::Status Print(vigil::Store& store, const char* name) {
 }
 
 absl::Status Run(vigil::Store& store) {
-  auto ann =
-      std::async(std::launch::async, [&] { return Print(store, "ann"); });
+  auto ann = std::async(std::launch::async, [&] { return Print(store, "ann"); });
   const absl::Status bob = Print(store, "bob");
   return bob.ok() ? ann.get() : bob;
 }

@@ -24,29 +24,24 @@ vigil::MemberAddress ParseMember(const std::string& word) {
   return {word.substr(0, equals), word.substr(equals + 1)};
 }
 
-void SetMembers(const vigil::MemberAddress& self,
-                const std::vector<vigil::MemberAddress>& founders,
+void SetMembers(const vigil::MemberAddress& self, const std::vector<vigil::MemberAddress>& founders,
                 vigil::Options& options) {
   options.node_id = self.name;
   // A pod that was scaled away counts as a member that is down, until it is removed.
-  options.autopilot =
-      vigil::AutopilotOptions{.remove_after = absl::Seconds(15)};
+  options.autopilot = vigil::AutopilotOptions{.remove_after = absl::Seconds(15)};
   if (std::getenv("FOUNDED") == nullptr &&
-      std::ranges::count(founders, self.name, &vigil::MemberAddress::name) >
-          0) {
+      std::ranges::count(founders, self.name, &vigil::MemberAddress::name) > 0) {
     options.members = founders;
     return;
   }
   options.members = {self};
-  for (const vigil::MemberAddress& founder : founders)
-    options.join.push_back(founder.address);
+  for (const vigil::MemberAddress& founder : founders) options.join.push_back(founder.address);
 }
 
 int main(int argc, char** argv) {
   const char* secret = std::getenv("VIGIL_SECRET");
   const char* max_memory = std::getenv("MAX_MEMORY");
-  const auto limit =
-      vigil::ParseOptions({{"max_memory", max_memory ? max_memory : ""}});
+  const auto limit = vigil::ParseOptions({{"max_memory", max_memory ? max_memory : ""}});
   if (argc < 4 || secret == nullptr || !limit.ok()) {
     std::cerr << "usage: VIGIL_SECRET=... MAX_MEMORY=... pod NAME=ADDRESS "
                  "LISTEN FOUNDER=ADDRESS...\n";
@@ -69,8 +64,7 @@ int main(int argc, char** argv) {
   options.data_dir = options.node_id;
   options.security.secrets.push_back(secret);
   if (const char* monitoring = std::getenv("READ_ONLY_SECRET"))
-    options.security.clients.push_back(
-        {monitoring, vigil::ClientAccess::kReadOnly});
+    options.security.clients.push_back({monitoring, vigil::ClientAccess::kReadOnly});
   auto opened = vigil::Node::Open(options);
   if (!opened.ok()) {
     std::cerr << opened.status() << "\n";
@@ -83,8 +77,8 @@ int main(int argc, char** argv) {
   while (sigtimedwait(&stop, nullptr, &period) != SIGTERM) {
     auto visits = node.Increment("visits", 1, {.ack = vigil::Ack::kQuorum});
     if (visits.ok()) {
-      std::cout << "visit " << visits->value << " (master "
-                << node.role().master << ")" << std::endl;
+      std::cout << "visit " << visits->value << " (master " << node.role().master << ")"
+                << std::endl;
     } else {
       std::cerr << visits.status() << "\n";
     }

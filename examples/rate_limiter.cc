@@ -5,8 +5,7 @@
 #include <iostream>
 
 absl::Status Run(vigil::Store& store) {
-  vigil::RateLimiter logins(store,
-                            "logins:", {.limit = 2, .window = absl::Hours(1)});
+  vigil::RateLimiter logins(store, "logins:", {.limit = 2, .window = absl::Hours(1)});
   for (const char* user : {"eve", "eve", "eve", "ann"}) {
     auto decision = logins.Take(user);
     if (!decision.ok()) return decision.status();

@@ -14,12 +14,9 @@ namespace {
 // Lives for one step.
 class ActionExecutor {
  public:
-  ActionExecutor(const ActionPorts& ports, ReplicationCore& core,
-                 DroppedFiles& dropped, LogRateLimiter& log_limiter)
-      : ports_(ports),
-        core_(core),
-        dropped_(dropped),
-        log_limiter_(log_limiter) {}
+  ActionExecutor(const ActionPorts& ports, ReplicationCore& core, DroppedFiles& dropped,
+                 LogRateLimiter& log_limiter)
+      : ports_(ports), core_(core), dropped_(dropped), log_limiter_(log_limiter) {}
 
   std::vector<Event> Run(Actions& actions) {
     ActionObserver* const observer = ports_.observer;
@@ -63,8 +60,7 @@ class ActionExecutor {
   bool CheckBarrier(const absl::Status& status) {
     if (status.ok()) return true;
     failed_ = true;
-    LogMessage(ports_.logger, LogSeverity::kWarning,
-               std::string(status.message()));
+    LogMessage(ports_.logger, LogSeverity::kWarning, std::string(status.message()));
     outcomes_.push_back(StorageFailed{});
     return false;
   }
@@ -76,16 +72,13 @@ class ActionExecutor {
     if (action.state.formed) publisher_.snapshot().NoteCaughtUp();
   }
 
-  void Execute(CloseGate&) {
-    core_.Step(GateClosed{engine_.CloseGate()}, ports_.clock.Mono());
-  }
+  void Execute(CloseGate&) { core_.Step(GateClosed{engine_.CloseGate()}, ports_.clock.Mono()); }
 
   void Execute(OpenGate& action) {
     std::vector<engine::Engine::Marker> markers = {
         {engine::RecordType::kEpoch, action.epoch_record}};
     if (!action.configuration_record.empty()) {
-      markers.push_back(
-          {engine::RecordType::kConfiguration, action.configuration_record});
+      markers.push_back({engine::RecordType::kConfiguration, action.configuration_record});
     }
     // Before the epoch's first record can be read: its reader must know the
     // epoch.
@@ -103,15 +96,13 @@ class ActionExecutor {
   }
 
   void Execute(AppendConfiguration& action) {
-    const uint64_t index = engine_.AppendMarker(
-        {engine::RecordType::kConfiguration, std::move(action.record)});
+    const uint64_t index =
+        engine_.AppendMarker({engine::RecordType::kConfiguration, std::move(action.record)});
     engine_.WakeOnPersisted(index);
     outcomes_.push_back(ConfigurationAppended{index});
   }
 
-  void Execute(TakeDigest& action) {
-    engine_.AskDigest(std::move(action.request));
-  }
+  void Execute(TakeDigest& action) { engine_.AskDigest(std::move(action.request)); }
 
   void Execute(AppendVerdict& action) { engine_.AppendVerdict(action.verdict); }
 
@@ -132,31 +123,26 @@ class ActionExecutor {
   }
 
   void Execute(BeginRewind& action) {
-    auto keys =
-        engine_.BeginRewind(action.common, core_.options().message_bytes);
+    auto keys = engine_.BeginRewind(action.common, core_.options().message_bytes);
     if (!Check(keys.status(), action.link)) return;
     outcomes_.push_back(TailRead{action.link, *std::move(keys)});
   }
 
   void Execute(BeginStaging& action) {
-    const absl::Status begun = engine_.BeginStaging(
-        action.begin_index, action.keys_estimate, action.hash_seed);
+    const absl::Status begun =
+        engine_.BeginStaging(action.begin_index, action.keys_estimate, action.hash_seed);
     if (!Check(begun, action.link) || !action.repairs) return;
     if (const absl::Status kept = engine_.SetDamagedAside(); !kept.ok()) {
-      LogMessage(
-          ports_.logger, LogSeverity::kWarning,
-          absl::StrCat("the damaged data are not kept: ", kept.message()));
+      LogMessage(ports_.logger, LogSeverity::kWarning,
+                 absl::StrCat("the damaged data are not kept: ", kept.message()));
     }
   }
 
   void Execute(StageEntries& action) {
-    Check(engine_.StageEntries(std::move(action.records), action.floor),
-          action.link);
+    Check(engine_.StageEntries(std::move(action.records), action.floor), action.link);
   }
 
-  void Execute(StageLog& action) {
-    Check(engine_.StageLog(action.records), action.link);
-  }
+  void Execute(StageLog& action) { Check(engine_.StageLog(action.records), action.link); }
 
   void Execute(CommitStaging& action) {
     engine::MetaMap meta = dropped_.MetaOfSwitch();
@@ -164,9 +150,7 @@ class ActionExecutor {
     publisher_.snapshot().CountSwitch();
     absl::Status switched;
     {
-      const absl::Cleanup count_end = [&] {
-        publisher_.snapshot().CountSwitch();
-      };
+      const absl::Cleanup count_end = [&] { publisher_.snapshot().CountSwitch(); };
       switched = engine_.CommitStaging(meta);
       if (switched.ok()) {
         publisher_.snapshot().NoteCaughtUp();
@@ -212,9 +196,7 @@ class ActionExecutor {
     publisher_.PublishCommit(core_);
     publisher_.PublishStatus(core_, dropped_.counters());
     if (auto answer = ports_.requests.Take(action.token).promote) {
-      answer({.promoted = action.promoted,
-              .refusal = std::move(action.refusal),
-              .view = view()});
+      answer({.promoted = action.promoted, .refusal = std::move(action.refusal), .view = view()});
     }
   }
 
@@ -232,14 +214,12 @@ class ActionExecutor {
   }
 
   void Execute(AnswerChange& action) {
-    if (auto answer = ports_.requests.Take(action.token).change)
-      answer(action.status);
+    if (auto answer = ports_.requests.Take(action.token).change) answer(action.status);
   }
 
   void Execute(AnswerCheck& action) {
     publisher_.PublishStatus(core_, dropped_.counters());
-    if (auto answer = ports_.requests.Take(action.token).check)
-      answer(action.report);
+    if (auto answer = ports_.requests.Take(action.token).check) answer(action.report);
   }
 
   void Execute(Report& action) {
@@ -265,9 +245,8 @@ class ActionExecutor {
 
 }  // namespace
 
-std::vector<Event> ExecuteActions(Actions& actions, const ActionPorts& ports,
-                                  ReplicationCore& core, DroppedFiles& dropped,
-                                  LogRateLimiter& log_limiter) {
+std::vector<Event> ExecuteActions(Actions& actions, const ActionPorts& ports, ReplicationCore& core,
+                                  DroppedFiles& dropped, LogRateLimiter& log_limiter) {
   return ActionExecutor(ports, core, dropped, log_limiter).Run(actions);
 }
 

@@ -48,10 +48,8 @@ struct ActionPorts {
 
 // Executes the actions of one step. Returns their outcomes, which the core
 // must get before any other event.
-[[nodiscard]] std::vector<Event> ExecuteActions(Actions& actions,
-                                                const ActionPorts& ports,
-                                                ReplicationCore& core,
-                                                DroppedFiles& dropped,
+[[nodiscard]] std::vector<Event> ExecuteActions(Actions& actions, const ActionPorts& ports,
+                                                ReplicationCore& core, DroppedFiles& dropped,
                                                 LogRateLimiter& log_limiter);
 
 }  // namespace vigil::replication

@@ -17,28 +17,25 @@ constexpr absl::Duration kProbeTimeout = absl::Minutes(1);
 
 }  // namespace
 
-MessageReceived ToEvent(LinkId link, Message message,
-                        const engine::Engine& engine,
+MessageReceived ToEvent(LinkId link, Message message, const engine::Engine& engine,
                         const StatusSnapshot& snapshot) {
   MessageReceived event{.link = link, .message = std::move(message)};
   if (const Hello* hello = std::get_if<Hello>(&event.message)) {
     // If a promotion changes the history meanwhile, the core notices that it
     // expects another index.
     const History history = snapshot.history();
-    const uint64_t common = CommonIndex(hello->history, hello->position.index,
-                                        history, engine.last_index());
+    const uint64_t common =
+        CommonIndex(hello->history, hello->position.index, history, engine.last_index());
     if (engine.ReadLog(common + 1, 1).ok()) event.log_holds_from = common + 1;
-    event.log_follows_staged =
-        hello->staged && engine.ReadLog(hello->staged->last + 1, 1).ok();
+    event.log_follows_staged = hello->staged && engine.ReadLog(hello->staged->last + 1, 1).ok();
   }
   if (const Records* records = std::get_if<Records>(&event.message))
     event.configurations = ConfigurationsIn(records->records);
   return event;
 }
 
-CoreDriver::CoreDriver(const Options& options, MemberState state,
-                       uint64_t nonce, uint64_t seed, DroppedOptions dropped,
-                       const ActionPorts& ports)
+CoreDriver::CoreDriver(const Options& options, MemberState state, uint64_t nonce, uint64_t seed,
+                       DroppedOptions dropped, const ActionPorts& ports)
     : ports_(ports),
       core_(options, std::move(state), engine_.last_index(), nonce, seed),
       dropped_(engine_, std::move(dropped), ports_.logger) {
@@ -58,8 +55,8 @@ void CoreDriver::ReportProgress() {
                std::string(engine_.storage_health().message()));
   }
   if (!engine_.health().ok()) Step(StorageFailed{});
-  if (log.last == log_.last && log.held == log_.held &&
-      log.durable == log_.durable && log.loading == log_.loading)
+  if (log.last == log_.last && log.held == log_.held && log.durable == log_.durable &&
+      log.loading == log_.loading)
     return;
   log_ = log;
   Step(log);
@@ -79,8 +76,7 @@ void CoreDriver::Tick() {
   ticked_at_ = now;
   WatchDisk(now, stalled);
   if (auto taken = engine_.TakeDigest()) Step(DigestTaken{*std::move(taken)});
-  if (auto verdict = engine_.TakeVerdict())
-    Step(VerdictApplied{*std::move(verdict)});
+  if (auto verdict = engine_.TakeVerdict()) Step(VerdictApplied{*std::move(verdict)});
   Step(Ticked{.stalled = stalled});
   ProbeFreshness(now);
   if (ports_.crashed()) return;
@@ -96,13 +92,12 @@ void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
   const uint64_t held = core_.options().all_synced ? log_.durable : log_.held;
   const bool lacks = !engine_.shortage().ok();
   had_room_as_master_ = core_.is_master() && (had_room_as_master_ || !lacks);
-  const bool ran_out = had_room_as_master_ && lacks &&
-                       core_.master()->commit_point().replicas >= 2;
-  const bool awaited = core_.is_master() && !storage_failed_ &&
-                       (core_.master()->commit() > held || ran_out);
+  const bool ran_out = had_room_as_master_ && lacks && core_.master()->commit_point().replicas >= 2;
+  const bool awaited =
+      core_.is_master() && !storage_failed_ && (core_.master()->commit() > held || ran_out);
   if (!core_.is_master()) disk_watchdog_ = {};
-  const bool hangs = disk_watchdog_.Hangs(
-      now, held, awaited && !stalled, disk_back_off_.Patience(core_.options()));
+  const bool hangs = disk_watchdog_.Hangs(now, held, awaited && !stalled,
+                                          disk_back_off_.Patience(core_.options()));
   disk_back_off_.Update(hangs, core_.options(), now);
   publisher_.set_disk_hangs(hangs);
 }
@@ -119,8 +114,7 @@ void CoreDriver::Step(Event event) {
   const uint64_t commit = core_.commit();
   Actions actions = core_.Step(std::move(event), ports_.clock.Mono());
   // Before anything is published: what did not reach the disk must not be seen.
-  for (Event& outcome :
-       ExecuteActions(actions, ports_, core_, dropped_, log_limiter_))
+  for (Event& outcome : ExecuteActions(actions, ports_, core_, dropped_, log_limiter_))
     Step(std::move(outcome));
   if (ports_.crashed()) return;
   publisher_.PublishCommit(core_);
@@ -133,8 +127,7 @@ void CoreDriver::Step(Event event) {
 // The watermarks are read with every acknowledgement anyway, so the disk wakes
 // the loop only if the replicas are ahead of it.
 void CoreDriver::AwaitDisk(const CommitPoint& commit) {
-  if (commit.held_by[0] > std::max(commit.index, log_.held))
-    engine_.WakeOnPersisted(log_.held + 1);
+  if (commit.held_by[0] > std::max(commit.index, log_.held)) engine_.WakeOnPersisted(log_.held + 1);
 }
 
 }  // namespace vigil::replication

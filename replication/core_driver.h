@@ -26,15 +26,14 @@ namespace vigil::replication {
 
 // The event for a message, with what the core must know of the log to handle
 // it. Thread-safe: it may read the disk, which should not delay the core.
-MessageReceived ToEvent(LinkId link, Message message,
-                        const engine::Engine& engine,
+MessageReceived ToEvent(LinkId link, Message message, const engine::Engine& engine,
                         const StatusSnapshot& snapshot);
 
 class CoreDriver {
  public:
   // `state`, `nonce`, `seed`: as for ReplicationCore.
-  CoreDriver(const Options& options, MemberState state, uint64_t nonce,
-             uint64_t seed, DroppedOptions dropped, const ActionPorts& ports);
+  CoreDriver(const Options& options, MemberState state, uint64_t nonce, uint64_t seed,
+             DroppedOptions dropped, const ActionPorts& ports);
 
   // Tells the core how far the log has come, if that has changed.
   void ReportProgress();

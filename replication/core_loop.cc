@@ -29,16 +29,14 @@ absl::Duration TimeToApply(const Message& message) {
 
 }  // namespace
 
-void CoreLoop::Start(std::function<void()> on_tick,
-                     std::function<bool()> is_watched) {
+void CoreLoop::Start(std::function<void()> on_tick, std::function<bool()> is_watched) {
   is_watched_ = std::move(is_watched);
   {
     const MutexLock turn(turn_);  // links may exist already
     driver_.dropped().Recover();
   }
   thread_ = Thread("vigil-repl", [this, on_tick] {
-    while (!HadMemory([&] { Run(on_tick); }))
-      std::this_thread::sleep_for(kRetryWithoutMemory);
+    while (!HadMemory([&] { Run(on_tick); })) std::this_thread::sleep_for(kRetryWithoutMemory);
   });
 }
 
@@ -91,8 +89,7 @@ CoreLoop::Glimpse CoreLoop::RunTurn(bool ticks, MonoTime until) {
 // Returns when it must be called again, unless progress() moves before.
 MonoTime CoreLoop::FollowLog(const Glimpse& core) {
   if (clock_.Mono() < pace_at_) return pace_at_;
-  if (!links_.feeds() && !(core.is_master && is_watched_()))
-    return MonoTime::InfiniteFuture();
+  if (!links_.feeds() && !(core.is_master && is_watched_())) return MonoTime::InfiniteFuture();
   // Armed before the last look, so that nothing after the look is missed.
   if (engine_.appended().Seen() == appended_) engine_.ArmFollower();
   const uint64_t appended = engine_.appended().Seen();
@@ -113,8 +110,7 @@ void CoreLoop::TakeTurn() {
     int events = 0;
     while (events < kEventsPerTurnMax && !stopped_ && ProcessNext()) ++events;
     turn_.Unlock();
-    if (events == kEventsPerTurnMax || stopped_)
-      return engine_.progress().Notify();
+    if (events == kEventsPerTurnMax || stopped_) return engine_.progress().Notify();
   }
 }
 
@@ -124,8 +120,7 @@ bool CoreLoop::ProcessNext() try {
   driver_.ReportProgress();
   if (!event) return false;
   if (std::holds_alternative<Ticked>(*event)) watchdog_.Beat(clock_.Mono());
-  if (const auto* closed = std::get_if<LinkClosed>(&*event))
-    links_.OnClosed(closed->link);
+  if (const auto* closed = std::get_if<LinkClosed>(&*event)) links_.OnClosed(closed->link);
   if (const auto* received = std::get_if<MessageReceived>(&*event)) {
     if (const absl::Duration patience = TimeToApply(received->message);
         patience > absl::ZeroDuration()) {

@@ -41,13 +41,9 @@ class CoreLoop {
  public:
   // The thread sleeps on engine.progress(), so that progress on disk and a new
   // event wake it alike. REQUIRES: `inbox` notifies that signal.
-  CoreLoop(engine::Engine& engine, const Clock& clock, Inbox& inbox,
-           CoreDriver& driver, LinkTable& links)
-      : engine_(engine),
-        clock_(clock),
-        inbox_(inbox),
-        driver_(driver),
-        links_(links) {}
+  CoreLoop(engine::Engine& engine, const Clock& clock, Inbox& inbox, CoreDriver& driver,
+           LinkTable& links)
+      : engine_(engine), clock_(clock), inbox_(inbox), driver_(driver), links_(links) {}
 
   // The arguments are those of Replicator::Start.
   void Start(std::function<void()> on_tick, std::function<bool()> is_watched);

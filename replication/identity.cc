@@ -35,50 +35,44 @@ Configuration FirstMembers(const Identity& identity, const MemberState& state) {
 }
 
 // Whether the directory is the one that the options mean.
-absl::Status CheckFits(const MemberState& state, bool alone,
-                       const Identity& identity) {
-  const std::string prefix =
-      absl::StrCat("data_dir '", identity.data_dir, "' belongs to ");
+absl::Status CheckFits(const MemberState& state, bool alone, const Identity& identity) {
+  const std::string prefix = absl::StrCat("data_dir '", identity.data_dir, "' belongs to ");
   if (IsPrivate(identity)) {
     if (alone) return absl::OkStatus();
-    return absl::FailedPreconditionError(absl::StrCat(
-        prefix, "node_id '", state.name, "' of group '", state.group,
-        "', which has other nodes. Open it with its group, node_id and "
-        "members"));
+    return absl::FailedPreconditionError(
+        absl::StrCat(prefix, "node_id '", state.name, "' of group '", state.group,
+                     "', which has other nodes. Open it with its group, node_id and members"));
   }
   const bool named = state.group != kUnnamed;
   if (named && state.group != identity.group) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        prefix, "group '", state.group, "', not to '", identity.group, "'"));
+    return absl::FailedPreconditionError(
+        absl::StrCat(prefix, "group '", state.group, "', not to '", identity.group, "'"));
   }
   if (named && state.name != identity.name && !(alone && identity.may_rename)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        prefix, "node_id '", state.name, "', not to '", identity.name, "'"));
+    return absl::FailedPreconditionError(
+        absl::StrCat(prefix, "node_id '", state.name, "', not to '", identity.name, "'"));
   }
   const Configuration& recorded = state.configurations.newest();
   if (alone) {
-    if (recorded.version != 1 || identity.members.size() <= 1)
-      return absl::OkStatus();
+    if (recorded.version != 1 || identity.members.size() <= 1) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(
         prefix, "a group of one; the options say ", ToString(identity.members),
-        ". Open it as the only member, open the others with join, and call "
-        "AddMember for each"));
+        ". Open it as the only member, open the others with join, and call AddMember for each"));
   }
   if (identity.may_move) return absl::OkStatus();
   const Member* const self = recorded.Find(state.id);
   // It has not heard of the change of members that has moved it.
-  if (self != nullptr && !identity.moved_from.empty() &&
-      self->address == identity.moved_from)
+  if (self != nullptr && !identity.moved_from.empty() && self->address == identity.moved_from)
     return absl::OkStatus();
   // After the first change of members their list no longer counts. And a
   // configuration that does not name this node belongs to the older group whose
   // backup was restored: this node's log has not reached the configuration of
   // its own group yet.
-  if (recorded.version == 1 && recorded.Find(state.id) != nullptr &&
-      identity.members.size() > 0 && !SameMembers(recorded, identity.members)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(prefix, "a group of the members ", ToString(recorded),
-                     "; the options say ", ToString(identity.members)));
+  if (recorded.version == 1 && recorded.Find(state.id) != nullptr && identity.members.size() > 0 &&
+      !SameMembers(recorded, identity.members)) {
+    return absl::FailedPreconditionError(absl::StrCat(prefix, "a group of the members ",
+                                                      ToString(recorded), "; the options say ",
+                                                      ToString(identity.members)));
   }
   // A member's own address still counts. The group could not reach it elsewhere,
   // and a copy of its directory would acknowledge writes in its name.
@@ -87,36 +81,30 @@ absl::Status CheckFits(const MemberState& state, bool alone,
   if (self != nullptr && !address.empty() && address != self->address) {
     return absl::FailedPreconditionError(absl::StrCat(
         prefix, "the member at ", self->address, "; the options say ", address,
-        ". Give it the former in members (listen may differ). To "
-        "move it, call MoveMember on the master, and set moved_from; or give "
-        "all nodes the option autopilot"));
+        ". Give it the former in members (listen may differ). To move it, call MoveMember on the "
+        "master, and set moved_from; or give all nodes the option autopilot"));
   }
   return absl::OkStatus();
 }
 
 // Before the group has recorded its members, the options are the only list. But
 // options with `join` have none, and a restored member keeps that of the restore.
-absl::Status TakeFirstMembers(const Identity& identity, bool restored,
-                              MemberState& state) {
+absl::Status TakeFirstMembers(const Identity& identity, bool restored, MemberState& state) {
   const Member* const self = state.configurations.newest().Find(state.name);
   if (Configuration first = state.configurations.newest();
-      first.size() == 1 && first.Find(state.id) != nullptr &&
-      !IsPrivate(identity)) {
+      first.size() == 1 && first.Find(state.id) != nullptr && !IsPrivate(identity)) {
     // The node has detached, and has stopped before its new group had a record.
     first.members = {{state.name, identity.address, state.id}};
     state.configurations = first;
   } else if (identity.lineage_tag != 0) {
-    state.configurations =
-        Configuration{.members = {{state.name, identity.address}}};
+    state.configurations = Configuration{.members = {{state.name, identity.address}}};
     state.lineage = TaggedLineage(state.id, identity.lineage_tag);
-  } else if (!restored || IsPrivate(identity) || identity.members.size() > 0 ||
-             self == nullptr) {
+  } else if (!restored || IsPrivate(identity) || identity.members.size() > 0 || self == nullptr) {
     state.configurations = FirstMembers(identity, state);
   } else if (self->address != identity.address) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "data_dir '", identity.data_dir, "' was restored for a member at ",
-        self->address, "; the options say ", identity.address,
-        ". Open it at that address, or restore it again"));
+        "data_dir '", identity.data_dir, "' was restored for a member at ", self->address,
+        "; the options say ", identity.address, ". Open it at that address, or restore it again"));
   }
   return absl::OkStatus();
 }
@@ -132,8 +120,8 @@ absl::Status FindAppended(engine::Engine& engine, MemberState& state) {
     const auto slice = engine.ReadLog(next, kScanBytes);
     if (!slice.ok() || slice->records.empty()) {
       return absl::DataLossError(
-          absl::StrCat("data_dir does not contain the list of members: record ",
-                       next, " is no longer in its log"));
+          absl::StrCat("data_dir does not contain the list of members: record ", next,
+                       " is no longer in its log"));
     }
     for (auto& entry : ConfigurationsIn(slice->records)) {
       if (entry.configuration != appending.configuration) continue;
@@ -146,8 +134,7 @@ absl::Status FindAppended(engine::Engine& engine, MemberState& state) {
 }
 
 // Whether a build of the protocol `own` can be a node of `group`.
-absl::Status CheckProtocol(const MemberState& state, const Configuration& group,
-                           uint32_t own) {
+absl::Status CheckProtocol(const MemberState& state, const Configuration& group, uint32_t own) {
   if (group.version == 0) return absl::OkStatus();
   std::string why = TooOld(state.name, own, group.protocol);
   // If a build after 0.4 has saved such a state, it was only replaying old records.
@@ -160,8 +147,7 @@ absl::Status CheckProtocol(const MemberState& state, const Configuration& group,
 // lost. It remembers that, because an unclean election must not go by the members
 // before the change.
 void DropLostConfigurations(uint64_t last, MemberState& state) {
-  if (state.formed || state.configurations.At(last).version == 0)
-    state.configurations.TrimTo(last);
+  if (state.formed || state.configurations.At(last).version == 0) state.configurations.TrimTo(last);
 }
 
 }  // namespace
@@ -173,8 +159,7 @@ absl::Status CheckStoredProtocol(const engine::MetaMap& meta) {
   return CheckProtocol(*state, state->configurations.newest(), OwnProtocol());
 }
 
-absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
-                                            const Identity& identity) {
+absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine, const Identity& identity) {
   const std::string bytes = engine.ReadMeta(kMetaName);
   const bool disk_failed = engine.HasFailureMark();
   MemberState state;
@@ -195,8 +180,7 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     TakeNames(identity, state);
     if (absl::Status s = FindAppended(engine, state); !s.ok()) return s;
     // After a failed write or sync the kernel may drop unsynced pages, as a power cut does.
-    if (state.boot != kAllSynced &&
-        (state.boot != identity.boot || disk_failed)) {
+    if (state.boot != kAllSynced && (state.boot != identity.boot || disk_failed)) {
       state.formed = false;
     }
     // To its group it is a wiped member now.
@@ -206,18 +190,14 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
     }
     DropLostConfigurations(engine.last_index(), state);
     const Configuration& group = state.configurations.At(engine.last_index());
-    if (absl::Status s = CheckProtocol(state, group, identity.protocol);
-        !s.ok())
-      return s;
+    if (absl::Status s = CheckProtocol(state, group, identity.protocol); !s.ok()) return s;
   }
   if (state.configurations.newest().version == 0) {
     const bool restored = AwaitsRestoredGroup(engine, state);
-    if (absl::Status s = TakeFirstMembers(identity, restored, state); !s.ok())
-      return s;
+    if (absl::Status s = TakeFirstMembers(identity, restored, state); !s.ok()) return s;
   }
   state.boot = identity.boot;
-  if (std::exchange(state.build_protocol, identity.protocol) !=
-      identity.protocol)
+  if (std::exchange(state.build_protocol, identity.protocol) != identity.protocol)
     state.build_since = identity.now;
   if (absl::Status saved = SaveMemberState(engine, state); !saved.ok()) {
     return saved;
@@ -229,10 +209,9 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
   return state;
 }
 
-MonoTime RollbackUntil(const MemberState& state, absl::Duration window,
-                       const Clock& clock) {
-  const absl::Duration passed = absl::Milliseconds(clock.Wall().ms) -
-                                absl::Milliseconds(state.build_since.ms);
+MonoTime RollbackUntil(const MemberState& state, absl::Duration window, const Clock& clock) {
+  const absl::Duration passed =
+      absl::Milliseconds(clock.Wall().ms) - absl::Milliseconds(state.build_since.ms);
   // The wall clock may have been set back.
   return clock.Mono() + (window - std::max(passed, absl::ZeroDuration()));
 }
@@ -240,9 +219,8 @@ MonoTime RollbackUntil(const MemberState& state, absl::Duration window,
 bool IsAlone(const MemberState& state, uint64_t last) {
   const auto is_alone_in = [&](const Configuration& configuration) {
     if (configuration.everybody().size() != 1) return false;
-    return configuration.version == 0
-               ? configuration.Find(state.name) != nullptr
-               : configuration.Find(state.id) != nullptr;
+    return configuration.version == 0 ? configuration.Find(state.name) != nullptr
+                                      : configuration.Find(state.id) != nullptr;
   };
   return !state.appending && is_alone_in(state.configurations.At(last)) &&
          is_alone_in(state.configurations.newest());
@@ -294,8 +272,7 @@ absl::StatusOr<MemberState> FromBackupLabels(const engine::MetaMap& labels) {
   return DecodeMemberState(it->second);
 }
 
-MemberState RestoredState(const MemberState& backed_up,
-                          const Identity& identity) {
+MemberState RestoredState(const MemberState& backed_up, const Identity& identity) {
   MemberState state;
   TakeNames(identity, state);
   state.id = NodeId{RandomFromSystem()};
@@ -315,15 +292,12 @@ engine::MetaMap RestoredMeta(const MemberState& state) {
   return meta;
 }
 
-bool AwaitsRestoredGroup(const engine::Engine& engine,
-                         const MemberState& state) {
+bool AwaitsRestoredGroup(const engine::Engine& engine, const MemberState& state) {
   const Configuration& members = state.configurations.newest();
   return members.version == 0 && members.size() > 0 && WasRestored(engine);
 }
 
-bool WasRestored(const engine::Engine& engine) {
-  return !engine.ReadMeta(kRestoredMeta).empty();
-}
+bool WasRestored(const engine::Engine& engine) { return !engine.ReadMeta(kRestoredMeta).empty(); }
 
 std::vector<std::string> IdentityMeta() {
   return {std::string(kMetaName), kDroppedMeta, kRestoredMeta};

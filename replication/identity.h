@@ -21,7 +21,7 @@ inline constexpr char kUnnamed[] = "(private)";
 struct Identity {
   std::string group;
   std::string name;
-  std::string address = {};  // for a node that joins, and so has no `members`
+  std::string address = {};     // for a node that joins, and so has no `members`
   std::string moved_from = {};  // its former address, if it has moved
   bool may_move = false;        // the autopilot records new addresses
   std::string data_dir;         // for messages
@@ -48,12 +48,10 @@ absl::Status CheckStoredProtocol(const engine::MetaMap& meta);
 // that is alone may change its address, and take a name if it has none.
 // If the machine went down or the disk failed after the member had last written
 // unsynced data, the member is not formed.
-absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine,
-                                            const Identity& identity);
+absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine, const Identity& identity);
 
 // When a rollback window of that length ends, which began with the first start of this build.
-MonoTime RollbackUntil(const MemberState& state, absl::Duration window,
-                       const Clock& clock);
+MonoTime RollbackUntil(const MemberState& state, absl::Duration window, const Clock& clock);
 
 // Whether the member is the only node of its group, if its log ends at `last`.
 // Then it needs nobody to be master, and nobody depends on its address.
@@ -83,14 +81,12 @@ absl::StatusOr<MemberState> FromBackupLabels(const engine::MetaMap& labels);
 // The state of a node that starts from a backup. It is a new node, which has
 // acknowledged nothing, with the lineage, the history and the promise of the
 // data. It takes part like any node whose data may be behind.
-MemberState RestoredState(const MemberState& backed_up,
-                          const Identity& identity);
+MemberState RestoredState(const MemberState& backed_up, const Identity& identity);
 // What a restore writes for that state.
 engine::MetaMap RestoredMeta(const MemberState& state);
 // Whether the member was restored from a backup, and the group for which it was
 // restored has not formed yet.
-bool AwaitsRestoredGroup(const engine::Engine& engine,
-                         const MemberState& state);
+bool AwaitsRestoredGroup(const engine::Engine& engine, const MemberState& state);
 // Whether the data in `engine` have ever been restored from a backup.
 bool WasRestored(const engine::Engine& engine);
 // Named values that belong to a node and not to its data.

@@ -24,8 +24,7 @@ class Inbox {
  public:
   // Notifies `wakeup` of every event that is not data. `wakeup` must outlive the
   // inbox.
-  Inbox(size_t bytes_max, Signal& wakeup)
-      : bytes_max_(bytes_max), wakeup_(wakeup) {}
+  Inbox(size_t bytes_max, Signal& wakeup) : bytes_max_(bytes_max), wakeup_(wakeup) {}
 
   // Far more than a node's readers and sentinels ever have under way.
   static constexpr size_t kEventsMax = 20'000;

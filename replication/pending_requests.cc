@@ -29,11 +29,9 @@ Token PendingRequests::Add(PendingRequest request) {
 
 void PendingRequests::Refuse(const PendingRequest& request) {
   const bool stopped = inbox_.closed();
-  if (request.read)
-    request.read({stopped ? ReadOutcome::kNoMaster : ReadOutcome::kBusy});
-  const absl::Status why =
-      stopped ? absl::CancelledError("the node is being destroyed")
-              : absl::UnavailableError("too many questions wait");
+  if (request.read) request.read({stopped ? ReadOutcome::kNoMaster : ReadOutcome::kBusy});
+  const absl::Status why = stopped ? absl::CancelledError("the node is being destroyed")
+                                   : absl::UnavailableError("too many questions wait");
   if (request.change) request.change(why);
   if (request.check) request.check(why);
 }

@@ -33,12 +33,10 @@ constexpr absl::Duration kLockLookInterval = absl::Milliseconds(10);
 
 }  // namespace
 
-Replicator::Replicator(const Options& options, MemberState state,
-                       engine::Engine& engine, Transport& transport,
-                       const Clock& clock, Logger logger,
-                       std::function<void()> on_role,
-                       std::function<void()> on_log, DroppedOptions dropped,
-                       std::function<void(std::string_view)> on_attachment)
+Replicator::Replicator(const Options& options, MemberState state, engine::Engine& engine,
+                       Transport& transport, const Clock& clock, Logger logger,
+                       std::function<void()> on_role, std::function<void()> on_log,
+                       DroppedOptions dropped, std::function<void(std::string_view)> on_attachment)
     : patience_(options),
       engine_(engine),
       clock_(clock),
@@ -48,12 +46,10 @@ Replicator::Replicator(const Options& options, MemberState state,
       inbox_(kInboxBytes, engine.progress()),
       requests_(inbox_),
       links_(options, engine, transport, *this, clock, marks_),
-      publisher_(options, engine, links_, marks_, std::move(on_role),
-                 std::move(on_log)),
-      driver_(
-          options, std::move(state), nonce_,
-          /*seed=*/RandomFromSystem(), std::move(dropped),
-          {engine, clock, std::move(logger), links_, requests_, publisher_}),
+      publisher_(options, engine, links_, marks_, std::move(on_role), std::move(on_log)),
+      driver_(options, std::move(state), nonce_,
+              /*seed=*/RandomFromSystem(), std::move(dropped),
+              {engine, clock, std::move(logger), links_, requests_, publisher_}),
       loop_(engine, clock, inbox_, driver_, links_) {}
 
 Replicator::~Replicator() { Stop(); }
@@ -72,11 +68,10 @@ void Replicator::Stop() {
 }
 
 void Replicator::Patience::Set(const Options& options) {
-  healthy_ms = absl::ToInt64Milliseconds(
-      std::max(kThreadPatience, 5 * options.link_timeout));
+  healthy_ms = absl::ToInt64Milliseconds(std::max(kThreadPatience, 5 * options.link_timeout));
   locks_ms = absl::ToInt64Milliseconds(options.link_timeout);
-  isolation_ms = absl::ToInt64Milliseconds(
-      std::max(options.isolation_timeout, options.link_timeout));
+  isolation_ms =
+      absl::ToInt64Milliseconds(std::max(options.isolation_timeout, options.link_timeout));
   replicas_ms = absl::ToInt64Milliseconds(options.min_replicas_max_lag);
 }
 
@@ -91,8 +86,7 @@ void Replicator::SetOptions(const Options& options) {
 MemberView Replicator::view() const {
   MemberView view = snapshot().ViewAt(engine_.last_index());
   // Then the published view is old, and nothing else will say so.
-  if (loop_.watchdog().Missing(
-          clock_.Mono(), absl::Milliseconds(patience_.healthy_ms.load()))) {
+  if (loop_.watchdog().Missing(clock_.Mono(), absl::Milliseconds(patience_.healthy_ms.load()))) {
     view.healthy = false;
   }
   if (TransactionHangs(view)) view.healthy = false;
@@ -110,8 +104,7 @@ bool Replicator::TransactionHangs(const MemberView& view) const {
     MutexLock lock(locks_mu_);
     const MonoTime now = clock_.Mono();
     if (now - locks_.looked_at() >= kLockLookInterval) {
-      found = locks_.Look(now, bodies.List(),
-                          absl::Milliseconds(patience_.locks_ms.load()));
+      found = locks_.Look(now, bodies.List(), absl::Milliseconds(patience_.locks_ms.load()));
     }
     // Before anybody learns of it, and replaces this master.
     for (const uint64_t id : found) bodies.Revoke(id);
@@ -119,28 +112,24 @@ bool Replicator::TransactionHangs(const MemberView& view) const {
   }
   if (!found.empty()) {
     LogMessage(logger_, LogSeverity::kWarning,
-               "a transaction or a script does not end, and keeps keys locked. "
-               "This node counts as down until it ends; if it never does, "
-               "restart the process");
+               "a transaction or a script does not end, and keeps keys locked. This node counts as "
+               "down until it ends; if it never does, restart the process");
   }
   return hangs;
 }
 
-void Replicator::Fence(const FenceRequest& request,
-                       std::function<void(FenceReply)> answer) {
+void Replicator::Fence(const FenceRequest& request, std::function<void(FenceReply)> answer) {
   last_fence_ = request.epoch.number;
   // A failover needs a successor with the longest log among those that have
   // promised. That may be this member's alone, so it must not be one of them.
   auto unless_hanging = [this, answer = std::move(answer)](FenceReply reply) {
-    if (TransactionHangs(reply.view))
-      reply.promised = reply.view.healthy = false;
+    if (TransactionHangs(reply.view)) reply.promised = reply.view.healthy = false;
     answer(std::move(reply));
   };
   requests_.Submit<FenceAsked>({.fence = std::move(unless_hanging)}, request);
 }
 
-void Replicator::Promote(const PromoteRequest& request,
-                         std::function<void(PromoteReply)> answer) {
+void Replicator::Promote(const PromoteRequest& request, std::function<void(PromoteReply)> answer) {
   requests_.Submit<PromoteAsked>({.promote = std::move(answer)}, request);
 }
 
@@ -149,17 +138,14 @@ void Replicator::ReplicaOf(const ReplicaOfRequest& request,
   requests_.Submit<ReplicaOfAsked>({.replica_of = std::move(answer)}, request);
 }
 
-LinkId Replicator::OnAccepted(std::shared_ptr<Link> link) {
-  return links_.Accept(std::move(link));
-}
+LinkId Replicator::OnAccepted(std::shared_ptr<Link> link) { return links_.Accept(std::move(link)); }
 
 void Replicator::OnMessage(LinkId link, Message message) {
   const size_t bytes = DataBytes(message);
   std::optional<ReplicaAck> ack;
   if (const auto* is_ack = std::get_if<ReplicaAck>(&message)) ack = *is_ack;
   std::string attachment;
-  if (auto* records = std::get_if<Records>(&message))
-    attachment.swap(records->attachment);
+  if (auto* records = std::get_if<Records>(&message)) attachment.swap(records->attachment);
   inbox_.PutData(ToEvent(link, std::move(message), engine_, snapshot()), bytes);
   loop_.TakeTurn();
   // After TakeTurn has woken the waiting writers: they may have more to send.
@@ -192,8 +178,7 @@ bool Replicator::isolated() const {
 
 // No replica was heard from since the last beat.
 void Replicator::DiscountIfHanging(WriteTerms& terms) const {
-  if (loop_.watchdog().Silence(clock_.Mono()) <=
-      absl::Milliseconds(patience_.replicas_ms.load()))
+  if (loop_.watchdog().Silence(clock_.Mono()) <= absl::Milliseconds(patience_.replicas_ms.load()))
     return;
   terms.good_replicas = 0;
   terms.lacks_replicas = true;
@@ -222,18 +207,15 @@ Token Replicator::AskRead(MonoTime deadline, ReadAnswered answer) {
   return requests_.Submit<ReadAsked>({.read = std::move(answer)}, deadline);
 }
 
-Token Replicator::AskCommit(const Epoch& epoch, uint64_t index,
-                            MonoTime deadline, ReadAnswered answer) {
-  engine_.WakeOnPersisted(
-      index);  // the only voter's commit waits for nothing else
-  return requests_.Submit<CommitAsked>({.read = std::move(answer)}, epoch,
-                                       index, deadline);
+Token Replicator::AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline,
+                            ReadAnswered answer) {
+  engine_.WakeOnPersisted(index);  // the only voter's commit waits for nothing else
+  return requests_.Submit<CommitAsked>({.read = std::move(answer)}, epoch, index, deadline);
 }
 
-Token Replicator::AskRecord(const Position& record, MonoTime deadline,
-                            ReadAnswered answer) {
-  return requests_.Submit<RecordAsked>({.read = std::move(answer)},
-                                       record.epoch, record.index, deadline);
+Token Replicator::AskRecord(const Position& record, MonoTime deadline, ReadAnswered answer) {
+  return requests_.Submit<RecordAsked>({.read = std::move(answer)}, record.epoch, record.index,
+                                       deadline);
 }
 
 // A switch is part of one turn, so any later turn may answer. Every log has the
@@ -242,11 +224,9 @@ Token Replicator::AskSwitched(MonoTime deadline, ReadAnswered answer) {
   return AskRecord(Position{}, deadline, std::move(answer));
 }
 
-void Replicator::ChangeMembers(
-    const ChangeRequest& request, MonoTime deadline,
-    std::function<void(const absl::Status&)> answer) {
-  requests_.Submit<ChangeAsked>({.change = std::move(answer)}, request,
-                                deadline);
+void Replicator::ChangeMembers(const ChangeRequest& request, MonoTime deadline,
+                               std::function<void(const absl::Status&)> answer) {
+  requests_.Submit<ChangeAsked>({.change = std::move(answer)}, request, deadline);
 }
 
 }  // namespace vigil::replication

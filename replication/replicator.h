@@ -60,9 +60,8 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // to writes that the group does not have. `on_attachment` gets what the master has sent with
   // SendLogTo(), on a thread of the transport, outside a turn; it may call back in.
   Replicator(const Options& options, MemberState state, engine::Engine& engine,
-             Transport& transport, const Clock& clock, Logger logger,
-             std::function<void()> on_role, std::function<void()> on_log = {},
-             DroppedOptions dropped = {},
+             Transport& transport, const Clock& clock, Logger logger, std::function<void()> on_role,
+             std::function<void()> on_log = {}, DroppedOptions dropped = {},
              std::function<void(std::string_view)> on_attachment = {});
   ~Replicator() override;
 
@@ -82,15 +81,11 @@ class Replicator final : public MemberPort, public LinkAcceptor {
 
   // --- MemberPort
   MemberView view() const override;
-  void Fence(const FenceRequest& request,
-             std::function<void(FenceReply)> answer) override;
-  void Promote(const PromoteRequest& request,
-               std::function<void(PromoteReply)> answer) override;
+  void Fence(const FenceRequest& request, std::function<void(FenceReply)> answer) override;
+  void Promote(const PromoteRequest& request, std::function<void(PromoteReply)> answer) override;
   void ReplicaOf(const ReplicaOfRequest& request,
                  std::function<void(ReplicaOfReply)> answer) override;
-  void Drain(const DrainRequest& request) override {
-    inbox_.Put(DrainAsked{request});
-  }
+  void Drain(const DrainRequest& request) override { inbox_.Put(DrainAsked{request}); }
   // Does not wait. The view has a new identity when the node has detached.
   void Detach() { inbox_.Put(DetachAsked{}); }
   // Every later view says so. Returns whether it is a change.
@@ -180,11 +175,9 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // call.
   Token AskRead(MonoTime deadline, ReadAnswered answer);
   // Answered when the log up to `index` is committed in `epoch`.
-  Token AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline,
-                  ReadAnswered answer);
+  Token AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline, ReadAnswered answer);
   // Answered when the log has this record.
-  Token AskRecord(const Position& record, MonoTime deadline,
-                  ReadAnswered answer);
+  Token AskRecord(const Position& record, MonoTime deadline, ReadAnswered answer);
   // Answered when the switch that is under way has ended (switches()).
   Token AskSwitched(MonoTime deadline, ReadAnswered answer);
   void GiveUpRead(Token token) { requests_.GiveUpRead(token); }

@@ -32,8 +32,7 @@ class SelfPromotion {
     // Always a new epoch: the promised one may have had records that are lost.
     under_way_ = {view.promise.number + 1, view.id};
     member_.Fence({under_way_}, [&member = member_](const FenceReply& reply) {
-      if (reply.promised)
-        member.Promote(PromotionOf(reply.view), [](const PromoteReply&) {});
+      if (reply.promised) member.Promote(PromotionOf(reply.view), [](const PromoteReply&) {});
     });
   }
 
@@ -43,9 +42,8 @@ class SelfPromotion {
             .position = fenced.position,
             .nonce = fenced.nonce,
             .all_members = true,
-            .configuration = {
-                .version = std::max<uint64_t>(fenced.configuration.version, 1),
-                .members = {{fenced.name, fenced.address, fenced.id}}}};
+            .configuration = {.version = std::max<uint64_t>(fenced.configuration.version, 1),
+                              .members = {{fenced.name, fenced.address, fenced.id}}}};
   }
 
   MemberPort& member_;

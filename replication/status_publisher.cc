@@ -10,15 +10,12 @@ namespace vigil::replication {
 namespace {
 
 // ReplicatorStatus::replicas.
-std::vector<std::pair<Member, ReplicaProgress>> ReplicasOf(
-    const ReplicationCore& core) {
+std::vector<std::pair<Member, ReplicaProgress>> ReplicasOf(const ReplicationCore& core) {
   std::vector<std::pair<Member, ReplicaProgress>> replicas;
   if (const MasterCore* master = core.master()) {
     std::map<NodeId, Member> names;
-    for (const auto& [link, replica] : core.replica_links())
-      names[replica.id] = replica;
-    for (const Member& member : core.configuration().everybody())
-      names[member.id] = member;
+    for (const auto& [link, replica] : core.replica_links()) names[replica.id] = replica;
+    for (const Member& member : core.configuration().everybody()) names[member.id] = member;
     for (const auto& [id, progress] : master->replicas()) {
       if (names.contains(id)) replicas.emplace_back(names[id], progress);
     }
@@ -30,10 +27,8 @@ std::vector<std::pair<Member, ReplicaProgress>> ReplicasOf(
 
 }  // namespace
 
-StatusPublisher::StatusPublisher(const Options& options,
-                                 const engine::Engine& engine, Links& links,
-                                 FeedMarks& marks,
-                                 std::function<void()> on_role,
+StatusPublisher::StatusPublisher(const Options& options, const engine::Engine& engine, Links& links,
+                                 FeedMarks& marks, std::function<void()> on_role,
                                  std::function<void()> on_log)
     : address_(options.address),
       engine_(engine),
@@ -47,15 +42,13 @@ StatusPublisher::StatusPublisher(const Options& options,
 void StatusPublisher::PublishCommit(const ReplicationCore& core) {
   marks_.master_last = core.replica().master_last();
   const MasterCore* master = core.master();
-  const CommitPoint now = master != nullptr
-                              ? master->commit_point()
-                              : CommitPoint{.index = core.commit()};
+  const CommitPoint now =
+      master != nullptr ? master->commit_point() : CommitPoint{.index = core.commit()};
   // A new epoch voids what writers asked for. Reset that before the epoch is
   // published: writers that see it ask again.
   if (now.epoch != snapshot_.commit_point().epoch) waiters_.ForgetWanted();
   if (master != nullptr) snapshot_.SetInterim(core.is_interim());
-  const CommitPoint before =
-      snapshot_.SetCommitPoint(now, master, core.followed());
+  const CommitPoint before = snapshot_.SetCommitPoint(now, master, core.followed());
   if (master != nullptr) RankLinks(core);
   if (now == before) return;
   marks_.commit = now.index;
@@ -92,19 +85,16 @@ void StatusPublisher::EndEpoch() {
   waiters_.moved().Notify();
 }
 
-void StatusPublisher::PublishStatus(const ReplicationCore& core,
-                                    const DroppedCounters& dropped) {
+void StatusPublisher::PublishStatus(const ReplicationCore& core, const DroppedCounters& dropped) {
   if (UpdateStatus(core, dropped)) on_role_();
 }
 
 // Returns whether on_role_ must be called.
-bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
-                                   const DroppedCounters& dropped) {
+bool StatusPublisher::UpdateStatus(const ReplicationCore& core, const DroppedCounters& dropped) {
   const ReplicaCore& replica = core.replica();
   ReplicatorStatus status{
       .view = core.ViewAt(engine_.last_index()),
-      .master_address =
-          core.is_master() ? address_ : replica.master().master_address,
+      .master_address = core.is_master() ? address_ : replica.master().master_address,
       .settled_master = core.is_settled_master(),
       .isolated = core.is_isolated(),
       .stalled = core.is_stalled(),
@@ -130,15 +120,13 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core,
   if (!core.is_master() || core.is_interim())
     status.view.application_healthy &= engine_.shortage().ok();
   // A node that observes through a replica is never formed, so nothing else notes this.
-  if (status.view.caught_up && !status.view.relay.empty())
-    snapshot_.NoteCaughtUp();
+  if (status.view.caught_up && !status.view.relay.empty()) snapshot_.NoteCaughtUp();
   reported_settled_ = status.settled_master;
   // If the disk has failed in the switch of a sync, the core has the history of a log that never
   // arrived. The history that was published last is that of the log which subscribers read.
   const bool has_failed = !core.is_master() && !status.view.healthy;
   const StatusSnapshot::Changes changes = snapshot_.SetStatus(
-      std::move(status), role_reason_,
-      has_failed ? snapshot_.history() : core.state().history);
+      std::move(status), role_reason_, has_failed ? snapshot_.history() : core.state().history);
   if (changes.log) NotifyLog();
   return changes.role || changes.check;
 }

@@ -28,9 +28,8 @@ namespace vigil::replication {
 class StatusPublisher {
  public:
   // `on_role`, `on_log`: as for Replicator.
-  StatusPublisher(const Options& options, const engine::Engine& engine,
-                  Links& links, FeedMarks& marks, std::function<void()> on_role,
-                  std::function<void()> on_log);
+  StatusPublisher(const Options& options, const engine::Engine& engine, Links& links,
+                  FeedMarks& marks, std::function<void()> on_role, std::function<void()> on_log);
 
   StatusSnapshot& snapshot() { return snapshot_; }
   const StatusSnapshot& snapshot() const { return snapshot_; }
@@ -42,8 +41,7 @@ class StatusPublisher {
   // Cheap: for every step.
   void PublishCommit(const ReplicationCore& core);
   // Copies the configuration: not for every acknowledgement.
-  void PublishStatus(const ReplicationCore& core,
-                     const DroppedCounters& dropped);
+  void PublishStatus(const ReplicationCore& core, const DroppedCounters& dropped);
   // A master settles in a step without actions, which must be published, too.
   bool SettledChanged(const ReplicationCore& core) const {
     return core.is_settled_master() != reported_settled_;
@@ -61,8 +59,7 @@ class StatusPublisher {
 
  private:
   void RankLinks(const ReplicationCore& core);
-  bool UpdateStatus(const ReplicationCore& core,
-                    const DroppedCounters& dropped);
+  bool UpdateStatus(const ReplicationCore& core, const DroppedCounters& dropped);
 
   const std::string address_;
   const engine::Engine& engine_;

@@ -7,10 +7,9 @@ namespace {
 
 auto Noticeable(const ReplicatorStatus& s) {
   const MemberView& v = s.view;
-  return std::tie(v.role, v.epoch, v.master, v.linked, v.promise, v.lineage,
-                  v.formed, v.exact, v.healthy, v.old_copy, v.history_epoch,
-                  v.configuration, s.settled_master, s.isolated, s.refusal,
-                  v.interim, v.preferred, v.drain, v.observer, v.damaged,
+  return std::tie(v.role, v.epoch, v.master, v.linked, v.promise, v.lineage, v.formed, v.exact,
+                  v.healthy, v.old_copy, v.history_epoch, v.configuration, s.settled_master,
+                  s.isolated, s.refusal, v.interim, v.preferred, v.drain, v.observer, v.damaged,
                   v.caught_up, s.stalled);
 }
 
@@ -55,11 +54,10 @@ LogFacts StatusSnapshot::log_facts() const {
   // only together with the history of the new log. A resumed full sync changes
   // the generation, too: until then the old log could be read.
   const ReplicaCounters& syncs = status_.counters;
-  return {
-      .generation = syncs.full_syncs + syncs.resumed_full_syncs + syncs.rewinds,
-      .replacing = status_.syncing,
-      .history = history_,
-      .commit = commit_point_.index};
+  return {.generation = syncs.full_syncs + syncs.resumed_full_syncs + syncs.rewinds,
+          .replacing = status_.syncing,
+          .history = history_,
+          .commit = commit_point_.index};
 }
 
 [[gnu::noinline]] void StatusSnapshot::AwaitTerms(WriteTerms& terms) const {
@@ -68,15 +66,14 @@ LogFacts StatusSnapshot::log_facts() const {
 }
 
 void StatusSnapshot::StoreTerms() {
-  terms_.Store(
-      {.epoch = interim_ ? Epoch{} : commit_point_.epoch,
-       .unreplicated = unreplicated_,
-       .good_replicas = status_.good_replicas,
-       .replicas_needed = replicas_needed_,
-       .lacks_replicas = status_.replicas_needed == replicas_needed_
-                             ? status_.lacks_replicas
-                             : status_.good_replicas < replicas_needed_,
-       .strict = status_.strict});
+  terms_.Store({.epoch = interim_ ? Epoch{} : commit_point_.epoch,
+                .unreplicated = unreplicated_,
+                .good_replicas = status_.good_replicas,
+                .replicas_needed = replicas_needed_,
+                .lacks_replicas = status_.replicas_needed == replicas_needed_
+                                      ? status_.lacks_replicas
+                                      : status_.good_replicas < replicas_needed_,
+                .strict = status_.strict});
 }
 
 void StatusSnapshot::SetReplicasNeeded(int replicas) {
@@ -100,8 +97,7 @@ FollowedLog StatusSnapshot::followed() const {
   return followed_;
 }
 
-CommitPoint StatusSnapshot::SetCommitPoint(const CommitPoint& now,
-                                           const MasterCore* master,
+CommitPoint StatusSnapshot::SetCommitPoint(const CommitPoint& now, const MasterCore* master,
                                            const FollowedLog& followed) {
   MutexLock lock(mu_);
   followed_ = followed;

@@ -65,9 +65,7 @@ struct WriteTerms {
 
 class StatusSnapshot {
  public:
-  explicit StatusSnapshot(int replicas_needed) {
-    SetReplicasNeeded(replicas_needed);
-  }
+  explicit StatusSnapshot(int replicas_needed) { SetReplicasNeeded(replicas_needed); }
 
   // --- Any thread.
   // As of the last step, but with the position of a log that ends at
@@ -115,14 +113,13 @@ class StatusSnapshot {
     if (as_of.ns > fresh_as_of_ns_) fresh_as_of_ns_ = as_of.ns;
   }
   struct Changes {
-    bool role = false;  // a subscriber to the role, or a sentinel, would notice
-    bool log = false;   // log_facts() has changed
+    bool role = false;   // a subscriber to the role, or a sentinel, would notice
+    bool log = false;    // log_facts() has changed
     bool check = false;  // other copies differ, or this one is repaired
   };
   // `reason` is kept until the role changes again. Without a change of role it
   // is ignored.
-  Changes SetStatus(ReplicatorStatus status, const std::string& reason,
-                    const History& history);
+  Changes SetStatus(ReplicatorStatus status, const std::string& reason, const History& history);
 
  private:
   void AwaitTerms(WriteTerms& terms) const;

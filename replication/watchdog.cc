@@ -8,27 +8,22 @@ namespace vigil::replication {
 bool Watchdog::Missing(MonoTime now, absl::Duration patience) {
   MutexLock lock(mu_);
   const int64_t beat_ns = beat_ns_;
-  if (beat_ns != seen_ns_ || now.ns < beat_ns ||
-      now - looked_at_ > patience / 2)
-    since_ = now;
+  if (beat_ns != seen_ns_ || now.ns < beat_ns || now - looked_at_ > patience / 2) since_ = now;
   seen_ns_ = beat_ns;
   looked_at_ = now;
   return now - since_ > patience;
 }
 
-bool DiskWatchdog::Hangs(MonoTime now, uint64_t held, bool awaited,
-                         absl::Duration patience) {
+bool DiskWatchdog::Hangs(MonoTime now, uint64_t held, bool awaited, absl::Duration patience) {
   if (std::exchange(held_, held) != held || !awaited) moved_at_ = now;
   const absl::Duration passed = now - std::exchange(looked_at_, now);
   overdue_ += now - moved_at_ > kOverdueAfter ? passed : -passed;
   // The margin keeps the answer the same from the end of one slow write until the next is overdue.
-  overdue_ =
-      std::clamp(overdue_, absl::ZeroDuration(), patience + 2 * kOverdueAfter);
+  overdue_ = std::clamp(overdue_, absl::ZeroDuration(), patience + 2 * kOverdueAfter);
   return overdue_ > patience;
 }
 
-std::vector<uint64_t> LockWatchdog::Look(MonoTime now,
-                                         const std::vector<LockHolder>& holders,
+std::vector<uint64_t> LockWatchdog::Look(MonoTime now, const std::vector<LockHolder>& holders,
                                          absl::Duration patience) {
   const absl::Duration passed = std::min(now - looked_at_, patience / 2);
   looked_at_ = now;
@@ -39,8 +34,7 @@ std::vector<uint64_t> LockWatchdog::Look(MonoTime now,
     const auto earlier = before.find(holder.id);
     if (earlier == before.end()) continue;
     seen = {earlier->second.time + passed, earlier->second.hangs};
-    if (seen.time > holder.busy_after + patience &&
-        !std::exchange(seen.hangs, true)) {
+    if (seen.time > holder.busy_after + patience && !std::exchange(seen.hangs, true)) {
       found.push_back(holder.id);
     }
   }
@@ -48,8 +42,7 @@ std::vector<uint64_t> LockWatchdog::Look(MonoTime now,
 }
 
 bool LockWatchdog::hangs() const {
-  return std::ranges::any_of(
-      seen_, [](const auto& each) { return each.second.hangs; });
+  return std::ranges::any_of(seen_, [](const auto& each) { return each.second.hangs; });
 }
 
 }  // namespace vigil::replication

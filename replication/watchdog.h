@@ -25,9 +25,7 @@ class Watchdog {
 
   // Time since the last beat. It is also long after the whole process stood
   // still.
-  absl::Duration Silence(MonoTime now) const {
-    return now - MonoTime{beat_ns_};
-  }
+  absl::Duration Silence(MonoTime now) const { return now - MonoTime{beat_ns_}; }
 
   // Called by others, at intervals well below `patience`. Returns true if there
   // was no beat for `patience`. A longer interval means that the whole process
@@ -57,8 +55,7 @@ class DiskWatchdog {
 
   // Call this regularly. `held`: the last record that the disk has. `awaited`: it should have more
   // by now. Returns whether the bucket holds more than `patience`.
-  bool Hangs(MonoTime now, uint64_t held, bool awaited,
-             absl::Duration patience);
+  bool Hangs(MonoTime now, uint64_t held, bool awaited, absl::Duration patience);
 
  private:
   uint64_t held_ = 0;
@@ -82,8 +79,7 @@ class LockWatchdog {
   // Call this at intervals of at most half of `patience`. A longer one counts as
   // no more than that: the whole process has stood still, and the holders with it.
   // Returns the ids of those that hang, each once.
-  std::vector<uint64_t> Look(MonoTime now,
-                             const std::vector<LockHolder>& holders,
+  std::vector<uint64_t> Look(MonoTime now, const std::vector<LockHolder>& holders,
                              absl::Duration patience);
 
   // Whether one that hangs was still there at the last look.

@@ -20,23 +20,19 @@ bool IsLoopback(const std::string& address) {
 bool Discovery::KnowsNobody() const {
   return topology_.seeking() ||
          (topology_.joins() &&
-          std::ranges::count_if(topology_.instances(), &Instance::reachable) <=
-              1);
+          std::ranges::count_if(topology_.instances(), &Instance::reachable) <= 1);
 }
 
 bool Discovery::IsChained() const {
-  if (options_.upstream.empty() || upstream_was_master_ || is_watched_)
-    return false;
+  if (options_.upstream.empty() || upstream_was_master_ || is_watched_) return false;
   const auto& own = topology_.own().view;
   return !(own && own->configuration.Names(own->id)) &&
-         std::ranges::count(topology_.configuration().everybody(),
-                            options_.name, &replication::Member::name) == 0;
+         std::ranges::count(topology_.configuration().everybody(), options_.name,
+                            &replication::Member::name) == 0;
 }
 
-std::optional<replication::ReplicaOfRequest> Discovery::ThroughUpstream()
-    const {
-  const replication::Member* const master =
-      upstream_.configuration.Find(upstream_.master);
+std::optional<replication::ReplicaOfRequest> Discovery::ThroughUpstream() const {
+  const replication::Member* const master = upstream_.configuration.Find(upstream_.master);
   if (!upstream_.linked || master == nullptr) return std::nullopt;
   return replication::ReplicaOfRequest{.epoch = upstream_.epoch,
                                        .master_name = master->name,
@@ -50,12 +46,10 @@ std::set<std::string> Discovery::Seeds() const {
   if (IsChained()) return {options_.upstream};
   // After a takeover there may be another side, which knows none of these members.
   const replication::Configuration& members = topology_.configuration();
-  const bool is_remnant =
-      topology_.allows_takeovers() && members.recovery && members.size() < 3;
-  const bool searches = options_.members_move &&
-                        (topology_.StandingMaster() == nullptr || is_remnant);
-  if (!searches && !KnowsNobody() && topology_.StandingMaster() != nullptr)
-    return {};
+  const bool is_remnant = topology_.allows_takeovers() && members.recovery && members.size() < 3;
+  const bool searches =
+      options_.members_move && (topology_.StandingMaster() == nullptr || is_remnant);
+  if (!searches && !KnowsNobody() && topology_.StandingMaster() != nullptr) return {};
   std::set<std::string> seeds(options_.join.begin(), options_.join.end());
   // The pings say all that those would. A large group that has lost its master needs no more load.
   if (!searches && !KnowsNobody()) {
@@ -71,14 +65,11 @@ std::set<std::string> Discovery::Seeds() const {
 
 Instance* Discovery::FindMissing(const std::string& name, NodeId id) const {
   Instance* const instance = topology_.Find(name);
-  if (!options_.members_move || instance == nullptr || instance->own)
-    return nullptr;
+  if (!options_.members_move || instance == nullptr || instance->own) return nullptr;
   // Before the members are recorded, a name is all that there is.
-  if (topology_.configuration().version == 0)
-    return instance->sdown ? instance : nullptr;
+  if (topology_.configuration().version == 0) return instance->sdown ? instance : nullptr;
   if (!topology_.IsRecorded(id)) return nullptr;
-  const bool is_another =
-      instance->view && !topology_.IsRecorded(instance->view->id);
+  const bool is_another = instance->view && !topology_.IsRecorded(instance->view->id);
   return instance->sdown || is_another ? instance : nullptr;
 }
 
@@ -88,20 +79,17 @@ void Discovery::ChooseRoutes(MonoTime now) {
   std::erase_if(found_, [&](const auto& each) {
     const auto& [name, found] = each;
     Instance* const peer = topology_.Find(name);
-    if (peer == nullptr)
-      return !topology_.seeking() && found.round < topology_.newest_ping();
-    if (peer->own || peer->address != found.announced || !peer->route.empty())
-      return true;
+    if (peer == nullptr) return !topology_.seeking() && found.round < topology_.newest_ping();
+    if (peer->own || peer->address != found.announced || !peer->route.empty()) return true;
     if (!IsLoopback(found.seed) || IsLoopback(found.announced)) {
       if (peer->ping.answered > found.round) return true;
       if (peer->ping.settled <= found.round) return false;
     }
     peer->route = found.seed;
     peer->ping.due = now;
-    outbox_.Announce(
-        event_names::kRoute,
-        absl::StrCat(topology_.Describe(*peer), " is dialled at ", found.seed,
-                     ", not at the address that it announces"));
+    outbox_.Announce(event_names::kRoute,
+                     absl::StrCat(topology_.Describe(*peer), " is dialled at ", found.seed,
+                                  ", not at the address that it announces"));
     return true;
   });
 }
@@ -112,25 +100,20 @@ void Discovery::SendProbes(const Ping& ping, MonoTime now) {
   const auto probe = [&](const std::string& address, bool all_listed) {
     if (address == topology_.own().address) return;
     due_ = now + options_.ping_period();
-    outbox_.AskAt(ProbeOf(address), address, 0, ping, options_.ping_timeout(),
-                  all_listed);
+    outbox_.AskAt(ProbeOf(address), address, 0, ping, options_.ping_timeout(), all_listed);
   };
   for (const std::string& seed : Seeds()) probe(seed, options_.members_move);
   for (const Instance& peer : topology_.instances()) {
     // One who refuses there may be another member, which has moved.
     const bool is_taken = options_.members_move && !peer.refusal.empty();
-    if (peer.sdown && (!peer.route.empty() || is_taken))
-      probe(peer.address, false);
+    if (peer.sdown && (!peer.route.empty() || is_taken)) probe(peer.address, false);
   }
   if (!options_.members_move) return;
-  for (const auto& [name, address] : std::exchange(claimed_, {}))
-    probe(address, false);
+  for (const auto& [name, address] : std::exchange(claimed_, {})) probe(address, false);
   // A member may have moved on from where it was found, and the master has recorded that.
-  for (const replication::Member& member :
-       topology_.configuration().everybody()) {
+  for (const replication::Member& member : topology_.configuration().everybody()) {
     const Instance* const missing = FindMissing(member.name, member.id);
-    if (missing != nullptr && missing->address != member.address)
-      probe(member.address, false);
+    if (missing != nullptr && missing->address != member.address) probe(member.address, false);
   }
 }
 
@@ -142,19 +125,17 @@ void Discovery::OnPing(const Question& question) {
     claimed_[question.from] = address;
 }
 
-void Discovery::OnAnswer(const std::string& probe,
-                         const replication::MemberView& view, MonoTime now) {
+void Discovery::OnAnswer(const std::string& probe, const replication::MemberView& view,
+                         MonoTime now) {
   failure_.clear();
   const std::string dialled = probe.substr(1);
-  if (dialled == options_.initial_master)
-    topology_.SetInitialMasterAddress(view.address);
+  if (dialled == options_.initial_master) topology_.SetInitialMasterAddress(view.address);
   if (dialled == options_.upstream) {
     upstream_ = topology_.IsOurs(view) ? view : replication::MemberView{};
     upstream_was_master_ |= upstream_.role == replication::Role::kMaster;
   }
   if (dialled != view.address) {
-    found_.try_emplace(view.name,
-                       Found{dialled, view.address, topology_.newest_ping()});
+    found_.try_emplace(view.name, Found{dialled, view.address, topology_.newest_ping()});
   } else if (Instance* peer = topology_.Find(view.name); peer && peer->sdown) {
     peer->route.clear();
   }
@@ -164,8 +145,7 @@ void Discovery::OnAnswer(const std::string& probe,
       !(relay->reachable() && relay->view->linked))
     relay->ping.due = now;
   // A node that has been away for long may know none of the present members.
-  const bool is_news = options_.members_move &&
-                       !topology_.IsRecorded(view.id) &&
+  const bool is_news = options_.members_move && !topology_.IsRecorded(view.id) &&
                        view.configuration.Find(view.id) != nullptr;
   if (KnowsNobody() || is_news) topology_.Adopt(view);
   Instance* const missing = FindMissing(view.name, view.id);
@@ -182,12 +162,10 @@ void Discovery::OnFailure(const AskFailed& failed) {
   const bool refuses = failed.failure == Failure::kUnwelcome;
   const std::string text =
       refuses ? failed.why
-              : failed.to.substr(1) +
-                    ", which this node was told to join, does not answer";
+              : failed.to.substr(1) + ", which this node was told to join, does not answer";
   if (std::exchange(refusals_[failed.to], text) != text)
-    outbox_.Announce(
-        refuses ? event_names::kPeerRefused : event_names::kUnreachable,
-        refuses ? text : absl::StrCat(text, ": ", failed.why));
+    outbox_.Announce(refuses ? event_names::kPeerRefused : event_names::kUnreachable,
+                     refuses ? text : absl::StrCat(text, ": ", failed.why));
 }
 
 }  // namespace vigil::sentinel

@@ -36,16 +36,13 @@ class Discovery {
   // Whether an Ask to this name was one of SendProbes().
   static bool IsProbe(const std::string& to) { return to.starts_with(kProbe); }
 
-  static std::string ProbeOf(const std::string& address) {
-    return kProbe + address;
-  }
+  static std::string ProbeOf(const std::string& address) { return kProbe + address; }
 
   // Sends `ping` to the addresses that are worth a try, once a ping period.
   void SendProbes(const Ping& ping, MonoTime now);
   void OnPing(const Question& question);
   // The outcomes of a probe.
-  void OnAnswer(const std::string& probe, const replication::MemberView& view,
-                MonoTime now);
+  void OnAnswer(const std::string& probe, const replication::MemberView& view, MonoTime now);
   void OnFailure(const AskFailed& failed);
 
   // See Options::upstream. A node is also chained while its upstream has not answered.

@@ -25,8 +25,7 @@ namespace vigil::sentinel {
 class EventQueue {
  public:
   // `on_put` is called under the queue's lock, and not after Close().
-  explicit EventQueue(std::function<void()> on_put = {})
-      : on_put_(std::move(on_put)) {}
+  explicit EventQueue(std::function<void()> on_put = {}) : on_put_(std::move(on_put)) {}
 
   void Put(Event event) {
     MutexLock lock(mu_);
@@ -82,22 +81,20 @@ class EventQueue {
 };
 
 // Asks a peer, and puts the outcome into `queue`.
-inline void Send(const Ask& ask, Transport& transport,
-                 const std::shared_ptr<EventQueue>& queue) {
-  transport.Ask(
-      ask.address, ask.question, ask.timeout,
-      [queue, to = ask.to, round = ask.round,
-       topic = TopicOf(ask.question.body)](AskResult result) {
-        if (result.answer.ok() && TopicOf(*result.answer) == topic) {
-          queue->Put(Answered{to, round, *std::move(result.answer)});
-          return;
-        }
-        std::string why = result.answer.ok()
-                              ? "it answered another question"
-                              : std::string(result.answer.status().message());
-        queue->Put(AskFailed{to, topic, round, result.failure, std::move(why),
-                             engine::ReasonIn(result.answer.status())});
-      });
+inline void Send(const Ask& ask, Transport& transport, const std::shared_ptr<EventQueue>& queue) {
+  transport.Ask(ask.address, ask.question, ask.timeout,
+                [queue, to = ask.to, round = ask.round,
+                 topic = TopicOf(ask.question.body)](AskResult result) {
+                  if (result.answer.ok() && TopicOf(*result.answer) == topic) {
+                    queue->Put(Answered{to, round, *std::move(result.answer)});
+                    return;
+                  }
+                  std::string why = result.answer.ok()
+                                        ? "it answered another question"
+                                        : std::string(result.answer.status().message());
+                  queue->Put(AskFailed{to, topic, round, result.failure, std::move(why),
+                                       engine::ReasonIn(result.answer.status())});
+                });
 }
 
 }  // namespace vigil::sentinel

@@ -11,8 +11,7 @@ namespace vigil::sentinel {
 using replication::MemberView;
 using replication::Role;
 
-void Gossip::SendPings(const Opinion& opinion,
-                       const std::optional<HandoverRequest>& handover,
+void Gossip::SendPings(const Opinion& opinion, const std::optional<HandoverRequest>& handover,
                        const std::string& claimed_by, MonoTime now) {
   if (std::exchange(last_sent_, opinion) != opinion) OnNewOpinion(now);
   const std::string address = options_.members_move ? options_.address : "";
@@ -23,29 +22,26 @@ void Gossip::SendPings(const Opinion& opinion,
     // What this node has to tell does not wait for a turn.
     const bool watched = topology_.Watches(peer) || !claimed_by.empty() ||
                          ((handover || awaited) && topology_.IsNamed(peer));
-    const bool owes_answer = !peer.sdown && peer.ping.sent > 0 &&
-                             peer.detector.quiet_since() <= peer.ping.sent_at;
+    const bool owes_answer =
+        !peer.sdown && peer.ping.sent > 0 && peer.detector.quiet_since() <= peer.ping.sent_at;
     if (!watched && !owes_answer && !peer.sdown) peer.detector.Excuse(now);
     const bool failed = owes_answer && peer.ping.settled >= peer.ping.sent;
-    const bool repeats = (watched || failed) &&
-                         now >= peer.ping.sent_at + options_.ping_period();
+    const bool repeats = (watched || failed) && now >= peer.ping.sent_at + options_.ping_period();
     if (now < peer.ping.due && !repeats) continue;
-    peer.ping.due =
-        watched ? now + options_.ping_period() : MonoTime::InfiniteFuture();
+    peer.ping.due = watched ? now + options_.ping_period() : MonoTime::InfiniteFuture();
     peer.ping.sent_at = now;
     peer.ping.sent = topology_.NextPing();
-    outbox_.AskFor(
-        peer, peer.ping.sent,
-        Ping{.epoch = election_.voter().epoch(),
-             .opinion = opinion,
-             .introduction = topology_.IntroductionFor(peer, recovers_),
-             .awaited = awaited,
-             .handover = handover,
-             .reported = last_failover_.report.epoch,
-             .founders = topology_.founders(),
-             .address = address,
-             .claimed_by = claimed_by},
-        options_.ping_timeout());
+    outbox_.AskFor(peer, peer.ping.sent,
+                   Ping{.epoch = election_.voter().epoch(),
+                        .opinion = opinion,
+                        .introduction = topology_.IntroductionFor(peer, recovers_),
+                        .awaited = awaited,
+                        .handover = handover,
+                        .reported = last_failover_.report.epoch,
+                        .founders = topology_.founders(),
+                        .address = address,
+                        .claimed_by = claimed_by},
+                   options_.ping_timeout());
   }
   discovery_.SendProbes({.epoch = election_.voter().epoch(),
                          .opinion = opinion,
@@ -64,31 +60,26 @@ void Gossip::OnNewOpinion(MonoTime now) {
 void Gossip::GiveTurn(bool to_reader) {
   Instance* next = nullptr;
   for (Instance& peer : topology_.instances()) {
-    if (peer.own || topology_.IsReader(peer) != to_reader ||
-        topology_.Watches(peer))
-      continue;
+    if (peer.own || topology_.IsReader(peer) != to_reader || topology_.Watches(peer)) continue;
     if (next == nullptr || peer.ping.sent < next->ping.sent) next = &peer;
   }
   if (next != nullptr) Refresh(*next);
 }
 
 void Gossip::GiveTurns(MonoTime now) {
-  if (now >=
-      member_turn_ + (fed_ ? options_.turn_period() : options_.ping_period())) {
+  if (now >= member_turn_ + (fed_ ? options_.turn_period() : options_.ping_period())) {
     member_turn_ = now;
     GiveTurn(/*to_reader=*/false);
   }
   // Among read replicas it only keeps the status current, and may need a new connection.
-  if (now >= reader_turn_ +
-                 (topology_.only_follows() ? 4 : 1) * options_.turn_period()) {
+  if (now >= reader_turn_ + (topology_.only_follows() ? 4 : 1) * options_.turn_period()) {
     reader_turn_ = now;
     GiveTurn(/*to_reader=*/true);
   }
 }
 
 void Gossip::Refresh(Instance& peer) const {
-  peer.ping.due =
-      std::min(peer.ping.due, peer.ping.sent_at + options_.ping_period());
+  peer.ping.due = std::min(peer.ping.due, peer.ping.sent_at + options_.ping_period());
 }
 
 void Gossip::OnPing(const Question& question, MonoTime now) {
@@ -102,8 +93,7 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
   if (ping.introduction && topology_.IsMeantBy(*ping.introduction))
     topology_.Adopt(*ping.introduction);
   topology_.AdoptFounders(ping.founders);
-  if (ping.awaited &&
-      !IsMember(topology_.configuration(), question.from, question.id)) {
+  if (ping.awaited && !IsMember(topology_.configuration(), question.from, question.id)) {
     topology_.HearNewcomer(ping.awaited, now);
     election_.Saw(ping.awaited.number);
   }
@@ -126,8 +116,8 @@ void Gossip::PingBack(Instance& peer, MonoTime now) {
     // So members soon learn of its restart or its new labels, and their turns are left for
     // the read replicas that have fallen silent.
     log.due = std::min(log.due, log.sent_at + options_.turn_period());
-  } else if ((peer.sdown || !peer.detector.heard()) &&
-             now >= log.ping_back_at && (fed_ || !topology_.IsReader(peer))) {
+  } else if ((peer.sdown || !peer.detector.heard()) && now >= log.ping_back_at &&
+             (fed_ || !topology_.IsReader(peer))) {
     // The peer is back, or new: ping it now instead of at the next period.
     // Once a period: if answers come too late, each ping would cause the next.
     log.due = now;
@@ -135,8 +125,8 @@ void Gossip::PingBack(Instance& peer, MonoTime now) {
   }
 }
 
-void Gossip::LearnOpinion(Instance& instance, uint64_t epoch,
-                          const Opinion& opinion, MonoTime now) {
+void Gossip::LearnOpinion(Instance& instance, uint64_t epoch, const Opinion& opinion,
+                          MonoTime now) {
   const bool news = instance.opinion != opinion;
   instance.opinion = opinion;
   instance.opinion_at = now;
@@ -146,16 +136,14 @@ void Gossip::LearnOpinion(Instance& instance, uint64_t epoch,
   // not if the master itself says that it is none: each answer would cause the
   // next ping, for as long as there is no other master.
   Instance* master = topology_.Find(topology_.newest_master());
-  if (news && opinion.master_down && master != nullptr && !master->sdown &&
-      master != &instance) {
+  if (news && opinion.master_down && master != nullptr && !master->sdown && master != &instance) {
     master->ping.due = std::min(master->ping.due, now);
   }
 }
 
 void Gossip::OnPong(const Answered& answered, MonoTime now) {
   const Pong& pong = std::get<Pong>(answered.answer);
-  if (Discovery::IsProbe(answered.from))
-    return discovery_.OnAnswer(answered.from, pong.view, now);
+  if (Discovery::IsProbe(answered.from)) return discovery_.OnAnswer(answered.from, pong.view, now);
   Instance* const peer = topology_.Find(answered.from);
   if (peer == nullptr) return;
   PingLog& log = peer->ping;
@@ -165,8 +153,7 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
   log.returning_until = now;
   peer->refusal.clear();
   peer->down_reason.clear();
-  if (answered.round > log.opinion_outdated &&
-      !topology_.IsRival(pong.view.leap) &&
+  if (answered.round > log.opinion_outdated && !topology_.IsRival(pong.view.leap) &&
       IsMember(topology_.configuration(), peer->name, pong.view.id)) {
     LearnOpinion(*peer, pong.epoch, pong.opinion, now);
   }
@@ -188,45 +175,36 @@ void Gossip::LearnFailover(PastFailover failover, MonoTime now) {
   last_failover_at_ = now;
 }
 
-std::optional<PastFailover> Gossip::FailoverAfter(uint64_t known,
-                                                  MonoTime now) const {
+std::optional<PastFailover> Gossip::FailoverAfter(uint64_t known, MonoTime now) const {
   if (last_failover_.report.epoch <= known) return std::nullopt;
-  return PastFailover{last_failover_.report,
-                      last_failover_.age + (now - last_failover_at_)};
+  return PastFailover{last_failover_.report, last_failover_.age + (now - last_failover_at_)};
 }
 
 // Says that the peer holds data of another lineage; empty if it does not.
 std::string Gossip::OtherLineage(const Instance& peer) const {
   const Lineage own = topology_.own().view->lineage;
-  if (!peer.view || !own || !peer.view->lineage || peer.view->lineage == own)
-    return {};
-  return absl::StrCat("; it holds data of another lineage (",
-                      vigil::ToString(peer.view->lineage), ", here ",
-                      vigil::ToString(own), ")");
+  if (!peer.view || !own || !peer.view->lineage || peer.view->lineage == own) return {};
+  return absl::StrCat("; it holds data of another lineage (", vigil::ToString(peer.view->lineage),
+                      ", here ", vigil::ToString(own), ")");
 }
 
 // Why the peer rejects this node, or this node the peer; empty: neither does.
 std::string Gossip::RefusalOf(const Instance& peer) const {
-  if (!peer.refusal.empty() || !peer.view || topology_.Counts(peer))
-    return peer.refusal;
+  if (!peer.refusal.empty() || !peer.view || topology_.Counts(peer)) return peer.refusal;
   if (peer.rival) {
     return absl::StrCat("this node does not count ", peer.address,
-                        " until it has dropped the writes of an unclean "
-                        "election or a takeover that it made while it was "
-                        "cut off");
+                        " until it has dropped the writes of an unclean election or a takeover "
+                        "that it made while it was cut off");
   }
   if (peer.view->old_copy) {
-    return absl::StrCat("this node does not count ", peer.address,
-                        ": its data_dir is an old copy");
+    return absl::StrCat("this node does not count ", peer.address, ": its data_dir is an old copy");
   }
   if (topology_.configuration().IsReader(peer.view->id)) return {};
-  return absl::StrCat("this node does not count ", peer.address,
-                      ": the group knows '", peer.name,
+  return absl::StrCat("this node does not count ", peer.address, ": the group knows '", peer.name,
                       "' under another identity", OtherLineage(peer));
 }
 
-void Gossip::LearnView(Instance& instance, const MemberView& view,
-                       MonoTime now) {
+void Gossip::LearnView(Instance& instance, const MemberView& view, MonoTime now) {
   // The stream from the master has broken, so it may have died: ask it now.
   if (instance.own && instance.view && instance.view->linked && !view.linked) {
     if (Instance* master = topology_.Find(instance.view->master))
@@ -234,17 +212,15 @@ void Gossip::LearnView(Instance& instance, const MemberView& view,
   }
   const Topology::News news = topology_.Learn(instance, view, now);
   if (news.identity_lost && view.old_copy) {
-    outbox_.Announce(
-        event_names::kIdentityLost,
-        absl::StrCat(instance.name,
-                     " has an old copy of its data_dir, and counts for nothing "
-                     "until it has a new identity"));
+    outbox_.Announce(event_names::kIdentityLost,
+                     absl::StrCat(instance.name,
+                                  " has an old copy of its data_dir, and counts for nothing until "
+                                  "it has a new identity"));
   } else if (news.identity_lost) {
     outbox_.Announce(
         event_names::kIdentityLost,
         absl::StrCat(instance.name, " answers as ", vigil::ToString(view.id),
-                     ", which the group's configuration does not name",
-                     OtherLineage(instance)));
+                     ", which the group's configuration does not name", OtherLineage(instance)));
   }
   if (instance.rival && topology_.IsOurs(view) &&
       view.configuration.recovery <= topology_.configuration().recovery) {
@@ -257,10 +233,9 @@ void Gossip::LearnView(Instance& instance, const MemberView& view,
     outbox_.Announce(event_names::kReboot, topology_.Describe(instance));
   }
   if (news.role_changed) {
-    outbox_.Announce(
-        event_names::kRoleChange,
-        absl::StrCat(topology_.Describe(instance), " new reported role is ",
-                     view.role == Role::kMaster ? "master" : "replica"));
+    outbox_.Announce(event_names::kRoleChange,
+                     absl::StrCat(topology_.Describe(instance), " new reported role is ",
+                                  view.role == Role::kMaster ? "master" : "replica"));
   }
 }
 
@@ -277,8 +252,7 @@ void Gossip::OnPingFailed(const AskFailed& failed, MonoTime now) {
   if (failed.failure != Failure::kRefused) return instance->detector.Failed();
   instance->detector.Refused(failed.round, instance->ping.sent);
   if (options_.fast_fail && instance->detector.refused_once()) {
-    instance->ping.due =
-        std::min(instance->ping.due, now + options_.refusal_retry());
+    instance->ping.due = std::min(instance->ping.due, now + options_.refusal_retry());
   }
 }
 
@@ -290,9 +264,8 @@ void Gossip::LearnRefusal(Instance& instance, const AskFailed& failed) {
   if (instance.refusal == failed.why) return;
   instance.refusal = failed.why;
   instance.refusal_reason = failed.reason;
-  outbox_.Announce(
-      event_names::kPeerRefused,
-      absl::StrCat(topology_.Describe(instance), " ", instance.refusal));
+  outbox_.Announce(event_names::kPeerRefused,
+                   absl::StrCat(topology_.Describe(instance), " ", instance.refusal));
 }
 
 }  // namespace vigil::sentinel

@@ -37,20 +37,15 @@ namespace vigil::sentinel {
 class Gossip {
  public:
   // The references outlive it. `election` is told of every epoch number.
-  Gossip(const Options& options, Topology& topology, Election& election,
-         Outbox& outbox)
-      : options_(options),
-        topology_(topology),
-        election_(election),
-        outbox_(outbox) {}
+  Gossip(const Options& options, Topology& topology, Election& election, Outbox& outbox)
+      : options_(options), topology_(topology), election_(election), outbox_(outbox) {}
 
   // This node has a stream, and no reason to doubt the master from which that comes.
   void set_fed(bool fed) { fed_ = fed; }
   // An operator has asked this node for a forced recovery, which has not ended yet.
   void set_recovers(bool recovers) { recovers_ = recovers; }
   // Sends the pings that are due. A member tells the others at once if `opinion` has changed.
-  void SendPings(const Opinion& opinion,
-                 const std::optional<HandoverRequest>& handover,
+  void SendPings(const Opinion& opinion, const std::optional<HandoverRequest>& handover,
                  const std::string& claimed_by, MonoTime now);
   // Learns from a question whose body is a Ping. The caller answers it.
   void OnPing(const Question& question, MonoTime now);
@@ -61,8 +56,7 @@ class Gossip {
   void OnPingFailed(const AskFailed& failed, MonoTime now);
 
   // Enters a view, wherever it comes from, and announces what is new in it.
-  void LearnView(Instance& instance, const replication::MemberView& view,
-                 MonoTime now);
+  void LearnView(Instance& instance, const replication::MemberView& view, MonoTime now);
 
   // Keeps the report, unless one of a higher epoch is known.
   void LearnFailover(PastFailover failover, MonoTime now);
@@ -78,8 +72,7 @@ class Gossip {
   void PingBack(Instance& peer, MonoTime now);
   void GiveTurn(bool to_reader);
   void GiveTurns(MonoTime now);
-  void LearnOpinion(Instance& instance, uint64_t epoch, const Opinion& opinion,
-                    MonoTime now);
+  void LearnOpinion(Instance& instance, uint64_t epoch, const Opinion& opinion, MonoTime now);
   void LearnRefusal(Instance& instance, const AskFailed& failed);
   std::string OtherLineage(const Instance& peer) const;
 

@@ -18,8 +18,7 @@ constexpr absl::Duration kReplyTimeout = absl::Seconds(10);
 
 }  // namespace
 
-Monitor::Monitor(const Options& options, const PersistentState& state,
-                 Ports ports)
+Monitor::Monitor(const Options& options, const PersistentState& state, Ports ports)
     : options_(options),
       ports_(std::move(ports)),
       core_(std::make_unique<Sentinel>(options, state, ports_.clock.Mono())) {
@@ -51,25 +50,21 @@ void Monitor::SetOptions(const Options& options) {
   queue_->Put(OptionsChanged{options});
 }
 
-void Monitor::Answer(
-    Question question,
-    std::function<void(absl::StatusOr<sentinel::Answer>)> reply) {
+void Monitor::Answer(Question question,
+                     std::function<void(absl::StatusOr<sentinel::Answer>)> reply) {
   const absl::Duration timeout =
       std::max(kReplyTimeout, absl::Milliseconds(failover_timeout_ms_.load()));
-  const uint64_t token =
-      pending_->Add(std::move(reply), ports_.clock.Mono() + timeout);
+  const uint64_t token = pending_->Add(std::move(reply), ports_.clock.Mono() + timeout);
   if (token != 0) queue_->Put(QuestionAsked{token, std::move(question)});
 }
 
 void Monitor::AskFailover(std::string target, MonoTime deadline, bool leaving,
                           std::function<void(absl::Status)> done) {
-  const uint64_t token = pending_->Add(
-      [done = std::move(done)](const absl::StatusOr<sentinel::Answer>& answer) {
-        done(answer.status());
-      },
-      deadline + kReplyTimeout);
-  if (token != 0)
-    queue_->Put(FailoverAsked{token, std::move(target), deadline, leaving});
+  const uint64_t token =
+      pending_->Add([done = std::move(done)](
+                        const absl::StatusOr<sentinel::Answer>& answer) { done(answer.status()); },
+                    deadline + kReplyTimeout);
+  if (token != 0) queue_->Put(FailoverAsked{token, std::move(target), deadline, leaving});
 }
 
 Status Monitor::status() const {
@@ -86,20 +81,16 @@ absl::StatusOr<RecoveryPlan> Monitor::PlanRecovery(MonoTime deadline) {
   while (!cancelled_ && absl::IsUnavailable(status_.recovery.status()) &&
          status_changed_.WaitUntil(mu_, deadline)) {
   }
-  if (cancelled_)
-    return absl::CancelledError(
-        "the node is being destroyed; nothing was changed");
+  if (cancelled_) return absl::CancelledError("the node is being destroyed; nothing was changed");
   absl::StatusOr<RecoveryPlan> plan = status_.recovery;
   if (!plan.ok()) {
-    return absl::Status(
-        plan.status().code(),
-        absl::StrCat(plan.status().message(), "; nothing was changed"));
+    return absl::Status(plan.status().code(),
+                        absl::StrCat(plan.status().message(), "; nothing was changed"));
   }
   return plan;
 }
 
-absl::StatusOr<std::string> Monitor::Recover(const RecoveryPlan& plan,
-                                             MonoTime deadline) {
+absl::StatusOr<std::string> Monitor::Recover(const RecoveryPlan& plan, MonoTime deadline) {
   MutexLock lock(mu_);
   queue_->Put(RecoveryAsked{plan.survivors, deadline - ports_.clock.Mono()});
   while (!cancelled_ && status_.recovered <= plan.previous &&
@@ -107,13 +98,11 @@ absl::StatusOr<std::string> Monitor::Recover(const RecoveryPlan& plan,
   }
   if (status_.recovered > plan.previous) return status_.master;
   if (cancelled_)
-    return absl::CancelledError(
-        "the node is being destroyed; the outcome is unknown");
-  return absl::DeadlineExceededError(absl::StrCat(
-      "the recovery was not complete in time, and may still take effect: see "
-      "the members in the status",
-      status_.unavailable_reason.empty() ? "" : "; ",
-      status_.unavailable_reason));
+    return absl::CancelledError("the node is being destroyed; the outcome is unknown");
+  return absl::DeadlineExceededError(
+      absl::StrCat("the recovery was not complete in time, and may still take effect: see the "
+                   "members in the status",
+                   status_.unavailable_reason.empty() ? "" : "; ", status_.unavailable_reason));
 }
 
 absl::Status Monitor::TakeOver(MonoTime deadline) {
@@ -123,12 +112,11 @@ absl::Status Monitor::TakeOver(MonoTime deadline) {
   queue_->Put(TakeoverAsked{deadline});
   while (status_.recovered <= before || status_.recovered.leader != id) {
     if (cancelled_)
-      return absl::CancelledError(
-          "the node is being destroyed; the outcome is unknown");
+      return absl::CancelledError("the node is being destroyed; the outcome is unknown");
     if (!status_changed_.WaitUntil(mu_, deadline)) {
       return absl::DeadlineExceededError(
-          "this node did not become master in time. It needs the group's data, "
-          "and a disk that works");
+          "this node did not become master in time. It needs the group's data, and a disk that "
+          "works");
     }
   }
   return absl::OkStatus();
@@ -138,8 +126,8 @@ void Monitor::Run() {
   while (std::optional<Event> event = queue_->Take(core_->wake())) {
     const bool done = HadMemory([&] {
       StepAndExecute(*event);
-      pending_->Expire(ports_.clock.Mono(), absl::DeadlineExceededError(
-                                                "the member did not answer"));
+      pending_->Expire(ports_.clock.Mono(),
+                       absl::DeadlineExceededError("the member did not answer"));
     });
     if (done) continue;
     // It may have decided on a vote, and not saved it. This text needs no allocation.
@@ -151,8 +139,7 @@ void Monitor::Run() {
 void Monitor::StepAndExecute(const Event& event) {
   const replication::MemberView own = ports_.member.view();
   if (const std::optional<Options> next = core_->OptionsIfDetached(own))
-    core_ = std::make_unique<Sentinel>(*next, PersistentState{},
-                                       ports_.clock.Mono());
+    core_ = std::make_unique<Sentinel>(*next, PersistentState{}, ports_.clock.Mono());
   std::vector<Action> actions = core_->Step(event, own, ports_.clock.Mono());
   {
     MutexLock lock(mu_);
@@ -175,8 +162,7 @@ void Monitor::StepAndExecute(const Event& event) {
 void Monitor::Execute(Ask& action) {
   if (action.to == options_.name) {
     AskOwnMember(action.question,
-                 [queue = queue_, from = action.to,
-                  round = action.round](sentinel::Answer answer) {
+                 [queue = queue_, from = action.to, round = action.round](sentinel::Answer answer) {
                    queue->Put(Answered{from, round, std::move(answer)});
                  });
     return;
@@ -192,17 +178,16 @@ void Monitor::Execute(Ask& action) {
 
 void Monitor::Execute(SendReply& action) {
   if (ports_.note && action.answer.ok()) {
-    if (Pong* pong = std::get_if<Pong>(&*action.answer))
-      pong->note = ports_.note();
+    if (Pong* pong = std::get_if<Pong>(&*action.answer)) pong->note = ports_.note();
   }
   pending_->Answer(action.token, std::move(action.answer));
 }
 
 void Monitor::Execute(PassToMember& action) {
-  AskOwnMember(action.question, [pending = pending_, token = action.token](
-                                    sentinel::Answer answer) {
-    pending->Answer(token, std::move(answer));
-  });
+  AskOwnMember(action.question,
+               [pending = pending_, token = action.token](sentinel::Answer answer) {
+                 pending->Answer(token, std::move(answer));
+               });
 }
 
 void Monitor::Execute(SaveState& action) {
@@ -210,9 +195,7 @@ void Monitor::Execute(SaveState& action) {
   if (!saved.ok()) save_failure_ = saved.ToString();
 }
 
-void Monitor::Execute(sentinel::Announce& action) {
-  ports_.announce(action.event);
-}
+void Monitor::Execute(sentinel::Announce& action) { ports_.announce(action.event); }
 
 // After a failed SaveState no action is executed, but callers get an error.
 void Monitor::Abandon(const Action& action) {
@@ -225,18 +208,15 @@ void Monitor::Abandon(const Action& action) {
 }
 
 // The member answers later, on its own thread, or never.
-void Monitor::AskOwnMember(const Question& question,
-                           std::function<void(sentinel::Answer)> done) {
+void Monitor::AskOwnMember(const Question& question, std::function<void(sentinel::Answer)> done) {
   using replication::FenceRequest;
   using replication::PromoteRequest;
   using replication::ReplicaOfRequest;
   if (const auto* fence = std::get_if<FenceRequest>(&question.body)) {
     ports_.member.Fence(*fence, std::move(done));
-  } else if (const auto* promote =
-                 std::get_if<PromoteRequest>(&question.body)) {
+  } else if (const auto* promote = std::get_if<PromoteRequest>(&question.body)) {
     ports_.member.Promote(*promote, std::move(done));
-  } else if (const auto* follow =
-                 std::get_if<ReplicaOfRequest>(&question.body)) {
+  } else if (const auto* follow = std::get_if<ReplicaOfRequest>(&question.body)) {
     ports_.member.ReplicaOf(*follow, std::move(done));
   }
 }

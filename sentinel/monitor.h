@@ -62,9 +62,8 @@ class Monitor final : public Answerer {
   // The own member has changed: makes the monitor look at it now.
   void MemberChanged() { queue_->Nudge(); }
 
-  void Answer(
-      Question question,
-      std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override;
+  void Answer(Question question,
+              std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override;
 
   // As FailoverAsked. `done` is called once, on any thread; late if the monitor's
   // thread hangs in the disk.
@@ -76,8 +75,7 @@ class Monitor final : public Answerer {
   // The two steps of a forced recovery. Each blocks, at most until `deadline`. The
   // errors are those of Admin::Recover. The second returns the new master.
   absl::StatusOr<RecoveryPlan> PlanRecovery(MonoTime deadline);
-  absl::StatusOr<std::string> Recover(const RecoveryPlan& plan,
-                                      MonoTime deadline);
+  absl::StatusOr<std::string> Recover(const RecoveryPlan& plan, MonoTime deadline);
   // As NodeAdmin::TakeOver. REQUIRES: the group is available, and this node asks for that.
   absl::Status TakeOver(MonoTime deadline);
   // From now on these three return kCancelled, also where they wait.
@@ -99,21 +97,18 @@ class Monitor final : public Answerer {
   void Execute(sentinel::Announce& action);
   void Execute(DrainMember& action) { ports_.member.Drain(action.request); }
   void Abandon(const Action& action);
-  void AskOwnMember(const Question& question,
-                    std::function<void(sentinel::Answer)> done);
+  void AskOwnMember(const Question& question, std::function<void(sentinel::Answer)> done);
 
   const Options options_;  // as at the start
-  std::atomic<int64_t> failover_timeout_ms_{
-      absl::ToInt64Milliseconds(options_.failover_timeout)};
+  std::atomic<int64_t> failover_timeout_ms_{absl::ToInt64Milliseconds(options_.failover_timeout)};
   const Ports ports_;
   // Shared with callbacks that may run after the monitor is gone.
   const std::shared_ptr<EventQueue> queue_ = std::make_shared<EventQueue>();
   // The questions without an answer yet. (A member whose disk failed never answers.)
-  const std::shared_ptr<Questions> pending_ =
-      std::make_shared<Questions>(kQuestionsMax);
+  const std::shared_ptr<Questions> pending_ = std::make_shared<Questions>(kQuestionsMax);
 
   std::unique_ptr<Sentinel> core_;  // only the thread touches it
-  std::string save_failure_;  // of this step; the actions after it are void
+  std::string save_failure_;        // of this step; the actions after it are void
 
   mutable Mutex mu_;
   Status status_ ABSL_GUARDED_BY(mu_);

@@ -37,36 +37,28 @@ bool IsExpelled(const Question& question, const Topology& topology) {
 }  // namespace
 
 std::string RequestFilter::Objection(const Question& question) const {
-  if (const std::string why = replication::ProtocolRefusal(question.protocol);
-      !why.empty())
+  if (const std::string why = replication::ProtocolRefusal(question.protocol); !why.empty())
     return absl::StrCat("is of another version: ", why);
   if (question.group != options_.group) {
-    return absl::StrCat("is of group \"", question.group, "\", not \"",
-                        options_.group, "\"");
+    return absl::StrCat("is of group \"", question.group, "\", not \"", options_.group, "\"");
   }
   if (!question.to.empty() && question.to != options_.name) {
-    return absl::StrCat("means to reach '", question.to, "', and this is '",
-                        options_.name, "'");
+    return absl::StrCat("means to reach '", question.to, "', and this is '", options_.name, "'");
   }
   if (question.from == options_.name ||
-      (TopicOf(question.body) != Topic::kPing &&
-       topology_.Find(question.from) == nullptr)) {
+      (TopicOf(question.body) != Topic::kPing && topology_.Find(question.from) == nullptr)) {
     return "is not another member of this group";
   }
   if (TopicOf(question.body) != Topic::kPing && IsExpelled(question, topology_))
     return "is of the group as it was before a forced recovery";
-  if (TopicOf(question.body) != Topic::kPing &&
-      topology_.IsRival(question.leap))
+  if (TopicOf(question.body) != Topic::kPing && topology_.IsRival(question.leap))
     return "held an unclean election while the group had a quorum without it";
-  if (!IsForItsOwnEpoch(question))
-    return "sent a request for an epoch that another node leads";
+  if (!IsForItsOwnEpoch(question)) return "sent a request for an epoch that another node leads";
   return {};
 }
 
-void RequestFilter::Announce(const Question& question,
-                             const std::string& text) {
-  if (announced_.size() < kAnnouncedMax &&
-      announced_.insert(question.from).second)
+void RequestFilter::Announce(const Question& question, const std::string& text) {
+  if (announced_.size() < kAnnouncedMax && announced_.insert(question.from).second)
     outbox_.Announce(event_names::kRequestRejected, text);
 }
 
@@ -85,13 +77,11 @@ bool RequestFilter::Doubts(const Question& ping) {
   const Instance* const original = topology_.Find(ping.from);
   if (address.empty() || original == nullptr || original->sdown) return false;
   const auto& view = original->view;
-  const bool doubts =
-      view ? view->id == ping.id && view->address != address
-           : topology_.IsRecorded(ping.id) && original->address != address;
+  const bool doubts = view ? view->id == ping.id && view->address != address
+                           : topology_.IsRecorded(ping.id) && original->address != address;
   if (doubts) {
-    Announce(ping, absl::StrCat(ping.from, " calls from ", address,
-                                ", and has no vote until ", original->address,
-                                " is down (was its data_dir copied?)"));
+    Announce(ping, absl::StrCat(ping.from, " calls from ", address, ", and has no vote until ",
+                                original->address, " is down (was its data_dir copied?)"));
   }
   return doubts;
 }

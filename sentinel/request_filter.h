@@ -19,8 +19,7 @@ namespace vigil::sentinel {
 class RequestFilter {
  public:
   // The arguments outlive it.
-  RequestFilter(const Options& options, const Topology& topology,
-                Outbox& outbox)
+  RequestFilter(const Options& options, const Topology& topology, Outbox& outbox)
       : options_(options), topology_(topology), outbox_(outbox) {}
 
   // kPermissionDenied says why the question is refused.

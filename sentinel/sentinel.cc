@@ -33,24 +33,21 @@ const MemberView* ViewIn(const Answer& answer) {
 Epoch NewestLeapOf(const Topology& topology) {
   Epoch newest = topology.own().view->leap;
   for (const Instance& node : topology.instances()) {
-    if (node.reachable() && topology.IsNamed(node))
-      newest = std::max(newest, node.view->leap);
+    if (node.reachable() && topology.IsNamed(node)) newest = std::max(newest, node.view->leap);
   }
   return newest;
 }
 
 }  // namespace
 
-Sentinel::Sentinel(const Options& options, const PersistentState& state,
-                   MonoTime now)
+Sentinel::Sentinel(const Options& options, const PersistentState& state, MonoTime now)
     : options_(options),
       topology_(options, now),
       election_(options_, state, topology_, outbox_),
       repoint_due_(now),
       wake_(now) {}
 
-std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
-                                   MonoTime now) {
+std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own, MonoTime now) {
   NoticeStall(now);
   gossip_.LearnView(topology_.own(), own, now);
   outbox_.SetLeap(NewestLeapOf(topology_));
@@ -63,19 +60,16 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own,
   std::visit([&](const auto& happened) { Handle(happened, now); }, event);
   Evaluate(now);
   Act(now);
-  gossip_.SendPings(
-      health_.opinion(topology_),
-      calls_.request() ? calls_.request() : arbitration_.Handover(now),
-      arbitration_.ClaimedBy(now), now);
+  gossip_.SendPings(health_.opinion(topology_),
+                    calls_.request() ? calls_.request() : arbitration_.Handover(now),
+                    arbitration_.ClaimedBy(now), now);
   wake_ = NextWake(now);
   tilt_.Arm(wake_);
   return outbox_.Take();
 }
 
-std::optional<Options> Sentinel::OptionsIfDetached(
-    const MemberView& own) const {
-  if (own.id == options_.id || !own.configuration.Names(own.id))
-    return std::nullopt;
+std::optional<Options> Sentinel::OptionsIfDetached(const MemberView& own) const {
+  if (own.id == options_.id || !own.configuration.Names(own.id)) return std::nullopt;
   Options next = options_;
   next.id = own.id;
   next.members = own.configuration.members;
@@ -94,9 +88,8 @@ void Sentinel::NoticeStall(MonoTime now) {
   failover_.RestartTimeouts(now);
   topology_.PingNow(now);
   if (!tilt_.active()) {
-    outbox_.Announce(
-        event_names::kTilt,
-        absl::StrCat("stood still for ", absl::FormatDuration(stall)));
+    outbox_.Announce(event_names::kTilt,
+                     absl::StrCat("stood still for ", absl::FormatDuration(stall)));
   }
   tilt_.Begin(topology_.newest_ping(), now);
 }
@@ -139,19 +132,16 @@ void Sentinel::AnswerPing(const QuestionAsked& asked, MonoTime now) {
       handover_.Request(*ping.handover, "asked by " + question.from, now);
     arbitration_.OnPing(question, now);
     // Of two members that took over in turn, the later one must have the higher epoch.
-    if (ping.witness_vote && ping.witness_vote->addressee == options_.id)
-      election_.Saw(ping.epoch);
+    if (ping.witness_vote && ping.witness_vote->addressee == options_.id) election_.Saw(ping.epoch);
   }
-  outbox_.Add(SendReply{
-      asked.token, Answer(Pong{*topology_.own().view, election_.voter().epoch(),
-                               health_.opinion(topology_), options_.profile,
-                               gossip_.FailoverAfter(ping.reported, now),
-                               arbitration_.LinkDown(now), doubts})});
+  outbox_.Add(SendReply{asked.token, Answer(Pong{*topology_.own().view, election_.voter().epoch(),
+                                                 health_.opinion(topology_), options_.profile,
+                                                 gossip_.FailoverAfter(ping.reported, now),
+                                                 arbitration_.LinkDown(now), doubts})});
 }
 
 void Sentinel::Handle(const Answered& answered, MonoTime now) {
-  if (TopicOf(answered.answer) == Topic::kPing)
-    return gossip_.OnPong(answered, now);
+  if (TopicOf(answered.answer) == Topic::kPing) return gossip_.OnPong(answered, now);
   Instance* instance = topology_.Find(answered.from);
   if (instance == nullptr) return;
   if (const MemberView* view = ViewIn(answered.answer); view != nullptr) {
@@ -204,9 +194,8 @@ void Sentinel::EvaluateStream(MonoTime now) {
   const Instance* const master = topology_.StandingMaster();
   const bool fed = topology_.only_follows() && own.linked && !own.observer &&
                    own.epoch == topology_.newest_epoch() && master != nullptr &&
-                   master->view->epoch == own.epoch &&
-                   master->view->commit > 0 && master->down_reason.empty() &&
-                   UnavailableReason().empty();
+                   master->view->epoch == own.epoch && master->view->commit > 0 &&
+                   master->down_reason.empty() && UnavailableReason().empty();
   gossip_.set_fed(fed);
   if (fed) topology_.Find(master->name)->detector.Answered(now);
 }
@@ -214,8 +203,7 @@ void Sentinel::EvaluateStream(MonoTime now) {
 void Sentinel::EvaluatePeers(MonoTime now) {
   for (Instance& instance : topology_.instances()) {
     if (instance.own) continue;
-    const bool down =
-        instance.detector.Down(now) || arbitration_.Suspects(instance, now);
+    const bool down = instance.detector.Down(now) || arbitration_.Suspects(instance, now);
     // An answer ends a suspicion at once. Only a new suspicion has to wait for
     // the end of TILT.
     if (down == instance.sdown || (down && tilt_.active())) continue;
@@ -225,16 +213,13 @@ void Sentinel::EvaluatePeers(MonoTime now) {
       continue;
     }
     if (instance.down_reason.empty()) {
-      instance.down_reason = absl::StrCat(
-          "no answer for ", absl::FormatDuration(options_.down_after));
+      instance.down_reason =
+          absl::StrCat("no answer for ", absl::FormatDuration(options_.down_after));
     }
-    const bool never_reached =
-        !instance.detector.heard() && !options_.join.empty();
-    outbox_.Announce(
-        event_names::kSdown,
-        absl::StrCat(
-            topology_.Describe(instance), " (", instance.down_reason,
-            never_reached ? "; it announces this address itself)" : ")"));
+    const bool never_reached = !instance.detector.heard() && !options_.join.empty();
+    outbox_.Announce(event_names::kSdown,
+                     absl::StrCat(topology_.Describe(instance), " (", instance.down_reason,
+                                  never_reached ? "; it announces this address itself)" : ")"));
   }
 }
 
@@ -242,22 +227,20 @@ void Sentinel::EvaluateMaster(MonoTime now) {
   const bool was_odown = health_.odown();
   const bool was_waiting = health_.awaits_return();
   const Instance* const last = topology_.Find(topology_.newest_master());
-  health_.Update(topology_, !tilt_.active(), now,
-                 last != nullptr && last->view &&
-                     arbitration_.witness_votes().Oust(last->view->id));
+  health_.Update(
+      topology_, !tilt_.active(), now,
+      last != nullptr && last->view && arbitration_.witness_votes().Oust(last->view->id));
   if (health_.awaits_return() && !was_waiting) {
     topology_.PingNow(now);  // another replica may have them
-    outbox_.Announce(
-        event_names::kWaitMaster,
-        topology_.Describe(*last) + " has records that this node lacks");
+    outbox_.Announce(event_names::kWaitMaster,
+                     topology_.Describe(*last) + " has records that this node lacks");
   }
   if (health_.odown() != was_odown) {
     const std::string master = topology_.DescribeMaster();
     if (health_.odown()) {
-      outbox_.Announce(
-          event_names::kOdown,
-          absl::StrCat(master, " #quorum ", health_.agreeing(), "/",
-                       topology_.quorum(), " ", health_.why()));
+      outbox_.Announce(event_names::kOdown,
+                       absl::StrCat(master, " #quorum ", health_.agreeing(), "/",
+                                    topology_.quorum(), " ", health_.why()));
     } else {
       outbox_.Announce(event_names::kOdownEnd, master);
     }
@@ -266,20 +249,17 @@ void Sentinel::EvaluateMaster(MonoTime now) {
   if (master != nullptr && master->view->epoch > announced_epoch_) {
     announced_epoch_ = master->view->epoch;
     if (master->name != announced_master_) {
-      std::string before = announced_master_.empty()
-                               ? topology_.previous_master()
-                               : announced_master_;
-      if (before == master->name)
-        before.clear();  // promoted again, but never announced here
-      outbox_.Announce(
-          event_names::kSwitchMaster,
-          absl::StrCat(options_.group, " ", topology_.HostAndPort(before), " ",
-                       topology_.HostAndPort(master->name)));
+      std::string before =
+          announced_master_.empty() ? topology_.previous_master() : announced_master_;
+      if (before == master->name) before.clear();  // promoted again, but never announced here
+      outbox_.Announce(event_names::kSwitchMaster,
+                       absl::StrCat(options_.group, " ", topology_.HostAndPort(before), " ",
+                                    topology_.HostAndPort(master->name)));
       announced_master_ = master->name;
     }
     if (!master->view->possible_loss.empty()) {
-      possible_loss_ = absl::StrCat("epoch ", announced_epoch_.number, ": ",
-                                    master->view->possible_loss);
+      possible_loss_ =
+          absl::StrCat("epoch ", announced_epoch_.number, ": ", master->view->possible_loss);
       outbox_.Announce(event_names::kPossibleLoss, possible_loss_);
     }
     Instance& promoted = *topology_.Find(master->name);
@@ -292,11 +272,9 @@ void Sentinel::EvaluateMaster(MonoTime now) {
 Election::Situation Sentinel::situation() const {
   // A master that can never commit again is as good as down.
   const UncleanPlan* unclean = takeover_.plan();
-  if (unclean == nullptr && !health_.awaits_return())
-    unclean = quorum_loss_.plan();
+  if (unclean == nullptr && !health_.awaits_return()) unclean = quorum_loss_.plan();
   return {.master_down = health_.down() || unclean != nullptr,
-          .odown = (health_.odown() && !arbitration_.VetoesFailover()) ||
-                   unclean != nullptr,
+          .odown = (health_.odown() && !arbitration_.VetoesFailover()) || unclean != nullptr,
           .trusted = !tilt_.active(),
           .leads = failover_.running(),
           .unclean = unclean};
@@ -307,16 +285,14 @@ void Sentinel::Act(MonoTime now) {
   handover_.Advance(now);
   std::optional<Election::Win> win = election_.TakeWin();
   if (win.has_value() && win->unclean.has_value()) {
-    failover_.BeginUnclean(win->epoch, *std::move(win->unclean), win->votes,
-                           now);
+    failover_.BeginUnclean(win->epoch, *std::move(win->unclean), win->votes, now);
   } else if (win.has_value()) {
     const std::string& master = topology_.newest_master();
-    failover_.Begin(
-        win->epoch, win->fresh_from,
-        absl::StrCat("master ", master.empty() ? "-" : master, " down (",
-                     health_.why(), "), seen by ", health_.agreeing(), " of ",
-                     topology_.size(), ", votes ", win->votes),
-        now);
+    failover_.Begin(win->epoch, win->fresh_from,
+                    absl::StrCat("master ", master.empty() ? "-" : master, " down (", health_.why(),
+                                 "), seen by ", health_.agreeing(), " of ", topology_.size(),
+                                 ", votes ", win->votes),
+                    now);
   }
   failover_.Advance(now);
   if (failover_.TakeOutcome() == Failover::Outcome::kAborted) {
@@ -330,17 +306,15 @@ void Sentinel::Act(MonoTime now) {
 
 // Whom the own member should follow, and how; nullopt: nobody.
 std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) {
-  if (gossip_.discovery().IsChained())
-    return gossip_.discovery().ThroughUpstream();
+  if (gossip_.discovery().IsChained()) return gossip_.discovery().ThroughUpstream();
   if (const Instance* master = topology_.StandingMaster()) {
     if (master->own) return std::nullopt;
     const MemberView& view = *master->view;
-    return ReplicaOfRequest{
-        .epoch = view.epoch,
-        .master_name = master->name,
-        .master_address = master->route.empty() ? view.address : master->route,
-        .master_id = view.id,
-        .observer = master->doubts};
+    return ReplicaOfRequest{.epoch = view.epoch,
+                            .master_name = master->name,
+                            .master_address = master->route.empty() ? view.address : master->route,
+                            .master_id = view.id,
+                            .observer = master->doubts};
   }
   // A node without a vote may be at a site that reaches only a replica.
   const MemberView& own = *topology_.own().view;
@@ -355,8 +329,7 @@ std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) {
         (master->view && now < master->detector.deadline()))
       continue;
     // It may have lost its own stream since its last turn.
-    if (!topology_.Watches(relay) &&
-        now - relay.heard_at > options_.ping_period()) {
+    if (!topology_.Watches(relay) && now - relay.heard_at > options_.ping_period()) {
       gossip_.Refresh(relay);
       break;
     }
@@ -381,54 +354,43 @@ void Sentinel::RepointOwnMember(MonoTime now) {
   // A doubt never takes back a vote that the node has in this epoch.
   const bool follows = own.role == Role::kReplica && own.epoch == due->epoch &&
                        own.master == due->master_name &&
-                       own.master_address == due->master_address &&
-                       own.relay == due->relay &&
+                       own.master_address == due->master_address && own.relay == due->relay &&
                        (!own.observer || due->observer);
   // A replica whose storage failed refuses. A master whose disk hangs must stop.
-  const bool refuses =
-      own.expelled || (own.role == Role::kReplica && !own.healthy);
-  if (follows || refuses || due->epoch < own.promise)
-    return misdirected_since_.reset();
+  const bool refuses = own.expelled || (own.role == Role::kReplica && !own.healthy);
+  if (follows || refuses || due->epoch < own.promise) return misdirected_since_.reset();
   if (!misdirected_since_.has_value()) misdirected_since_ = now;
   // To a replica that was fenced for this epoch, and has not followed its master
   // yet, the leader's own ReplicaOf is probably on its way. (One that was killed
   // in a full sync looks the same, and waits in vain.)
-  const bool expects = own.role == Role::kReplica &&
-                       own.promise == due->epoch &&
-                       own.history_epoch < due->epoch;
-  const absl::Duration grace =
-      expects ? options_.ping_period() : absl::ZeroDuration();
+  const bool expects =
+      own.role == Role::kReplica && own.promise == due->epoch && own.history_epoch < due->epoch;
+  const absl::Duration grace = expects ? options_.ping_period() : absl::ZeroDuration();
   if (now < std::max(repoint_due_, *misdirected_since_ + grace)) return;
-  repoint_due_ =
-      now + (own.healthy ? options_.ping_period() : options_.failover_timeout);
-  outbox_.Announce(own.role == Role::kMaster ? event_names::kConvertToReplica
-                                             : event_names::kFixReplicaConfig,
-                   topology_.Describe(topology_.own()));
+  repoint_due_ = now + (own.healthy ? options_.ping_period() : options_.failover_timeout);
+  outbox_.Announce(
+      own.role == Role::kMaster ? event_names::kConvertToReplica : event_names::kFixReplicaConfig,
+      topology_.Describe(topology_.own()));
   outbox_.AskFor(topology_.own(), 0, *due, options_.failover_timeout);
 }
 
 // For good, so only on the word of a master that has committed the recovery.
 void Sentinel::RetireOwnMember(const Instance& master, MonoTime now) {
-  if (topology_.own().view->expelled || master.view->commit == 0 ||
-      now < repoint_due_) {
+  if (topology_.own().view->expelled || master.view->commit == 0 || now < repoint_due_) {
     return;
   }
   repoint_due_ = now + options_.failover_timeout;
-  outbox_.Announce(
-      event_names::kExpelled,
-      absl::StrCat(options_.name,
-                   " was left out of a forced recovery; the master is ",
-                   master.name));
-  outbox_.AskFor(topology_.own(), 0, ReplicaOfRequest{.expelled = true},
-                 options_.failover_timeout);
+  outbox_.Announce(event_names::kExpelled,
+                   absl::StrCat(options_.name, " was left out of a forced recovery; the master is ",
+                                master.name));
+  outbox_.AskFor(topology_.own(), 0, ReplicaOfRequest{.expelled = true}, options_.failover_timeout);
 }
 
 MonoTime Sentinel::NextWake(MonoTime now) const {
   // Wake at least every ping period: a late wake-up is how a stall is noticed.
   MonoTime next = now + options_.ping_period();
-  next = std::min({next, tilt_.deadline(), health_.deadline(),
-                   election_.deadline(), failover_.deadline(),
-                   handover_.deadline(), calls_.deadline(),
+  next = std::min({next, tilt_.deadline(), health_.deadline(), election_.deadline(),
+                   failover_.deadline(), handover_.deadline(), calls_.deadline(),
                    quorum_loss_.deadline()});
   for (const Instance& peer : topology_.instances()) {
     if (peer.own) continue;
@@ -441,29 +403,22 @@ MonoTime Sentinel::NextWake(MonoTime now) const {
 std::string Sentinel::UnavailableReason() const {
   const Configuration& members = topology_.configuration();
   if (topology_.seeking()) {
-    return absl::StrCat(
-        "none of the nodes to join has told this node who the "
-        "members are",
-        gossip_.discovery().failure().empty() ? "" : ": ",
-        gossip_.discovery().failure());
+    return absl::StrCat("none of the nodes to join has told this node who the members are",
+                        gossip_.discovery().failure().empty() ? "" : ": ",
+                        gossip_.discovery().failure());
   }
   const std::optional<MemberView>& own = topology_.own().view;
-  if (own.has_value() && own->old_copy)
-    return replication::OldCopyAdvice(own->expelled);
+  if (own.has_value() && own->old_copy) return replication::OldCopyAdvice(own->expelled);
   if (topology_.in_doubt())
-    return "this node has no vote until its former address is down, because it "
-           "may be a copy";
+    return "this node has no vote until its former address is down, because it may be a copy";
   if (!topology_.joins() && !IsMember(members, options_.name, options_.id)) {
-    return absl::StrCat(quorum_loss_.WaitsFor(), "the group knows '",
-                        options_.name,
-                        "' under another identity: this node has lost its "
-                        "identity, so its vote does not count until a quorum "
-                        "has recorded the new one",
+    return absl::StrCat(quorum_loss_.WaitsFor(), "the group knows '", options_.name,
+                        "' under another identity: this node has lost its identity, so its vote "
+                        "does not count until a quorum has recorded the new one",
                         kRecoveryHint);
   }
   if (arbitration_.VetoesFailover() && !quorum_loss_.lost())
-    return "this node has lost the master, but the witnesses have not agreed "
-           "to replace it";
+    return "this node has lost the master, but the witnesses have not agreed to replace it";
   return quorum_loss_.WaitsFor() + UnavailableReasonOfGroup(topology_, health_);
 }
 
@@ -490,12 +445,10 @@ Status Sentinel::status(MonoTime now) const {
   if (handover_.draining()) status.failover = "wait_drain";
   for (const Instance& peer : topology_.instances()) {
     if (peer.own) continue;
-    status.peers.push_back(
-        {{peer.name, peer.address, peer.sdown,
-          now - peer.detector.quiet_since(), gossip_.RefusalOf(peer),
-          peer.sdown ? peer.down_reason : "",
-          peer.refusal.empty() ? Reason::kNone : peer.refusal_reason},
-         peer.profile});
+    status.peers.push_back({{peer.name, peer.address, peer.sdown, now - peer.detector.quiet_since(),
+                             gossip_.RefusalOf(peer), peer.sdown ? peer.down_reason : "",
+                             peer.refusal.empty() ? Reason::kNone : peer.refusal_reason},
+                            peer.profile});
   }
   return status;
 }

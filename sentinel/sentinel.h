@@ -59,13 +59,11 @@ class Sentinel {
   Sentinel& operator=(const Sentinel&) = delete;
 
   // `own` is the current view of the member next to this sentinel.
-  std::vector<Action> Step(const Event& event,
-                           const replication::MemberView& own, MonoTime now);
+  std::vector<Action> Step(const Event& event, const replication::MemberView& own, MonoTime now);
 
   // If the member has detached from its group since the last step, all that this sentinel knows is
   // void. Returns the options of the sentinel that must then replace this one.
-  std::optional<Options> OptionsIfDetached(
-      const replication::MemberView& own) const;
+  std::optional<Options> OptionsIfDetached(const replication::MemberView& own) const;
 
   // When the next step is due, if nothing happens before.
   MonoTime wake() const { return wake_; }
@@ -78,18 +76,14 @@ class Sentinel {
   void Handle(const RecoveryAsked& asked, MonoTime now) {
     quorum_loss_.OnRecoveryAsked(asked, now);
   }
-  void Handle(const TakeoverAsked& asked, MonoTime) {
-    takeover_.OnAsked(asked);
-  }
+  void Handle(const TakeoverAsked& asked, MonoTime) { takeover_.OnAsked(asked); }
   void Handle(const PingsAsked&, MonoTime now) { topology_.PingNow(now); }
   void Handle(const OptionsChanged& changed, MonoTime now);
   void Handle(const QuestionAsked& asked, MonoTime now);
   void Handle(const Answered& answered, MonoTime now);
   void Handle(const AskFailed& failed, MonoTime now);
   void Handle(const SaveFailed& failed, MonoTime now);
-  void Handle(const FailoverAsked& asked, MonoTime now) {
-    calls_.Add(asked, now);
-  }
+  void Handle(const FailoverAsked& asked, MonoTime now) { calls_.Add(asked, now); }
   void AnswerPing(const QuestionAsked& asked, MonoTime now);
 
   void Evaluate(MonoTime now);
@@ -111,8 +105,7 @@ class Sentinel {
   MasterHealth health_{options_};
   Arbitration arbitration_{options_, topology_, outbox_};
   QuorumLoss quorum_loss_{options_, topology_, arbitration_.witness_votes()};
-  Takeover takeover_{options_, topology_, arbitration_.witness_votes(),
-                     outbox_};
+  Takeover takeover_{options_, topology_, arbitration_.witness_votes(), outbox_};
   Election election_;
   Failover failover_{options_, topology_, outbox_};
   Handover handover_{options_, topology_, election_, failover_, outbox_};

@@ -14,13 +14,12 @@ std::string Absentees(const Topology& topology) {
     if (!topology.IsNamed(member)) continue;
     if (member.sdown) {
       absl::StrAppend(&text, "; ", member.name,
-                      member.refusal.empty() ? " is down (" : " is refused (",
-                      member.down_reason, ")");
+                      member.refusal.empty() ? " is down (" : " is refused (", member.down_reason,
+                      ")");
     } else if (!member.view.has_value()) {
       absl::StrAppend(&text, "; ", member.name, " has not answered yet");
     } else if (member.view->old_copy) {
-      absl::StrAppend(&text, "; ", member.name,
-                      " has an old copy of its data_dir");
+      absl::StrAppend(&text, "; ", member.name, " has an old copy of its data_dir");
     } else if (!member.view->healthy) {
       absl::StrAppend(&text, "; ", member.name, " has a failed disk, or hangs");
     }
@@ -32,57 +31,49 @@ std::string Absentees(const Topology& topology) {
 Ballot VotesInReach(const Topology& topology) {
   Ballot ballot(topology.configuration(), topology.quorum());
   for (const Instance& member : topology.instances()) {
-    if (member.reachable() && topology.Counts(member))
-      ballot.Grant(member.name, member.view->id);
+    if (member.reachable() && topology.Counts(member)) ballot.Grant(member.name, member.view->id);
   }
   return ballot;
 }
 
 std::string WhyNoMaster(const Topology& topology, const MasterHealth& health) {
   const replication::Configuration& members = topology.configuration();
-  const char* const hint =
-      health.down() && members.version > 0 ? kRecoveryHint : "";
+  const char* const hint = health.down() && members.version > 0 ? kRecoveryHint : "";
   const FencePlan plan = PlanFence(members, topology.ReachableViews());
-  if (!plan.rule.has_value())
-    return absl::StrCat(plan.why, Absentees(topology), hint);
+  if (!plan.rule.has_value()) return absl::StrCat(plan.why, Absentees(topology), hint);
   if (const Ballot votes = VotesInReach(topology); !votes.won()) {
-    return absl::StrCat("too few votes are in reach to elect a master: ",
-                        votes.ToString(), Absentees(topology), hint);
+    return absl::StrCat("too few votes are in reach to elect a master: ", votes.ToString(),
+                        Absentees(topology), hint);
   }
   if (!health.down()) {
-    return absl::StrCat("no master answers, and this sentinel waits for one",
-                        Absentees(topology));
+    return absl::StrCat("no master answers, and this sentinel waits for one", Absentees(topology));
   }
   if (!health.odown()) {
     return absl::StrCat("only ", health.agreeing(),
-                        " sentinels see the master down; needed: ",
-                        topology.quorum(), Absentees(topology));
+                        " sentinels see the master down; needed: ", topology.quorum(),
+                        Absentees(topology));
   }
-  return absl::StrCat("a master is being elected: ", health.why(),
-                      Absentees(topology));
+  return absl::StrCat("a master is being elected: ", health.why(), Absentees(topology));
 }
 
 }  // namespace
 
-std::string UnavailableReasonOfGroup(const Topology& topology,
-                                     const MasterHealth& health) {
+std::string UnavailableReasonOfGroup(const Topology& topology, const MasterHealth& health) {
   const Instance* const master = topology.StandingMaster();
   if (master == nullptr) return WhyNoMaster(topology, health);
   if (master->view->interim) {
     return absl::StrCat(master->name,
-                        " has the newest data, but has priority 0 or is "
-                        "unhealthy, and waits for a member to hand over to",
+                        " has the newest data, but has priority 0 or is unhealthy, and waits for a "
+                        "member to hand over to",
                         Absentees(topology));
   }
   const auto can_hold = [&](const replication::Member& member) {
     const Instance* const instance = topology.Find(member.name);
-    return instance != nullptr && instance->reachable() &&
-           topology.Counts(*instance) && instance->view->healthy;
+    return instance != nullptr && instance->reachable() && topology.Counts(*instance) &&
+           instance->view->healthy;
   };
   if (topology.configuration().IsCommitQuorum(can_hold)) return {};
-  return absl::StrCat(master->name,
-                      " is master, but too few members are in reach for a "
-                      "quorum",
+  return absl::StrCat(master->name, " is master, but too few members are in reach for a quorum",
                       Absentees(topology));
 }
 

@@ -12,12 +12,11 @@ namespace vigil::sentinel {
 
 // For the operator, where it may be that no promotion will ever be possible.
 inline constexpr char kRecoveryHint[] =
-    ". If too many members are gone for good, recover the group from those "
-    "that are left (docs/recovery.md: When a majority is gone for good)";
+    ". If too many members are gone for good, recover the group from those that are left "
+    "(docs/recovery.md: When a majority is gone for good)";
 
 // Empty: there is a standing master, and a commit quorum is in reach.
-std::string UnavailableReasonOfGroup(const Topology& topology,
-                                     const MasterHealth& health);
+std::string UnavailableReasonOfGroup(const Topology& topology, const MasterHealth& health);
 
 }  // namespace vigil::sentinel
 

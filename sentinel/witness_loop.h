@@ -25,9 +25,8 @@ namespace vigil::sentinel {
 class WitnessLoop {
  public:
   // `on_report` is called on the scheduler's thread, for each change.
-  WitnessLoop(const Options& options, Transport& transport,
-              Scheduler& scheduler, const Clock& clock,
-              std::function<void(const WitnessReport&)> on_report)
+  WitnessLoop(const Options& options, Transport& transport, Scheduler& scheduler,
+              const Clock& clock, std::function<void(const WitnessReport&)> on_report)
       : transport_(transport),
         clock_(clock),
         on_report_(std::move(on_report)),
@@ -78,8 +77,7 @@ class WitnessLoop {
   Transport& transport_;
   const Clock& clock_;
   const std::function<void(const WitnessReport&)> on_report_;
-  const std::shared_ptr<EventQueue> queue_ =
-      std::make_shared<EventQueue>([this] { job_.Wake(); });
+  const std::shared_ptr<EventQueue> queue_ = std::make_shared<EventQueue>([this] { job_.Wake(); });
   mutable Mutex mu_;
   WitnessCore core_ ABSL_GUARDED_BY(mu_);
   WitnessReport reported_;

@@ -84,42 +84,40 @@ class Admin {
   // A time-out of more than 24 hours counts as 24 hours.
 
   // Makes a newcomer or a read replica a voting member.
-  [[nodiscard]] virtual absl::Status AddMember(
-      const std::string& name, Duration timeout = absl::Seconds(60)) = 0;
+  [[nodiscard]] virtual absl::Status AddMember(const std::string& name,
+                                               Duration timeout = absl::Seconds(60)) = 0;
   // Makes a newcomer a read replica: it follows the master, serves reads and
   // forwards writes, but it counts for no Ack and is never promoted.
-  [[nodiscard]] virtual absl::Status AddReadReplica(
-      const std::string& name, Duration timeout = absl::Seconds(60)) = 0;
+  [[nodiscard]] virtual absl::Status AddReadReplica(const std::string& name,
+                                                    Duration timeout = absl::Seconds(60)) = 0;
   // Removes a member or a read replica. It may be down, as long as a majority
   // of the old members and a majority of the new ones are up. A master that
   // removes itself steps down afterwards. A removed node continues as a
   // newcomer; destroy it before its name is used again.
-  [[nodiscard]] virtual absl::Status RemoveMember(
-      const std::string& name, Duration timeout = absl::Seconds(60)) = 0;
+  [[nodiscard]] virtual absl::Status RemoveMember(const std::string& name,
+                                                  Duration timeout = absl::Seconds(60)) = 0;
   // Replaces a member, or a read replica, by a newcomer in one step: the size of
   // the group and its quorums stay. Not needed for a node that returns under its
   // old name and address without its data: it becomes a member again by itself
   // once it has caught up (NodeStatus::kind).
-  [[nodiscard]] virtual absl::Status ReplaceMember(
-      const std::string& name, const std::string& newcomer,
-      Duration timeout = absl::Seconds(60)) = 0;
+  [[nodiscard]] virtual absl::Status ReplaceMember(const std::string& name,
+                                                   const std::string& newcomer,
+                                                   Duration timeout = absl::Seconds(60)) = 0;
   // Records a new address for a member or read replica, which keeps its identity
   // and its data. It may be down, as long as a majority is up. Then open it at
   // the new address, with Options::moved_from; until then it counts as down.
   //   kAlreadyExists    it has this address already, or another node has
   //   kInvalidArgument  `address` is not one, or `name` is the master: hand the
   //                     role over first
-  [[nodiscard]] virtual absl::Status MoveMember(
-      const std::string& name, const std::string& address,
-      Duration timeout = absl::Seconds(60)) = 0;
+  [[nodiscard]] virtual absl::Status MoveMember(const std::string& name, const std::string& address,
+                                                Duration timeout = absl::Seconds(60)) = 0;
 
   // Ends the Options::rollback_window of all nodes: the group moves to the newest protocol now, and
   // refuses nodes of the previous version from then on. OK also if it has that protocol already.
   // Errors as above, and
   //   kUnavailable  until the time-out a node ran an older version or was not connected. The
   //                 message names it; nothing was changed
-  [[nodiscard]] virtual absl::Status FinishUpgrade(
-      Duration timeout = absl::Seconds(10)) = 0;
+  [[nodiscard]] virtual absl::Status FinishUpgrade(Duration timeout = absl::Seconds(10)) = 0;
 
   // --- Handover and recovery.
 
@@ -143,8 +141,8 @@ class Admin {
   //                        time; the master's log says why
   //   kCancelled           the node is being destroyed. After these three the
   //                        master may change all the same; role() will show it
-  [[nodiscard]] virtual absl::Status Failover(
-      const std::string& target = {}, Duration timeout = absl::Seconds(10)) = 0;
+  [[nodiscard]] virtual absl::Status Failover(const std::string& target = {},
+                                              Duration timeout = absl::Seconds(10)) = 0;
 
   // Forced recovery, for a group whose majority is gone for good: the members
   // that this one reaches become the whole group, and the one with the newest
@@ -175,8 +173,7 @@ class Admin {
   //   kDeadlineExceeded    options.timeout has passed
   //   kCancelled           options.cancel was requested, or the node is being
   //                        destroyed. After both the check may go on
-  [[nodiscard]] virtual absl::StatusOr<CheckReport> Check(
-      const TaskOptions& options = {}) = 0;
+  [[nodiscard]] virtual absl::StatusOr<CheckReport> Check(const TaskOptions& options = {}) = 0;
 
   // Copies everything that is persisted to the new directory `dir`, on this
   // node's machine, while reads and writes go on. OK means that the backup is complete
@@ -196,8 +193,8 @@ class Admin {
   //   kCancelled           options.cancel was requested, or the node is being
   //                        destroyed. After both, what was copied is removed,
   //                        at once or as soon as the disk answers
-  [[nodiscard]] virtual absl::Status Backup(
-      const std::string& dir, const TaskOptions& options = {}) = 0;
+  [[nodiscard]] virtual absl::Status Backup(const std::string& dir,
+                                            const TaskOptions& options = {}) = 0;
 
   // NodeAdmin::SetOptions and GetOptions with options as text, the way that
   // ParseOptions takes them and FormatOptions gives them. ConfigGet has the group's
@@ -224,13 +221,11 @@ class NodeAdmin : public Admin {
   //   kDeadlineExceeded    options.timeout has passed
   //   kCancelled           options.cancel was requested, or the node is being
   //                        destroyed. After both the work may go on
-  [[nodiscard]] virtual absl::Status Checkpoint(
-      const TaskOptions& options = {}) = 0;
+  [[nodiscard]] virtual absl::Status Checkpoint(const TaskOptions& options = {}) = 0;
 
   // Returns when all writes that this node has are on its disk, on any node. It costs one fsync,
   // however many keys there are. Errors as for Checkpoint.
-  [[nodiscard]] virtual absl::Status SyncLog(
-      const TaskOptions& options = {}) = 0;
+  [[nodiscard]] virtual absl::Status SyncLog(const TaskOptions& options = {}) = 0;
 
   // Makes this node master and the only member, as Redis' REPLICAOF NO ONE does. The other
   // nodes follow when they learn of it, drop the writes that it lacks, and get their votes back.
@@ -238,8 +233,7 @@ class NodeAdmin : public Admin {
   //   kFailedPrecondition  it lacks SentinelOptions::takeover_after, or its group is strict
   //   kDeadlineExceeded    it has no usable data, or was not master in time
   //   kCancelled           the node is being destroyed; the outcome is unknown
-  [[nodiscard]] virtual absl::Status TakeOver(
-      Duration timeout = absl::Seconds(10)) = 0;
+  [[nodiscard]] virtual absl::Status TakeOver(Duration timeout = absl::Seconds(10)) = 0;
 
   // Changes options of this node: all that `changes` names, or none. Other nodes
   // keep theirs, and the next Open takes the options that it is given. (But the
@@ -253,8 +247,7 @@ class NodeAdmin : public Admin {
   //   kInvalidArgument   an option would be out of range; nothing was changed
   //   kDeadlineExceeded  the options are changed, but no quorum has recorded the limit
   //                      within ten seconds, so a failover may forget it; call again
-  [[nodiscard]] virtual absl::Status SetOptions(
-      const OptionChanges& changes) = 0;
+  [[nodiscard]] virtual absl::Status SetOptions(const OptionChanges& changes) = 0;
   // The options of Open, as SetOptions has changed them. (UpdateSecurity and
   // changes of members do not show here.)
   virtual Options GetOptions() const = 0;
@@ -273,9 +266,8 @@ class NodeAdmin : public Admin {
   //   kDeadlineExceeded    the files could not be read in time; nothing was
   //                        changed
   //   kCancelled           the node is being destroyed; nothing was changed
-  [[nodiscard]] virtual absl::Status UpdateSecurity(
-      const SecurityOptions& security,
-      Duration timeout = absl::Seconds(10)) = 0;
+  [[nodiscard]] virtual absl::Status UpdateSecurity(const SecurityOptions& security,
+                                                    Duration timeout = absl::Seconds(10)) = 0;
 };
 
 }  // namespace vigil

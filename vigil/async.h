@@ -137,21 +137,18 @@ class Async : public Collections<Async> {
   Deferred<Value> Get(std::string_view key, const ReadOptions& options = {});
   Deferred<SetResult> Set(std::string_view key, std::string_view value,
                           const SetOptions& options = {});
-  Deferred<Receipt> SetMany(
-      Items<std::pair<std::string_view, std::string_view>> entries,
-      const SetManyOptions& options = {});
-  Deferred<DeleteResult> Delete(std::string_view key,
-                                const DeleteOptions& options = {});
+  Deferred<Receipt> SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
+                            const SetManyOptions& options = {});
+  Deferred<DeleteResult> Delete(std::string_view key, const DeleteOptions& options = {});
   Deferred<DeleteManyResult> DeleteMany(Items<std::string_view> keys,
                                         const WriteOptions& options = {});
   Deferred<IncrementResult> Increment(std::string_view key, int64_t delta = 1,
                                       const IncrementOptions& options = {});
-  Deferred<IncrementFloatResult> IncrementFloat(
-      std::string_view key, double delta, const WriteOptions& options = {});
+  Deferred<IncrementFloatResult> IncrementFloat(std::string_view key, double delta,
+                                                const WriteOptions& options = {});
   Deferred<SizeResult> Append(std::string_view key, std::string_view value,
                               const WriteOptions& options = {});
-  Deferred<SizeResult> SetRange(std::string_view key, uint64_t offset,
-                                std::string_view value,
+  Deferred<SizeResult> SetRange(std::string_view key, uint64_t offset, std::string_view value,
                                 const WriteOptions& options = {});
   Deferred<ChangeResult> Rename(std::string_view key, std::string_view new_key,
                                 const RenameOptions& options = {});
@@ -159,33 +156,26 @@ class Async : public Collections<Async> {
                                 const ExpireOptions& options = {});
   Deferred<ChangeResult> ExpireAt(std::string_view key, absl::Time at,
                                   const ExpireOptions& options = {});
-  Deferred<ChangeResult> Persist(std::string_view key,
-                                 const WriteOptions& options = {});
+  Deferred<ChangeResult> Persist(std::string_view key, const WriteOptions& options = {});
   Deferred<Receipt> Publish(std::string_view channel, std::string_view message,
                             const WriteOptions& options = {});
-  Deferred<BatchResult> Write(const Batch& batch,
-                              const WriteOptions& options = {});
+  Deferred<BatchResult> Write(const Batch& batch, const WriteOptions& options = {});
   // If it is forwarded, it waits out the master's back-pressure, as a blocking call does.
-  Deferred<CallResult> Call(std::string_view name, Items<KeyName> keys,
-                            std::string_view argument,
+  Deferred<CallResult> Call(std::string_view name, Items<KeyName> keys, std::string_view argument,
                             const CallOptions& options = {});
   Deferred<Receipt> FlushDatabase(const WriteOptions& options = {});
   Deferred<Receipt> FlushAll(const WriteOptions& options = {});
-  Deferred<Receipt> SwapDatabases(int a, int b,
-                                  const WriteOptions& options = {});
-  Deferred<Receipt> Wait(const LogPosition& write, Ack ack,
-                         Duration timeout = absl::Seconds(5));
+  Deferred<Receipt> SwapDatabases(int a, int b, const WriteOptions& options = {});
+  Deferred<Receipt> Wait(const LogPosition& write, Ack ack, Duration timeout = absl::Seconds(5));
 
   // On the master `body` runs before Then returns; on a replica it runs on the
   // callback thread, so later writes may overtake it. kUnknown: `body` threw an exception.
-  Deferred<Receipt> Update(Items<KeyName> keys, Body body,
-                           const TransactOptions& options = {});
+  Deferred<Receipt> Update(Items<KeyName> keys, Body body, const TransactOptions& options = {});
 
   // As Node::Read, but `read` runs on the node's callback thread. A time-out
   // may be reported 100 ms late, or a second late while the disk of this
   // node hangs. kUnknown: `read` threw an exception.
-  Deferred<ReadPoint> Read(const Freshness& freshness,
-                           std::function<void()> read,
+  Deferred<ReadPoint> Read(const Freshness& freshness, std::function<void()> read,
                            Duration timeout = absl::Seconds(5));
 
  private:

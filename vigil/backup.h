@@ -70,9 +70,9 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
 //   kDeadlineExceeded    options.timeout has passed; kCancelled:
 //                        options.cancel. The data_dir is missing or empty, or
 //                        is removed as soon as the disk answers
-absl::StatusOr<BackupInfo> RestoreBackup(
-    const std::string& dir, const Options& node,
-    const OnProgress& on_progress = nullptr, const TaskOptions& options = {});
+absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir, const Options& node,
+                                         const OnProgress& on_progress = nullptr,
+                                         const TaskOptions& options = {});
 
 }  // namespace vigil
 #pragma GCC visibility pop

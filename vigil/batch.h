@@ -67,32 +67,26 @@ struct BatchRenameOptions {
 // Node does. Node::Write checks them, and returns their errors.
 class Batch {
  public:
-  Batch& Set(std::string_view key, std::string_view value,
-             const BatchSetOptions& options = {});
+  Batch& Set(std::string_view key, std::string_view value, const BatchSetOptions& options = {});
   Batch& Delete(std::string_view key, const BatchCondition& condition = {});
   Batch& Increment(std::string_view key, int64_t delta = 1,
                    const BatchIncrementOptions& options = {});
-  Batch& IncrementFloat(std::string_view key, double delta,
-                        const KeyOptions& options = {});
-  Batch& Append(std::string_view key, std::string_view value,
-                const KeyOptions& options = {});
+  Batch& IncrementFloat(std::string_view key, double delta, const KeyOptions& options = {});
+  Batch& Append(std::string_view key, std::string_view value, const KeyOptions& options = {});
   Batch& SetRange(std::string_view key, uint64_t offset, std::string_view value,
                   const KeyOptions& options = {});
   // The batch fails if `key` does not exist.
   Batch& Rename(std::string_view key, std::string_view new_key,
                 const BatchRenameOptions& options = {});
-  Batch& Expire(std::string_view key, Duration ttl,
-                const BatchCondition& condition = {});
-  Batch& ExpireAt(std::string_view key, absl::Time at,
-                  const BatchCondition& condition = {});
+  Batch& Expire(std::string_view key, Duration ttl, const BatchCondition& condition = {});
+  Batch& ExpireAt(std::string_view key, absl::Time at, const BatchCondition& condition = {});
   Batch& Persist(std::string_view key, const KeyOptions& options = {});
   Batch& Publish(std::string_view channel, std::string_view message);
 
   // These change nothing, but the batch fails unless the key has this version
   // (0: does not exist), exists, or does not exist. A key that the batch itself
   // has changed before has the version UINT64_MAX, as in a transaction.
-  Batch& Check(std::string_view key, uint64_t version,
-               const KeyOptions& options = {});
+  Batch& Check(std::string_view key, uint64_t version, const KeyOptions& options = {});
   Batch& CheckExists(std::string_view key, const KeyOptions& options = {});
   Batch& CheckAbsent(std::string_view key, const KeyOptions& options = {});
 

@@ -44,8 +44,8 @@ enum {
   VIGIL_PERMISSION_DENIED = 7,
   VIGIL_RESOURCE_EXHAUSTED = 8, /* memory is full, or the disk is behind */
   VIGIL_FAILED_PRECONDITION = 9,
-  VIGIL_ABORTED = 10,  /* the write of a receipt was lost; or a lock is taken */
-  VIGIL_INTERNAL = 13, /* the disk has failed */
+  VIGIL_ABORTED = 10,     /* the write of a receipt was lost; or a lock is taken */
+  VIGIL_INTERNAL = 13,    /* the disk has failed */
   VIGIL_UNAVAILABLE = 14, /* there is no master, or no host; try again */
   VIGIL_DATA_LOSS = 15
 };
@@ -85,8 +85,8 @@ void vigil_error_destroy(vigil_error* error);
 
 /* NULL: the process is out of memory. */
 vigil_options* vigil_options_create(void);
-int vigil_options_set(vigil_options* options, const char* name,
-                      const char* value, vigil_error** error);
+int vigil_options_set(vigil_options* options, const char* name, const char* value,
+                      vigil_error** error);
 void vigil_options_destroy(vigil_options* options);
 
 /* --- The node. */
@@ -122,8 +122,7 @@ void vigil_options_destroy(vigil_options* options);
 int vigil_open(const char* lines, vigil_node** node, vigil_error** error);
 
 /* Waits until the node has its group's data, and is the master or is linked to it. */
-int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms,
-                     vigil_error** error);
+int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms, vigil_error** error);
 
 /* Of a shared node, this only detaches. Otherwise a master hands its role over; then the
  * data are synced, and the node's memory is freed. Calls of this process that wait are cancelled.
@@ -134,21 +133,18 @@ int vigil_close(vigil_node* node, vigil_error** error);
 /* Reads a string; on a replica it may be stale, unless the option `freshness` is set.
  * `*value` becomes a copy, with a zero behind its `*value_size` bytes: give it to vigil_free.
  * VIGIL_NOT_FOUND: there is no such key. Unless the result is VIGIL_OK, `*value` is NULL. */
-int vigil_get(vigil_node* node, const vigil_options* options, const char* key,
-              size_t key_size, char** value, size_t* value_size,
-              vigil_error** error);
+int vigil_get(vigil_node* node, const vigil_options* options, const char* key, size_t key_size,
+              char** value, size_t* value_size, vigil_error** error);
 
 /* Writes on any node: a replica forwards to the master. If the host ends before its answer, the
  * result is VIGIL_DEADLINE_EXCEEDED, and the write is not sent again. `*receipt` becomes a short
  * text for the option `freshness`, on any node: give it to vigil_free. It is NULL after a failure. */
-int vigil_set(vigil_node* node, const vigil_options* options, const char* key,
-              size_t key_size, const char* value, size_t value_size,
-              char** receipt, vigil_error** error);
+int vigil_set(vigil_node* node, const vigil_options* options, const char* key, size_t key_size,
+              const char* value, size_t value_size, char** receipt, vigil_error** error);
 
 /* As vigil_set. VIGIL_NOT_FOUND: there was no such key; there is a receipt all the same. */
-int vigil_delete(vigil_node* node, const vigil_options* options,
-                 const char* key, size_t key_size, char** receipt,
-                 vigil_error** error);
+int vigil_delete(vigil_node* node, const vigil_options* options, const char* key, size_t key_size,
+                 char** receipt, vigil_error** error);
 
 /* Makes `*text` the node's metrics, in Prometheus' format: give it to vigil_free. */
 int vigil_metrics(vigil_node* node, char** text, vigil_error** error);
@@ -160,8 +156,7 @@ int vigil_metrics(vigil_node* node, char** text, vigil_error** error);
  * As with any socket, a write after the connection has ended raises SIGPIPE: use MSG_NOSIGNAL. */
 int vigil_connect(vigil_node* node, int* socket, vigil_error** error);
 /* The same, with another time to wait for a host. */
-int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket,
-                         vigil_error** error);
+int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket, vigil_error** error);
 
 /* --- The host. */
 

@@ -68,8 +68,7 @@ namespace vigil {
 class CacheInTransaction {
  public:
   // For a procedure, which may have no Cache at hand. The transaction waits for `ack`.
-  CacheInTransaction(Transaction& transaction, std::string_view name,
-                     Ack ack = Ack::kQuorum)
+  CacheInTransaction(Transaction& transaction, std::string_view name, Ack ack = Ack::kQuorum)
       : transaction_(transaction), name_(name), ack_(ack) {}
 
   absl::Status Invalidate(std::string_view key) const;
@@ -133,8 +132,8 @@ class Cache {
   // neither loads nor waits for a load.
   absl::StatusOr<T> GetIfPresent(std::string_view key) const {
     std::optional<T> value;
-    absl::Status status = cache_.GetIfPresent(
-        key, [&](size_t, std::string& bytes) { return Parse(bytes, value); });
+    absl::Status status =
+        cache_.GetIfPresent(key, [&](size_t, std::string& bytes) { return Parse(bytes, value); });
     if (!status.ok()) return status;
     return *std::move(value);
   }
@@ -144,17 +143,13 @@ class Cache {
   // Loaded or an absl::StatusOr<Loaded>. The loader is called once more if a load of another
   // caller turns out to be outdated. Errors: the first one of any key, other than kNotFound.
   template <typename Loader>
-  absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
-                                 Loader&& loader) const {
+  absl::StatusOr<Values> GetMany(Items<std::string_view> keys, Loader&& loader) const {
     Values values(keys.size());
     absl::Status status = cache_.GetMany(
-        keys,
-        [&](size_t i, std::string& bytes) { return Parse(bytes, values[i]); },
-        [&](const std::vector<std::string>& missing,
-            Done<internal::LoadedEntries> loaded) {
+        keys, [&](size_t i, std::string& bytes) { return Parse(bytes, values[i]); },
+        [&](const std::vector<std::string>& missing, Done<internal::LoadedEntries> loaded) {
           EntryOptions entries;
-          if constexpr (std::invocable<Loader&, decltype(missing),
-                                       EntryOptions&>) {
+          if constexpr (std::invocable<Loader&, decltype(missing), EntryOptions&>) {
             loaded(EncodeMany(missing, loader(missing, entries), entries));
           } else {
             loaded(EncodeMany(missing, loader(missing), entries));
@@ -193,12 +188,8 @@ class Cache {
   CacheInTransaction In(Transaction& transaction) const {
     return {transaction, name(), cache_.ack()};
   }
-  CacheKey key(std::string_view key) const {
-    return CacheKey::OfEntry(name(), key);
-  }
-  CacheKey tag(std::string_view tag) const {
-    return CacheKey::OfTag(name(), tag);
-  }
+  CacheKey key(std::string_view key) const { return CacheKey::OfEntry(name(), key); }
+  CacheKey tag(std::string_view tag) const { return CacheKey::OfTag(name(), tag); }
   CacheKey all() const { return CacheKey::OfCache(name()); }
 
   const std::string& name() const { return cache_.name(); }
@@ -225,18 +216,17 @@ class Cache {
       return Codec::Encode(*value);
     }
   }
-  static absl::StatusOr<internal::LoadedEntries> EncodeMany(
-      const std::vector<std::string>& keys, absl::StatusOr<Loaded> loaded,
-      EntryOptions& entries) {
+  static absl::StatusOr<internal::LoadedEntries> EncodeMany(const std::vector<std::string>& keys,
+                                                            absl::StatusOr<Loaded> loaded,
+                                                            EntryOptions& entries) {
     if (!loaded.ok()) return loaded.status();
     internal::LoadedEntries all;
     for (const std::string& key : keys) {
       const auto found = loaded->find(key);
-      all.push_back(
-          {found == loaded->end()
-               ? absl::NotFoundError("the loader has not found the key")
-               : Encode(std::move(found->second)),
-           std::move(entries[key])});
+      all.push_back({found == loaded->end()
+                         ? absl::NotFoundError("the loader has not found the key")
+                         : Encode(std::move(found->second)),
+                     std::move(entries[key])});
     }
     return all;
   }
@@ -268,15 +258,12 @@ class AsyncCache {
   // Calls loader(Done<T> loaded) or loader(CacheEntryOptions&, Done<T> loaded).
   template <std::copy_constructible Loader>
   Deferred<T> Get(std::string_view key, Loader loader) const {
-    return Single(key, [loader = std::move(loader)](
-                           const std::vector<std::string>&,
-                           Done<internal::LoadedEntries> loaded) mutable {
+    return Single(key, [loader = std::move(loader)](const std::vector<std::string>&,
+                                                    Done<internal::LoadedEntries> loaded) mutable {
       const auto entry = std::make_shared<CacheEntryOptions>();
-      Done<T> encode =
-          [entry, loaded = std::move(loaded)](absl::StatusOr<T> value) mutable {
-            loaded(internal::LoadedEntries{
-                {Blocking::Encode(std::move(value)), *entry}});
-          };
+      Done<T> encode = [entry, loaded = std::move(loaded)](absl::StatusOr<T> value) mutable {
+        loaded(internal::LoadedEntries{{Blocking::Encode(std::move(value)), *entry}});
+      };
       if constexpr (std::invocable<Loader&, CacheEntryOptions&, Done<T>>) {
         loader(*entry, std::move(encode));
       } else {
@@ -284,30 +271,25 @@ class AsyncCache {
       }
     });
   }
-  Deferred<T> GetIfPresent(std::string_view key) const {
-    return Single(key, nullptr);
-  }
+  Deferred<T> GetIfPresent(std::string_view key) const { return Single(key, nullptr); }
   // Calls loader(keys, Done<Loaded> loaded) or loader(keys, EntryOptions&, Done<Loaded> loaded).
   // `keys` stays valid until `loaded` is called.
   template <std::copy_constructible Loader>
   Deferred<Values> GetMany(Items<std::string_view> keys, Loader loader) const {
-    auto load = [loader = std::move(loader)](
-                    const std::vector<std::string>& missing,
-                    Done<internal::LoadedEntries> loaded) mutable {
+    auto load = [loader = std::move(loader)](const std::vector<std::string>& missing,
+                                             Done<internal::LoadedEntries> loaded) mutable {
       const auto entries = std::make_shared<EntryOptions>();
-      Done<Loaded> encode = [&missing, entries, loaded = std::move(loaded)](
-                                absl::StatusOr<Loaded> values) mutable {
+      Done<Loaded> encode = [&missing, entries,
+                             loaded = std::move(loaded)](absl::StatusOr<Loaded> values) mutable {
         loaded(Blocking::EncodeMany(missing, std::move(values), *entries));
       };
-      if constexpr (std::invocable<Loader&, decltype(missing), EntryOptions&,
-                                   Done<Loaded>>) {
+      if constexpr (std::invocable<Loader&, decltype(missing), EntryOptions&, Done<Loaded>>) {
         loader(missing, *entries, std::move(encode));
       } else {
         loader(missing, std::move(encode));
       }
     };
-    return Read<Values>({keys.begin(), keys.end()}, /*many=*/true,
-                        std::move(load),
+    return Read<Values>({keys.begin(), keys.end()}, /*many=*/true, std::move(load),
                         [](Values& values) { return std::move(values); });
   }
 
@@ -328,28 +310,23 @@ class AsyncCache {
  private:
   friend Blocking;
 
-  explicit AsyncCache(internal::UntypedCache cache)
-      : cache_(std::move(cache)) {}
+  explicit AsyncCache(internal::UntypedCache cache) : cache_(std::move(cache)) {}
 
   Deferred<T> Single(std::string_view key, internal::CacheLoader loader) const {
     return Read<T>({std::string(key)}, /*many=*/false, std::move(loader),
                    [](Values& values) { return *std::move(values[0]); });
   }
   template <typename Result>
-  Deferred<Result> Read(std::vector<std::string> keys, bool many,
-                        internal::CacheLoader loader,
+  Deferred<Result> Read(std::vector<std::string> keys, bool many, internal::CacheLoader loader,
                         Result (*convert)(Values&)) const {
-    return [cache = cache_, keys = std::move(keys), many,
-            loader = std::move(loader), convert](Done<Result> done) {
+    return [cache = cache_, keys = std::move(keys), many, loader = std::move(loader),
+            convert](Done<Result> done) {
       const auto values = std::make_shared<Values>(keys.size());
       return cache.BeginGet(
           keys, many,
-          [values](size_t i, std::string& bytes) {
-            return Blocking::Parse(bytes, (*values)[i]);
-          },
+          [values](size_t i, std::string& bytes) { return Blocking::Parse(bytes, (*values)[i]); },
           loader,
-          [values, convert,
-           done = std::move(done)](absl::Status status) mutable {
+          [values, convert, done = std::move(done)](absl::Status status) mutable {
             if (!done) return;
             if (!status.ok()) return done(std::move(status));
             done(convert(*values));

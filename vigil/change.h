@@ -29,12 +29,12 @@ namespace vigil {
 
 // Each kind is one bit, so that they can be joined by |.
 enum class ChangeKind : uint32_t {
-  kSet = 1,      // now has this value and expiry; see also kPatched
-  kDeleted = 2,  // deleted by a command
-  kExpired = 4,  // deleted because its time was over; not reported if a command
-                 // wrote the key again before it was deleted, usually within a
-                 // tenth of a second
-  kEvicted = 8,  // deleted because memory was needed
+  kSet = 1,       // now has this value and expiry; see also kPatched
+  kDeleted = 2,   // deleted by a command
+  kExpired = 4,   // deleted because its time was over; not reported if a command
+                  // wrote the key again before it was deleted, usually within a
+                  // tenth of a second
+  kEvicted = 8,   // deleted because memory was needed
   kFlushed = 16,  // the whole database was emptied; no key is named
   kSwapped = 32,  // the database now has all keys of another; none is named
   // No change, but a message (Publish): `key` is its channel, `value` its text.
@@ -53,9 +53,7 @@ inline constexpr uint32_t kAllChanges = 447;  // all but kPublished
 constexpr uint32_t operator|(ChangeKind a, ChangeKind b) {
   return static_cast<uint32_t>(a) | static_cast<uint32_t>(b);
 }
-constexpr uint32_t operator|(uint32_t a, ChangeKind b) {
-  return a | static_cast<uint32_t>(b);
-}
+constexpr uint32_t operator|(uint32_t a, ChangeKind b) { return a | static_cast<uint32_t>(b); }
 
 // What has happened in a collection. The value is that of its Change or DroppedWrite.
 struct ElementChange {
@@ -81,8 +79,7 @@ struct ElementChange {
   Kind kind = Kind::kPut;
   ValueType type = ValueType::kString;  // of the collection
   std::string name = {};
-  uint64_t position =
-      0;  // from 0: in a list, or by rank in a sorted set or stream
+  uint64_t position = 0;  // from 0: in a list, or by rank in a sorted set or stream
   uint64_t count = 0;
   double score = 0;
   absl::Time expires_at = absl::InfiniteFuture();

@@ -86,9 +86,8 @@ struct Topology {
   // quorum Ack or a linearizable read proves that a node is the master.
   std::string master;
   std::string master_address;
-  uint64_t epoch = 0;  // of that master
-  std::string
-      unavailable_reason;  // why no master takes writes; empty: one does
+  uint64_t epoch = 0;               // of that master
+  std::string unavailable_reason;   // why no master takes writes; empty: one does
   std::vector<TopologyNode> nodes;  // ordered by name
 
   // Null: there is no such node.
@@ -136,8 +135,8 @@ class Client : public Store {
   //   kFailedPrecondition  the nodes belong to another group
   //   kUnimplemented       what answers there is no Vigil node
   //   kResourceExhausted   the process lacks descriptors, threads or memory
-  static absl::StatusOr<std::unique_ptr<Client>> Connect(
-      const ClientOptions& options, Duration wait = absl::Seconds(5));
+  static absl::StatusOr<std::unique_ptr<Client>> Connect(const ClientOptions& options,
+                                                         Duration wait = absl::Seconds(5));
 
   // --- The group. `node` is the name of one; empty: the master. kNotFound: the
   // topology has no such node.
@@ -145,11 +144,9 @@ class Client : public Store {
   virtual Topology topology() const = 0;  // does not wait
   // How often a callback of ClientOptions has thrown.
   virtual uint64_t callback_exceptions() const = 0;
-  virtual absl::StatusOr<NodeStatus> status(
-      const std::string& node = {}) const = 0;
+  virtual absl::StatusOr<NodeStatus> status(const std::string& node = {}) const = 0;
   // Up to 256, the oldest first.
-  virtual absl::StatusOr<std::vector<Event>> RecentEvents(
-      const std::string& node = {}) const = 0;
+  virtual absl::StatusOr<std::vector<Event>> RecentEvents(const std::string& node = {}) const = 0;
   // As vigil::ListDroppedFiles, for the node's data_dir. Empty if it has none.
   virtual absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
       const std::string& node = {}) const = 0;

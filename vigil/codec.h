@@ -20,23 +20,16 @@ namespace vigil {
 template <typename T>
 struct MessageCodec {
   static_assert(
-      requires(const T& message, std::string* bytes) {
-        message.SerializeToString(bytes);
-      },
-      "vigil::Table<T> or Cache<T> needs a codec unless T is a Protocol "
-      "Buffers message, "
-      "a number or a std::string. Write Table<T, MyCodec>, with: struct "
-      "MyCodec { static std::string "
-      "Encode(const T&); "
-      "static std::optional<T> Decode(std::string_view); };");
+      requires(const T& message, std::string* bytes) { message.SerializeToString(bytes); },
+      "vigil::Table<T> or Cache<T> needs a codec unless T is a Protocol Buffers message, a number "
+      "or a std::string. Write Table<T, MyCodec>, with: struct MyCodec { static std::string "
+      "Encode(const T&); static std::optional<T> Decode(std::string_view); };");
 
   // A codec that cannot fail may return std::string.
   static absl::StatusOr<std::string> Encode(const T& message) {
     std::string bytes;
-    if (message.IsInitialized() && message.SerializeToString(&bytes))
-      return bytes;
-    return absl::InvalidArgumentError(
-        "the message lacks a required field, or is too large");
+    if (message.IsInitialized() && message.SerializeToString(&bytes)) return bytes;
+    return absl::InvalidArgumentError("the message lacks a required field, or is too large");
   }
   // nullopt: the bytes do not parse.
   static std::optional<T> Decode(std::string_view bytes) {
@@ -64,16 +57,14 @@ struct NumberCodec {
 
 struct StringCodec {
   static std::string Encode(const std::string& text) { return text; }
-  static std::optional<std::string> Decode(std::string_view text) {
-    return std::string(text);
-  }
+  static std::optional<std::string> Decode(std::string_view text) { return std::string(text); }
 };
 
 template <typename T>
-using DefaultCodec = std::conditional_t<
-    std::is_same_v<T, std::string>, StringCodec,
-    std::conditional_t<std::is_arithmetic_v<T> && !std::is_same_v<T, bool>,
-                       NumberCodec<T>, MessageCodec<T>>>;
+using DefaultCodec =
+    std::conditional_t<std::is_same_v<T, std::string>, StringCodec,
+                       std::conditional_t<std::is_arithmetic_v<T> && !std::is_same_v<T, bool>,
+                                          NumberCodec<T>, MessageCodec<T>>>;
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -43,14 +43,12 @@ template <typename T>
 class [[nodiscard]] Awaiter {
  public:
   Awaiter(Deferred<T> call, std::stop_token cancel, ResumeOn resume)
-      : call_(std::move(call)),
-        cancel_(std::move(cancel)),
-        resume_(std::move(resume)) {}
+      : call_(std::move(call)), cancel_(std::move(cancel)), resume_(std::move(resume)) {}
 
   bool await_ready() const { return false; }
   bool await_suspend(std::coroutine_handle<> coroutine) {
-    const AsyncOperation begun = call_.Then(
-        [this, coroutine, resume = resume_](absl::StatusOr<T> result) {
+    const AsyncOperation begun =
+        call_.Then([this, coroutine, resume = resume_](absl::StatusOr<T> result) {
           result_ = std::move(result);
           if (met_.exchange(true)) {
             if (resume) {
@@ -81,8 +79,7 @@ class [[nodiscard]] Awaiter {
 
 // Without `resume`, the coroutine goes on on the callback thread, and must keep to its rules.
 template <typename T>
-Awaiter<T> Await(Deferred<T> call, std::stop_token cancel = {},
-                 ResumeOn resume = {}) {
+Awaiter<T> Await(Deferred<T> call, std::stop_token cancel = {}, ResumeOn resume = {}) {
   return {std::move(call), std::move(cancel), std::move(resume)};
 }
 template <typename T>
@@ -93,19 +90,16 @@ Awaiter<T> operator co_await(Deferred<T> call) {
 // For asio and Boost.Asio 1.19 or later, whose functions are found through `token`. The
 // coroutine goes on on its own executor, and its cancellation slot cancels the call.
 template <typename T, typename Token>
-requires(!std::is_convertible_v<Token, std::stop_token>) auto Await(
-    Deferred<T> call, Token token) {
+requires(!std::is_convertible_v<Token, std::stop_token>) auto Await(Deferred<T> call, Token token) {
   const auto begin = [call](auto handler) {
     const auto begun = std::make_shared<AsyncOperation>();
-    if (auto slot = get_associated_cancellation_slot(handler);
-        slot.is_connected())
+    if (auto slot = get_associated_cancellation_slot(handler); slot.is_connected())
       slot.assign([begun](auto) { begun->Cancel(); });
     const auto work = make_work_guard(handler);
     const auto resume = std::make_shared<decltype(handler)>(std::move(handler));
     const auto done = [work, resume](absl::StatusOr<T> result) {
-      post(work.get_executor(), [resume, result = std::move(result)]() mutable {
-        (*resume)(std::move(result));
-      });
+      post(work.get_executor(),
+           [resume, result = std::move(result)]() mutable { (*resume)(std::move(result)); });
     };
     *begun = call.Then(done);
     if (!begun->accepted()) done(begun->status());

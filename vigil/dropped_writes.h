@@ -93,10 +93,9 @@ struct DroppedWrites {
 //   kDataLoss          the file is damaged, or holds no dropped writes
 //   kDeadlineExceeded  options.timeout has passed
 //   kCancelled         options.cancel was requested
-absl::Status ReadDroppedWrites(
-    const std::string& file,
-    const std::function<void(const DroppedWrite&)>& visit,
-    const TaskOptions& options = {});
+absl::Status ReadDroppedWrites(const std::string& file,
+                               const std::function<void(const DroppedWrite&)>& visit,
+                               const TaskOptions& options = {});
 
 // One of the files in <data_dir>/dropped.
 struct DroppedFile {
@@ -114,8 +113,8 @@ struct DroppedFile {
 //   kUnavailable       the directory cannot be read
 //   kDeadlineExceeded  options.timeout has passed
 //   kCancelled         options.cancel was requested
-absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
-    const std::string& data_dir, const TaskOptions& options = {});
+absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(const std::string& data_dir,
+                                                          const TaskOptions& options = {});
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -31,9 +31,7 @@ class Duration : public absl::Duration {
   }
 
   // Abseil's own operator would take this divisor for a number.
-  friend int64_t operator/(absl::Duration a, Duration b) {
-    return a / absl::Duration(b);
-  }
+  friend int64_t operator/(absl::Duration a, Duration b) { return a / absl::Duration(b); }
 };
 
 }  // namespace vigil

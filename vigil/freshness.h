@@ -14,8 +14,7 @@ namespace vigil {
 // What a read, or several reads together, have seen: the log up to `index`.
 struct ReadPoint : LogPosition {
   ReadPoint() = default;
-  explicit ReadPoint(const LogPosition& at,
-                     absl::Duration of_age = absl::InfiniteDuration())
+  explicit ReadPoint(const LogPosition& at, absl::Duration of_age = absl::InfiniteDuration())
       : LogPosition(at), age(of_age) {}
 
   // The read saw every write that was acknowledged at least this long ago.
@@ -63,10 +62,7 @@ struct Freshness {
     return freshness;
   }
   static Freshness AtLeast(const LogPosition& seen) {
-    return {.level = kAtLeast,
-            .epoch = seen.epoch,
-            .index = seen.index,
-            .leader = seen.leader};
+    return {.level = kAtLeast, .epoch = seen.epoch, .index = seen.index, .leader = seen.leader};
   }
   static Freshness Linearizable() { return {.level = kLinearizable}; }
 

@@ -45,8 +45,7 @@ class Items : public absl::Span<const T> {
     if constexpr (std::is_convertible_v<const Container&, View>) {
       View::operator=(View(items));
     } else {
-      converted_ =
-          std::make_shared<std::vector<T>>(std::begin(items), std::end(items));
+      converted_ = std::make_shared<std::vector<T>>(std::begin(items), std::end(items));
       View::operator=(View(*converted_));
     }
   }

@@ -49,8 +49,7 @@ struct InfoField {
   std::string name;
   std::string value;
 };
-std::vector<InfoField> InfoFields(const NodeStatus& status,
-                                  std::string_view section);
+std::vector<InfoField> InfoFields(const NodeStatus& status, std::string_view section);
 
 // The whole status as one line of JSON, with the names of status.h. Durations are
 // in seconds, times in seconds since 1970. What is infinite, absent or OK is null.

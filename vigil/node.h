@@ -92,8 +92,8 @@ class Node : public Store {
   //   kDeadlineExceeded    task.timeout has passed
   //   kCancelled           task.cancel was requested. After both, the directory
   //                        may stay in use until the disk answers
-  static absl::StatusOr<std::unique_ptr<Node>> Open(
-      const Options& options, const TaskOptions& task = {});
+  static absl::StatusOr<std::unique_ptr<Node>> Open(const Options& options,
+                                                    const TaskOptions& task = {});
 
   // --- Writes
 
@@ -112,8 +112,7 @@ class Node : public Store {
   //   others               the body's, and those of all writes
   // Only kDeadlineExceeded, unless it is the body's, means that the outcome is
   // unknown: this node lost its role and regained it during the call.
-  absl::StatusOr<TransactResult> Transact(Items<KeyName> keys,
-                                          Transaction::Body body,
+  absl::StatusOr<TransactResult> Transact(Items<KeyName> keys, Transaction::Body body,
                                           const TransactOptions& options = {});
 
   // How many other members (no read replicas) are known to hold this write: the
@@ -124,21 +123,18 @@ class Node : public Store {
   // --- Reads, with the guarantees and errors of those of Store.
 
   using Store::Get;
-  absl::StatusOr<FreshValue> Get(
-      std::string_view key, const Freshness& freshness,
-      const ReadOptions& options = {},
-      Duration timeout = absl::Seconds(5)) const override;
+  absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
+                                 const ReadOptions& options = {},
+                                 Duration timeout = absl::Seconds(5)) const override;
   // Like Get, but does not copy long values. Worth it above a few KiB.
   absl::StatusOr<PinnedValue> GetPinned(std::string_view key,
                                         const ReadOptions& options = {}) const;
   // Marks the key as used, for eviction, and returns whether it exists. Exists,
   // Inspect and TimeToLive do not mark it, as in Redis. A replica tells the
   // master a moment later.
-  absl::StatusOr<bool> Touch(std::string_view key,
-                             const ReadOptions& options = {}) const;
+  absl::StatusOr<bool> Touch(std::string_view key, const ReadOptions& options = {}) const;
 
-  absl::Status Scan(const ScanOptions& options,
-                    const PageVisitor& visit) const override;
+  absl::Status Scan(const ScanOptions& options, const PageVisitor& visit) const override;
   // One page of such a scan, and a cursor for the next call.
   // A cursor is valid on this node only, until the node is destroyed; elsewhere
   // it points to an arbitrary place.
@@ -151,9 +147,8 @@ class Node : public Store {
   // Calls `visit`, under no lock, for every key that exists during the whole
   // call, in no order. Keys written meanwhile may or may not be visited, also
   // those of one batch: like Scan, this is no snapshot.
-  absl::Status ForEach(
-      const std::function<void(std::string_view key, const Value&)>& visit,
-      const ReadOptions& options = {}) const;
+  absl::Status ForEach(const std::function<void(std::string_view key, const Value&)>& visit,
+                       const ReadOptions& options = {}) const;
 
   // Waits until this node's data are as fresh as `freshness` asks for, and
   // calls `read`, which may read anything on this node. Returns what `read`
@@ -169,9 +164,9 @@ class Node : public Store {
   //   kResourceExhausted  thousands of such reads are waiting already, because
   //                       a disk hangs
   //   kCancelled          the node is being destroyed
-  [[nodiscard]] absl::StatusOr<ReadPoint> Read(
-      const Freshness& freshness, const std::function<void()>& read,
-      Duration timeout = absl::Seconds(5)) const;
+  [[nodiscard]] absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
+                                               const std::function<void()>& read,
+                                               Duration timeout = absl::Seconds(5)) const;
 
   // Hands all writes so far to the operating system, so that they survive if this
   // process is killed; the node does that by itself within about a millisecond. As
@@ -222,12 +217,10 @@ class Node : public Store {
   // after each change, one call at a time, on the node's callback thread, under
   // no lock. Level-triggered: a slow listener misses views in between, never
   // the last one.
-  [[nodiscard]] Subscription OnRole(
-      std::function<void(const RoleView&)> listener);
+  [[nodiscard]] Subscription OnRole(std::function<void(const RoleView&)> listener);
 
   // Calls `listener` with each event from now on, as Options::on_event is called.
-  [[nodiscard]] Subscription OnEvent(
-      std::function<void(const Event&)> listener);
+  [[nodiscard]] Subscription OnEvent(std::function<void(const Event&)> listener);
 
  private:
   friend class HookedNode;  // every node is one (internal/hooks.h)

@@ -141,8 +141,7 @@ struct LogPosition {
 // The position of a write, and how safe the write is.
 struct Receipt : LogPosition {
   Receipt() = default;
-  Receipt(const LogPosition& at, Ack has_reached)
-      : LogPosition(at), reached(has_reached) {}
+  Receipt(const LogPosition& at, Ack has_reached) : LogPosition(at), reached(has_reached) {}
 
   // The Ack that the write is known to have reached: the one that was asked for
   // (kDisk for kMemory with Fsync::kAlways); in an error, perhaps a weaker one.
@@ -274,7 +273,7 @@ struct KeyInfo {
   ValueType type = ValueType::kString;
   uint64_t version = 0;
   absl::Time expires_at = absl::InfiniteFuture();
-  size_t size = 0;  // of the value, in bytes; a collection's as it is stored
+  size_t size = 0;          // of the value, in bytes; a collection's as it is stored
   size_t memory_bytes = 0;  // of key and value on this node, as allocated
   // What this node's eviction policy knows, if it is an LRU or an LFU one: the
   // time since the last use, and Redis' logarithmic counter of uses (0 to 255).
@@ -309,8 +308,8 @@ struct DeleteManyResult {
 };
 
 struct IncrementResult {
-  bool applied = true;  // false: the sum would have exceeded `max`
-  int64_t value = 0;    // after the call, whether or not it was applied
+  bool applied = true;                             // false: the sum would have exceeded `max`
+  int64_t value = 0;                               // after the call, whether or not it was applied
   absl::Time expires_at = absl::InfiniteFuture();  // of the key, likewise
   Receipt receipt;
 };

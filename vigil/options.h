@@ -404,9 +404,7 @@ struct Options {
   // only in the file, if there is a data_dir.
   std::function<void(const DroppedWrites&)> on_dropped_writes = {};
 
-  bool is_private() const {
-    return group.empty() && node_id.empty() && members.empty();
-  }
+  bool is_private() const { return group.empty() && node_id.empty() && members.empty(); }
 
   // `eviction`, or its default in a new group or store.
   Eviction eviction_policy() const;

@@ -15,7 +15,7 @@ namespace vigil {
 // master again when a majority is back, else only when all members are (but see
 // SentinelOptions::unclean_election_after).
 enum class Fsync {
-  kNever = 0,  // the operating system decides; a power cut may lose minutes
+  kNever = 0,        // the operating system decides; a power cut may lose minutes
   kEverySecond = 1,  // a power cut may lose about a second, as in Redis
   kAlways = 2,       // every write waits for the disk, whatever its Ack
 };

@@ -26,7 +26,7 @@ enum class Reason {
   // kInvalidArgument
   kNotAnInteger = 8,  // the value, for Increment
   kNotAFloat = 9,     // the value or the delta, for IncrementFloat
-  kTooLarge = 10,  // a key, a value, or all changes of a batch or transaction
+  kTooLarge = 10,     // a key, a value, or all changes of a batch or transaction
   // WRONGTYPE: the key has another type than the operation needs
   kWrongType = 11,
   // kUnavailable

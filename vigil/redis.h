@@ -184,8 +184,8 @@ class RedisServer {
   //                       and key cannot be read or do not fit together
   //   kUnavailable        an address cannot be listened on
   //   kResourceExhausted  the process lacks descriptors or threads
-  static absl::StatusOr<std::unique_ptr<RedisServer>> Start(
-      Node& node, const RedisServerOptions& options = {});
+  static absl::StatusOr<std::unique_ptr<RedisServer>> Start(Node& node,
+                                                            const RedisServerOptions& options = {});
 
   virtual ~RedisServer() = default;
   RedisServer(const RedisServer&) = delete;

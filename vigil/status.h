@@ -165,10 +165,10 @@ struct ReplicaStatus {
   std::string name;
   std::string address;
   MemberKind kind = MemberKind::kMember;
-  bool linked = false;       // its stream from this node is up
-  bool syncing = false;      // linked, but not caught up: in a full sync, say
-  uint64_t match_index = 0;  // it holds the log up to this record
-  uint64_t lag = 0;          // records that it does not hold yet
+  bool linked = false;           // its stream from this node is up
+  bool syncing = false;          // linked, but not caught up: in a full sync, say
+  uint64_t match_index = 0;      // it holds the log up to this record
+  uint64_t lag = 0;              // records that it does not hold yet
   absl::Duration heartbeat_age;  // time since it was last heard from
   uint64_t durable_index = 0;    // it has synced the log up to this record
 };
@@ -188,9 +188,9 @@ struct ForwardingStatus {
   uint64_t retried = 0;       // copies sent again, after a lost answer, say
   uint64_t deduplicated = 0;  // the master had already decided an earlier copy
   uint64_t refused = 0;       // ended with an error; nothing was applied
-  uint64_t unknown = 0;    // ended with an unknown outcome, but not cancelled
-  uint64_t in_flight = 0;  // at the master at this moment
-  uint64_t waiting = 0;    // for a master, or for their turn
+  uint64_t unknown = 0;       // ended with an unknown outcome, but not cancelled
+  uint64_t in_flight = 0;     // at the master at this moment
+  uint64_t waiting = 0;       // for a master, or for their turn
   // As master: writes that other nodes have forwarded to this one.
   uint64_t received = 0;    // with the copies that were sent again
   uint64_t duplicates = 0;  // copies of writes that had already been decided
@@ -256,10 +256,10 @@ struct MemoryStatus {
   uint64_t table_bytes = 0;     // hash tables
   uint64_t overhead_bytes = 0;  // bookkeeping of the eviction policy
   // The limit does not count the following.
-  uint64_t log_bytes = 0;      // the part of the log that is kept in memory
-  uint64_t free_bytes = 0;     // unused parts of the pages for entries and log
-  uint64_t storage_bytes = 0;  // RocksDB's memory, mostly unflushed writes
-  uint64_t staging_bytes = 0;  // for a running full sync or rewind
+  uint64_t log_bytes = 0;         // the part of the log that is kept in memory
+  uint64_t free_bytes = 0;        // unused parts of the pages for entries and log
+  uint64_t storage_bytes = 0;     // RocksDB's memory, mostly unflushed writes
+  uint64_t staging_bytes = 0;     // for a running full sync or rewind
   uint64_t forwarding_bytes = 0;  // writes that this node is forwarding
   // All of the above and unfreed_bytes: about what the node adds to its
   // process. Not included: messages on their way to other nodes, outstanding
@@ -363,8 +363,7 @@ struct QueueStatus {
   uint64_t running = 0;
   uint64_t delayed = 0;
   uint64_t dead = 0;
-  absl::Duration oldest_age =
-      {};  // the longest that one of the ready jobs has been ready
+  absl::Duration oldest_age = {};  // the longest that one of the ready jobs has been ready
   std::string name = {};
 };
 
@@ -386,9 +385,8 @@ struct CacheStatus {
   uint64_t hits = 0;
   uint64_t stale_hits = 0;  // by stale_while_revalidate or stale_if_error
   uint64_t misses = 0;
-  uint64_t loads = 0;  // keys for which a loader has ended
-  uint64_t load_errors =
-      0;  // those of them that failed; kNotFound is no failure
+  uint64_t loads = 0;             // keys for which a loader has ended
+  uint64_t load_errors = 0;       // those of them that failed; kNotFound is no failure
   absl::Duration load_time = {};  // the sum over `loads`
   // Loaded values that the group has not stored, because an invalidation or a failover came
   // first, or because there was no room.
@@ -428,12 +426,11 @@ struct StoreStatus {
   uint64_t last_index = 0;
   uint64_t persisted_index = 0;
   uint64_t durable_index = 0;
-  uint64_t checkpoint_index =
-      0;  // the snapshot on disk includes the log to here
-  uint64_t log_first_index = 0;  // oldest record still in memory
+  uint64_t checkpoint_index = 0;  // the snapshot on disk includes the log to here
+  uint64_t log_first_index = 0;   // oldest record still in memory
   uint64_t keys = 0;
-  uint64_t expired_keys = 0;  // deleted by this node after they had expired
-  uint64_t evicted_keys = 0;  // deleted by this node to free memory
+  uint64_t expired_keys = 0;              // deleted by this node after they had expired
+  uint64_t evicted_keys = 0;              // deleted by this node to free memory
   std::vector<KeyspaceStatus> keyspaces;  // ordered by database
   MemoryStatus memory;
   BackPressureStatus back_pressure;
@@ -451,8 +448,7 @@ struct ReplicaCounters {
   uint64_t full_syncs = 0;
   uint64_t resumed_full_syncs = 0;  // continued after the stream broke
   uint64_t rewinds = 0;
-  uint64_t repairs =
-      0;  // of its damaged data or data_dir (Options::auto_repair)
+  uint64_t repairs = 0;  // of its damaged data or data_dir (Options::auto_repair)
 };
 
 // Writes of a node that turned out to be missing in its group, since the node
@@ -526,9 +522,9 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   std::string unavailable_reason;
 
   ServerStatus server;
-  std::string lineage;  // identity of the data set; empty: not formed yet
-  uint64_t hits = 0;    // keys that reads have found
-  uint64_t misses = 0;  // and not found
+  std::string lineage;                      // identity of the data set; empty: not formed yet
+  uint64_t hits = 0;                        // keys that reads have found
+  uint64_t misses = 0;                      // and not found
   uint64_t dropped_log_lines = 0;           // see Options::logger
   std::vector<OperationStatus> operations;  // those called since the start
   std::vector<TaskStatus> tasks;            // running

@@ -70,35 +70,33 @@ class Store : public WriteCommands {
   // Like Get, as fresh as `freshness` asks for; so is a kNotFound. It also returns the
   // point that the read saw. While the master is not in reach, a client asks another
   // node. Errors: also those of Node::Read.
-  virtual absl::StatusOr<FreshValue> Get(
-      std::string_view key, const Freshness& freshness,
-      const ReadOptions& options = {},
-      Duration timeout = absl::Seconds(5)) const = 0;
+  virtual absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
+                                         const ReadOptions& options = {},
+                                         Duration timeout = absl::Seconds(5)) const = 0;
   // One answer for each key, in the order of `keys`, all from the same moment:
   // a batch is seen whole or not at all. Keys may repeat, and there may be
   // none. Faster than one Get for each key, because the cache misses overlap
   // and the values are stored together.
-  virtual absl::StatusOr<Values> GetMany(
-      Items<std::string_view> keys, const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
+                                         const ReadOptions& options = {}) const = 0;
   // Returns up to `length` bytes of the value, from byte `offset` on: fewer at
   // the end of the value, none beyond it.
-  virtual absl::StatusOr<std::string> GetRange(
-      std::string_view key, uint64_t offset, uint64_t length,
-      const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<std::string> GetRange(std::string_view key, uint64_t offset,
+                                               uint64_t length,
+                                               const ReadOptions& options = {}) const = 0;
   // Returns whether the key exists.
-  virtual absl::StatusOr<bool> Exists(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<bool> Exists(std::string_view key,
+                                      const ReadOptions& options = {}) const = 0;
   // Returns the type, size, version and expiry.
-  virtual absl::StatusOr<KeyInfo> Inspect(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<KeyInfo> Inspect(std::string_view key,
+                                          const ReadOptions& options = {}) const = 0;
   // Returns the time until the key expires; infinite if it never does.
-  virtual absl::StatusOr<absl::Duration> TimeToLive(
-      std::string_view key, const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
+                                                    const ReadOptions& options = {}) const = 0;
   // The number of keys at one moment. Expired keys count until the master has
   // deleted them. It holds up all other calls for some microseconds, so do not
   // call it in a tight loop.
-  virtual absl::StatusOr<uint64_t> KeyCount(
-      const ReadOptions& options = {}) const = 0;
+  virtual absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options = {}) const = 0;
 
   // Writes and reads that do not wait: see async.h. Lifetime: the store's.
   virtual Async& async() = 0;
@@ -113,16 +111,15 @@ class Store : public WriteCommands {
   //   kInvalidArgument  `type` is not a value of ValueType
   //   kAborted          of a client: the master changed or restarted; begin again
   using PageVisitor = std::function<bool(const std::vector<std::string>& keys)>;
-  virtual absl::Status Scan(const ScanOptions& options,
-                            const PageVisitor& visit) const = 0;
+  virtual absl::Status Scan(const ScanOptions& options, const PageVisitor& visit) const = 0;
   // The keys that a scan finds with this prefix: sorted, and each once.
-  absl::StatusOr<std::vector<std::string>> Keys(
-      std::string_view prefix, const ReadOptions& options = {}) const;
+  absl::StatusOr<std::vector<std::string>> Keys(std::string_view prefix,
+                                                const ReadOptions& options = {}) const;
   // Deletes the keys with this prefix that existed when it was called. It is not atomic,
   // but one DeleteMany for each page of a scan, each with its own time-out. After an
   // error some keys may be left; call it again. kInvalidArgument: `prefix` is empty.
-  absl::StatusOr<DeleteManyResult> DeletePrefix(
-      std::string_view prefix, const WriteOptions& options = {});
+  absl::StatusOr<DeleteManyResult> DeletePrefix(std::string_view prefix,
+                                                const WriteOptions& options = {});
 
   // --- Transactions
 
@@ -139,12 +136,11 @@ class Store : public WriteCommands {
   //                        master's can
   //   others               the body's, with nothing applied; those of Node::Transact
   //                        and of all writes
-  virtual absl::StatusOr<Receipt> Update(
-      Items<KeyName> keys, Transaction::Body body,
-      const TransactOptions& options = {}) = 0;
+  virtual absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
+                                         const TransactOptions& options = {}) = 0;
   // For a body that returns an absl::StatusOr<T>: `value` is that of the run that counted.
-  template <typename Body, typename T = typename std::invoke_result_t<
-                               Body&, Transaction&>::value_type>
+  template <typename Body,
+            typename T = typename std::invoke_result_t<Body&, Transaction&>::value_type>
   absl::StatusOr<WriteResult<T>> Update(Items<KeyName> keys, Body&& body,
                                         const TransactOptions& options = {}) {
     std::optional<absl::StatusOr<T>> last;
@@ -169,9 +165,8 @@ class Store : public WriteCommands {
   // the master (WatchOptions::after).
   //   kInvalidArgument  an option is out of range
   //   others            of a client: see client.h
-  virtual absl::StatusOr<Subscription> Watch(
-      const WatchOptions& options,
-      std::function<void(const ChangeBatch&)> callback) = 0;
+  virtual absl::StatusOr<Subscription> Watch(const WatchOptions& options,
+                                             std::function<void(const ChangeBatch&)> callback) = 0;
 
   // Calls `callback` with each message that is published on `channel` from now
   // on, on any node of the group, in the order of the log. Reads then see the
@@ -181,8 +176,7 @@ class Store : public WriteCommands {
   // Subscriptions to other channels add nothing to the cost of a message, whereas
   // each Watch reads the log for itself.
   virtual absl::StatusOr<Subscription> Subscribe(
-      std::string_view channel,
-      std::function<void(std::string_view message)> callback) = 0;
+      std::string_view channel, std::function<void(std::string_view message)> callback) = 0;
 
   // Calls `listener` at the start of Node::Close() or of the destructor, on that thread;
   // not at exit(). If the store is closed already, it is called at once.

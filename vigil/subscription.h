@@ -16,11 +16,9 @@ namespace vigil {
 class [[nodiscard]] Subscription {
  public:
   Subscription() = default;
-  explicit Subscription(std::function<void()> cancel)
-      : cancel_(std::move(cancel)) {}
+  explicit Subscription(std::function<void()> cancel) : cancel_(std::move(cancel)) {}
   ~Subscription() { Cancel(); }
-  Subscription(Subscription&& other) noexcept
-      : cancel_(std::exchange(other.cancel_, nullptr)) {}
+  Subscription(Subscription&& other) noexcept : cancel_(std::exchange(other.cancel_, nullptr)) {}
   Subscription& operator=(Subscription&& other) noexcept {
     if (this != &other) {
       Cancel();

@@ -117,27 +117,22 @@ class Transaction : public WriteCommands {
   // The value, not copied; nullopt: no such key. The view stays valid, even if the
   // key is written, until the body returns or Get returns a newer value of it.
   // If the key is a collection, the transaction fails (Reason::kWrongType).
-  virtual std::optional<ValueView> Get(std::string_view key,
-                                       const ReadOptions& options = {}) = 0;
+  virtual std::optional<ValueView> Get(std::string_view key, const ReadOptions& options = {}) = 0;
   // Like Get, for a key of any type. The data of a collection are empty.
-  virtual std::optional<ValueView> Find(std::string_view key,
-                                        const ReadOptions& options = {}) = 0;
+  virtual std::optional<ValueView> Find(std::string_view key, const ReadOptions& options = {}) = 0;
   // A copy of up to `length` bytes from `offset` on, as Node::GetRange. Unlike Get, it
   // does not copy the rest of a value that the transaction has written.
-  virtual std::optional<std::string> GetRange(
-      std::string_view key, uint64_t offset, uint64_t length,
-      const ReadOptions& options = {}) = 0;
+  virtual std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
+                                              uint64_t length, const ReadOptions& options = {}) = 0;
   // Unlike Get, these two do not mark the key as used, for eviction.
-  virtual std::optional<KeyInfo> Inspect(std::string_view key,
-                                         const ReadOptions& options = {}) = 0;
+  virtual std::optional<KeyInfo> Inspect(std::string_view key, const ReadOptions& options = {}) = 0;
   bool Exists(std::string_view key, const ReadOptions& options = {}) {
     return Inspect(key, options).has_value();
   }
 
   // As those of Node, whose cursors are the same. REQUIRES: all_keys.
   virtual ScanPage Scan(const ScanOptions& options = {}) = 0;
-  virtual std::optional<std::string> RandomKey(
-      const ReadOptions& options = {}) = 0;
+  virtual std::optional<std::string> RandomKey(const ReadOptions& options = {}) = 0;
   virtual uint64_t KeyCount(const ReadOptions& options = {}) = 0;
 
   // Redis' WATCH. Changed() tells a later transaction on the same node whether
@@ -145,8 +140,7 @@ class Transaction : public WriteCommands {
   // Watch(): also if it did not exist, and came and went. A swap of its database
   // and a full sync count as changes. Both ignore the writes of the transaction
   // in which they are called, and both need the key declared.
-  virtual WatchedKey Watch(std::string_view key,
-                           const ReadOptions& options = {}) = 0;
+  virtual WatchedKey Watch(std::string_view key, const ReadOptions& options = {}) = 0;
   virtual bool Changed(const WatchedKey& watched) = 0;
 
  protected:

@@ -35,25 +35,20 @@ struct LoadedEntry {
 // One for each key that the loader was given, in that order.
 using LoadedEntries = std::vector<LoadedEntry>;
 // `keys` stays valid as long as `loaded`.
-using CacheLoader = std::function<void(const std::vector<std::string>& keys,
-                                       Done<LoadedEntries> loaded)>;
+using CacheLoader =
+    std::function<void(const std::vector<std::string>& keys, Done<LoadedEntries> loaded)>;
 
 class UntypedCache {
  public:
   // Takes the value of the key with this index in the call. Returns false if it does not parse.
   using Parse = bool(size_t index, std::string& bytes);
 
-  UntypedCache(Store& store, std::string_view name,
-               const CacheOptions& options);
+  UntypedCache(Store& store, std::string_view name, const CacheOptions& options);
 
-  absl::Status Get(
-      std::string_view key, absl::FunctionRef<Parse> parse,
-      absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader)
-      const;
-  absl::Status GetIfPresent(std::string_view key,
-                            absl::FunctionRef<Parse> parse) const;
-  absl::Status GetMany(Items<std::string_view> keys,
-                       absl::FunctionRef<Parse> parse,
+  absl::Status Get(std::string_view key, absl::FunctionRef<Parse> parse,
+                   absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader) const;
+  absl::Status GetIfPresent(std::string_view key, absl::FunctionRef<Parse> parse) const;
+  absl::Status GetMany(Items<std::string_view> keys, absl::FunctionRef<Parse> parse,
                        CacheLoader loader) const;
   // Any of the three. With `many`, kNotFound is no error. Without a loader it is GetIfPresent.
   AsyncOperation BeginGet(const std::vector<std::string>& keys, bool many,
@@ -82,8 +77,8 @@ class UntypedCache {
     int64_t sum = 0;
   };
   // Runs the rule "cache.update" on the master. Only a deletion is kept after an error.
-  Deferred<Updated> DeferUpdate(std::string_view key, int64_t kind,
-                                int64_t number, std::string_view value) const;
+  Deferred<Updated> DeferUpdate(std::string_view key, int64_t kind, int64_t number,
+                                std::string_view value) const;
 
   const std::string& name() const;
   // What an invalidation waits for at present.

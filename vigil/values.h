@@ -38,9 +38,7 @@ class Values {
   size_t size() const { return views_.size(); }
   bool empty() const { return views_.empty(); }
   // nullopt: no such key. REQUIRES: i < size().
-  const std::optional<ValueView>& operator[](size_t i) const {
-    return views_[i];
-  }
+  const std::optional<ValueView>& operator[](size_t i) const { return views_[i]; }
   const_iterator begin() const { return views_.begin(); }
   const_iterator end() const { return views_.end(); }
 

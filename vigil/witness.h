@@ -58,8 +58,7 @@ class Witness {
   // Does not wait: the group may be down.
   //   kInvalidArgument    an option is out of range, or a file cannot be read
   //   kResourceExhausted  the process lacks descriptors, threads or memory
-  static absl::StatusOr<std::unique_ptr<Witness>> Start(
-      const WitnessOptions& options);
+  static absl::StatusOr<std::unique_ptr<Witness>> Start(const WitnessOptions& options);
   virtual ~Witness() = default;
 
   // OK while a member answers it. kUnavailable says why none does, such as a wrong secret.
@@ -67,8 +66,7 @@ class Witness {
 
   // Takes over quorum, down_after, secret and tls. Errors as for Start; kInvalidArgument also
   // if the group or the name differs. Addresses are added, and on_report stays.
-  [[nodiscard]] virtual absl::Status SetOptions(
-      const WitnessOptions& options) = 0;
+  [[nodiscard]] virtual absl::Status SetOptions(const WitnessOptions& options) = 0;
 
   // Asks the nodes now, not only at the next ping. Does not wait.
   virtual void Refresh() = 0;

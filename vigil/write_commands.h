@@ -86,12 +86,10 @@ class WriteCommands : public Collections<WriteCommands> {
   absl::StatusOr<SetResult> Set(std::string_view key, std::string_view value,
                                 const SetOptions& options = {});
   // Sets all keys at once, as a batch, whose limits apply (Write, MSET).
-  absl::StatusOr<Receipt> SetMany(
-      Items<std::pair<std::string_view, std::string_view>> entries,
-      const SetManyOptions& options = {});
+  absl::StatusOr<Receipt> SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
+                                  const SetManyOptions& options = {});
   // A key that does not exist is not an error: `existed` is false.
-  absl::StatusOr<DeleteResult> Delete(std::string_view key,
-                                      const DeleteOptions& options = {});
+  absl::StatusOr<DeleteResult> Delete(std::string_view key, const DeleteOptions& options = {});
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
   // that is named twice counts once. An empty list is not an error.
   absl::StatusOr<DeleteManyResult> DeleteMany(Items<std::string_view> keys,
@@ -103,13 +101,12 @@ class WriteCommands : public Collections<WriteCommands> {
   //                     it or `delta` is not a number (IncrementFloat)
   //   kOutOfRange       the sum does not fit into 64 bits, or is not finite;
   //                     nothing was applied
-  absl::StatusOr<IncrementResult> Increment(
-      std::string_view key, int64_t delta = 1,
-      const IncrementOptions& options = {});
+  absl::StatusOr<IncrementResult> Increment(std::string_view key, int64_t delta = 1,
+                                            const IncrementOptions& options = {});
   // Computes as Redis' INCRBYFLOAT does: in long double, and stores up to 17
   // decimals and no exponent. So 0.1 + 0.2 is "0.3", and 1e-18 is "0".
-  absl::StatusOr<IncrementFloatResult> IncrementFloat(
-      std::string_view key, double delta, const WriteOptions& options = {});
+  absl::StatusOr<IncrementFloatResult> IncrementFloat(std::string_view key, double delta,
+                                                      const WriteOptions& options = {});
 
   // Append writes at the end of the value, SetRange from byte `offset` on; a
   // gap before `offset` is filled with zero bytes. Both keep the expiry, and
@@ -117,19 +114,16 @@ class WriteCommands : public Collections<WriteCommands> {
   // changes nothing and creates no key. Of a value of more than 2 KiB, the log
   // and the replicas get only the change, as they do of a new expiry. A value that
   // grows is still copied in memory.
-  absl::StatusOr<SizeResult> Append(std::string_view key,
-                                    std::string_view value,
+  absl::StatusOr<SizeResult> Append(std::string_view key, std::string_view value,
                                     const WriteOptions& options = {});
-  absl::StatusOr<SizeResult> SetRange(std::string_view key, uint64_t offset,
-                                      std::string_view value,
+  absl::StatusOr<SizeResult> SetRange(std::string_view key, uint64_t offset, std::string_view value,
                                       const WriteOptions& options = {});
 
   // Renames the key, and replaces the key that has the new name, if any. The
   // value keeps its expiry and gets a new version. Renaming a key to its own
   // name changes nothing, and `applied` is true (false with only_if_absent).
   // kNotFound: `key` does not exist.
-  absl::StatusOr<ChangeResult> Rename(std::string_view key,
-                                      std::string_view new_key,
+  absl::StatusOr<ChangeResult> Rename(std::string_view key, std::string_view new_key,
                                       const RenameOptions& options = {});
 
   // Deletes the key after `ttl`, or at the time `at`: at once if `ttl` is zero
@@ -144,15 +138,13 @@ class WriteCommands : public Collections<WriteCommands> {
                                         const ExpireOptions& options = {});
   // Removes the expiry. `applied` is false if the key has none or does not
   // exist.
-  absl::StatusOr<ChangeResult> Persist(std::string_view key,
-                                       const WriteOptions& options = {});
+  absl::StatusOr<ChangeResult> Persist(std::string_view key, const WriteOptions& options = {});
 
   // Sends `message` to the subscribers of `channel` on all nodes
   // (Node::Subscribe). It changes no key, but is a record of the log like any
   // write: in order with the others, and as safe as its Ack. A channel may be as
   // long as a key, a message as long as a value.
-  absl::StatusOr<Receipt> Publish(std::string_view channel,
-                                  std::string_view message,
+  absl::StatusOr<Receipt> Publish(std::string_view channel, std::string_view message,
                                   const WriteOptions& options = {});
 
   // Applies all of `batch` or nothing. Each operation names its own database, so
@@ -163,8 +155,7 @@ class WriteCommands : public Collections<WriteCommands> {
   // All changes together are one record of the log. It may have 32 times max_value_bytes,
   // but 512 MiB at most, and no more than max_memory unless that is below four such values.
   // More is kInvalidArgument with Reason::kTooLarge.
-  absl::StatusOr<BatchResult> Write(const Batch& batch,
-                                    const WriteOptions& options = {});
+  absl::StatusOr<BatchResult> Write(const Batch& batch, const WriteOptions& options = {});
 
   // Runs the procedure `name` on the master, as one transaction over `keys` (procedure.h).
   // Errors, with nothing applied:
@@ -174,8 +165,7 @@ class WriteCommands : public Collections<WriteCommands> {
   //                   Node::Transact
   // Beyond those, the errors of all writes.
   absl::StatusOr<CallResult> Call(std::string_view name, Items<KeyName> keys,
-                                  std::string_view argument,
-                                  const CallOptions& options = {});
+                                  std::string_view argument, const CallOptions& options = {});
 
   // Empties the database of `options`, or all of them. All keys disappear at
   // once; their memory is freed in the background.
@@ -183,8 +173,7 @@ class WriteCommands : public Collections<WriteCommands> {
   absl::StatusOr<Receipt> FlushAll(const WriteOptions& options = {});
   // Exchanges the keys of two databases at once. A write that runs at the same
   // time may go to either.
-  absl::StatusOr<Receipt> SwapDatabases(int a, int b,
-                                        const WriteOptions& options = {});
+  absl::StatusOr<Receipt> SwapDatabases(int a, int b, const WriteOptions& options = {});
 
   // Waits until an earlier write has reached `ack`, and returns its receipt
   // with that Ack in `reached`. A replica asks the master.
@@ -193,12 +182,11 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kUnavailable  also: this node is still master of an older epoch than the
   //                 receipt's, or a new master cannot tell yet; try again
   //   others        as for all writes; but this write was applied already
-  [[nodiscard]] absl::StatusOr<Receipt> Wait(
-      const LogPosition& write, Ack ack, Duration timeout = absl::Seconds(5));
+  [[nodiscard]] absl::StatusOr<Receipt> Wait(const LogPosition& write, Ack ack,
+                                             Duration timeout = absl::Seconds(5));
 
  protected:
-  explicit WriteCommands(Ack default_ack = Ack::kMemory)
-      : default_ack_(default_ack) {}
+  explicit WriteCommands(Ack default_ack = Ack::kMemory) : default_ack_(default_ack) {}
 
  private:
   friend struct internal::Access;

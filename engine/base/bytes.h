@@ -39,16 +39,13 @@ class ByteBuffer {
   void EndAt(char* end) { end_ = end; }
 
   void clear() { end_ = begin_; }
-  void append(std::string_view bytes) {
-    EndAt(CopyBytes(bytes, Reserve(bytes.size())));
-  }
+  void append(std::string_view bytes) { EndAt(CopyBytes(bytes, Reserve(bytes.size()))); }
   void assign(std::string_view bytes) {
     clear();
     append(bytes);
   }
   void resize(size_t new_size) {
-    if (new_size > size())
-      std::fill_n(Reserve(new_size - size()), new_size - size(), 0);
+    if (new_size > size()) std::fill_n(Reserve(new_size - size()), new_size - size(), 0);
     end_ = begin_ + new_size;
   }
   void replace(size_t offset, size_t removed, std::string_view bytes) {
@@ -56,8 +53,7 @@ class ByteBuffer {
     if (bytes.size() > removed + room()) Grow(bytes.size() - removed);
     const size_t behind = size() - offset - removed;
     char* const at = begin_ + offset;
-    if (bytes.size() != removed)
-      std::memmove(at + bytes.size(), at + removed, behind);
+    if (bytes.size() != removed) std::memmove(at + bytes.size(), at + removed, behind);
     end_ = CopyBytes(bytes, at) + behind;
   }
 
@@ -98,9 +94,7 @@ template <size_t kBytes>
 class SmallBuffer : public ByteBuffer {
  public:
   SmallBuffer() : ByteBuffer(storage_, kBytes) {}
-  explicit SmallBuffer(std::string_view bytes) : SmallBuffer() {
-    append(bytes);
-  }
+  explicit SmallBuffer(std::string_view bytes) : SmallBuffer() { append(bytes); }
   SmallBuffer(const SmallBuffer& other) : SmallBuffer(other.view()) {}
   SmallBuffer(SmallBuffer&& other) noexcept : SmallBuffer() { Take(other); }
   SmallBuffer& operator=(SmallBuffer other) {
@@ -121,8 +115,7 @@ inline char* StoreVarint(uint64_t value, char* out) {
   *out++ = static_cast<char>(value);
   return out;
 }
-[[gnu::always_inline]] inline void AppendVarint(uint64_t value,
-                                                ByteBuffer& out) {
+[[gnu::always_inline]] inline void AppendVarint(uint64_t value, ByteBuffer& out) {
   out.EndAt(StoreVarint(value, out.Reserve(kVarintBytesMax)));
 }
 inline void AppendVarint(uint64_t value, std::string& out) {
@@ -131,37 +124,32 @@ inline void AppendVarint(uint64_t value, std::string& out) {
 }
 
 // The varint `prefix`, and then `bytes`.
-inline void AppendPrefixed(uint64_t prefix, std::string_view bytes,
-                           ByteBuffer& out) {
+inline void AppendPrefixed(uint64_t prefix, std::string_view bytes, ByteBuffer& out) {
   char* const end = out.Reserve(kVarintBytesMax + bytes.size());
   out.EndAt(CopyBytes(bytes, StoreVarint(prefix, end)));
 }
-inline void AppendPrefixed(uint64_t prefix, std::string_view bytes,
-                           std::string& out) {
+inline void AppendPrefixed(uint64_t prefix, std::string_view bytes, std::string& out) {
   AppendVarint(prefix, out);
   out.append(bytes);
 }
 
 // The varint at the front of `in`, and its size; 0: it has no end, or more than 64 bits.
 // REQUIRES: it has more than one byte.
-[[gnu::noinline]] inline std::pair<uint64_t, size_t> LoadLongVarint(
-    std::string_view in) {
+[[gnu::noinline]] inline std::pair<uint64_t, size_t> LoadLongVarint(std::string_view in) {
   uint64_t value = static_cast<uint8_t>(in[0]);
 #pragma GCC unroll 9
   for (size_t i = 1; i < kVarintBytesMax; ++i) {
     if (i == in.size()) break;
     const uint64_t byte = static_cast<uint8_t>(in[i]);
     if (i == kVarintBytesMax - 1 && byte > 1) break;
-    value +=
-        (byte - 1) << (7 * i);  // the 1 takes the flag of the byte before back
+    value += (byte - 1) << (7 * i);  // the 1 takes the flag of the byte before back
     if (byte < 0x80) return {value, i + 1};
   }
   return {};
 }
 
 // Removes a varint from the front of `in`; false if there is none.
-[[gnu::always_inline]] inline bool TakeVarint(std::string_view& in,
-                                              uint64_t& value) {
+[[gnu::always_inline]] inline bool TakeVarint(std::string_view& in, uint64_t& value) {
   if (in.empty()) return false;
   if (static_cast<uint8_t>(in[0]) < 0x80) {
     value = static_cast<uint8_t>(in[0]);
@@ -176,8 +164,7 @@ inline void AppendPrefixed(uint64_t prefix, std::string_view bytes,
 
 // Makes negative numbers short varints, too, not ten bytes.
 inline uint64_t ZigZag(int64_t value) {
-  return (static_cast<uint64_t>(value) << 1) ^
-         static_cast<uint64_t>(value >> 63);
+  return (static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63);
 }
 inline int64_t UnZigZag(uint64_t value) {
   return static_cast<int64_t>((value >> 1) ^ (~(value & 1) + 1));

@@ -62,8 +62,7 @@ inline void AppendFixed64(uint64_t value, std::string& out) {
 inline bool BytesEqual(std::string_view a, std::string_view b) {
   const size_t size = a.size();
   if (size != b.size()) return false;
-  if (size < 8 || size > 16)
-    return size == 0 || std::memcmp(a.data(), b.data(), size) == 0;
+  if (size < 8 || size > 16) return size == 0 || std::memcmp(a.data(), b.data(), size) == 0;
   return LoadLittleEndian<8>(&a[0]) == LoadLittleEndian<8>(&b[0]) &&
          LoadLittleEndian<8>(&a[size - 8]) == LoadLittleEndian<8>(&b[size - 8]);
 }

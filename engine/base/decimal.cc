@@ -36,8 +36,7 @@ std::optional<long double> ParseDecimal(std::string_view text) {
   const long double number = strtold_l(terminated.c_str(), &end, CLocale());
   // A subnormal number sets ERANGE, too.
   const bool lost = errno == ERANGE && (number == 0 || std::isinf(number));
-  if (end != terminated.c_str() + text.size() || lost || std::isnan(number))
-    return std::nullopt;
+  if (end != terminated.c_str() + text.size() || lost || std::isnan(number)) return std::nullopt;
   return number;
 }
 

@@ -21,9 +21,7 @@ size_t DescriptorLimit() {
   return std::min<rlim_t>(limit.rlim_cur, INT_MAX);
 }
 
-size_t DescriptorReserve() {
-  return std::clamp<size_t>(DescriptorLimit() / 8, 16, 256);
-}
+size_t DescriptorReserve() { return std::clamp<size_t>(DescriptorLimit() / 8, 16, 256); }
 
 size_t FreeDescriptors(size_t wanted) {
   size_t found = 0;
@@ -31,8 +29,7 @@ size_t FreeDescriptors(size_t wanted) {
   for (size_t end = DescriptorLimit(); end > 0 && found < wanted;) {
     pollfd batch[256];  // one system call tells of them all
     const size_t size = std::min(end, std::size(batch));
-    for (size_t i = 0; i < size; ++i)
-      batch[i] = {static_cast<int>(--end), 0, 0};
+    for (size_t i = 0; i < size; ++i) batch[i] = {static_cast<int>(--end), 0, 0};
     while (poll(batch, size, 0) < 0) {
       if (errno != EINTR) return wanted;  // not known, so nobody is refused
     }
@@ -42,8 +39,7 @@ size_t FreeDescriptors(size_t wanted) {
 }
 
 bool LacksDescriptors(int error) {
-  return error == EMFILE || error == ENFILE || error == ENOBUFS ||
-         error == ENOMEM;
+  return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
 
 }  // namespace vigil

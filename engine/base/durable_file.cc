@@ -20,8 +20,8 @@ std::string FolderOf(std::filesystem::path path) {
 }
 
 absl::Status FileError(const std::string& path, const char* what, int error) {
-  return absl::InternalError(absl::StrCat(
-      path, ": ", what, ": ", std::generic_category().message(error)));
+  return absl::InternalError(
+      absl::StrCat(path, ": ", what, ": ", std::generic_category().message(error)));
 }
 
 }  // namespace
@@ -34,8 +34,7 @@ DurableFile::DurableFile(const std::string& path) : path_(path) {
     Keep("its directory cannot be created", errno);
     return;
   }
-  fd_ = Descriptor(
-      open(path.c_str(), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600));
+  fd_ = Descriptor(open(path.c_str(), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600));
   if (fd_.get() < 0) Keep("cannot be created", errno);
 }
 
@@ -68,9 +67,7 @@ absl::Status SyncDirectory(const std::string& dir) {
   return FileError(dir, "cannot be synced", errno);
 }
 
-absl::Status SyncNameOf(const std::string& path) {
-  return SyncDirectory(FolderOf(path));
-}
+absl::Status SyncNameOf(const std::string& path) { return SyncDirectory(FolderOf(path)); }
 
 absl::Status ReplaceFile(const std::string& path, std::string_view bytes) {
   const std::string next = path + ".tmp";

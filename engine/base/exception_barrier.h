@@ -43,8 +43,7 @@ class ExceptionBarrier {
 
   // Returns a function that calls `call` behind this barrier.
   template <typename... Args>
-  std::function<void(Args...)> Around(const char* name,
-                                      std::function<void(Args...)> call) const {
+  std::function<void(Args...)> Around(const char* name, std::function<void(Args...)> call) const {
     return [barrier = *this, name, call = std::move(call)](Args... args) {
       barrier.Run(name, [&] { call(std::forward<Args>(args)...); });
     };
@@ -61,8 +60,7 @@ class ExceptionBarrier {
   }
 
   Logger logger_;
-  std::shared_ptr<std::atomic<uint64_t>> caught_ =
-      std::make_shared<std::atomic<uint64_t>>(0);
+  std::shared_ptr<std::atomic<uint64_t>> caught_ = std::make_shared<std::atomic<uint64_t>>(0);
 };
 
 }  // namespace vigil

@@ -22,35 +22,30 @@ namespace {
 
 absl::Status SocketError(int error) {
   if (error == EADDRINUSE) return absl::UnavailableError("the port is taken");
-  if (error == EADDRNOTAVAIL)
-    return absl::NotFoundError("the address is not this machine's");
-  return absl::Status(LacksDescriptors(error)
-                          ? absl::StatusCode::kResourceExhausted
+  if (error == EADDRNOTAVAIL) return absl::NotFoundError("the address is not this machine's");
+  return absl::Status(LacksDescriptors(error) ? absl::StatusCode::kResourceExhausted
                       : error == EAFNOSUPPORT ? absl::StatusCode::kNotFound
                                               : absl::StatusCode::kUnavailable,
                       std::generic_category().message(error));
 }
 
 Descriptor NewSocket(int family) {
-  return Descriptor(
-      socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  return Descriptor(socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
 }
 
 // REQUIRES: `name` is of IPv4 or IPv6.
 in_port_t& PortIn(sockaddr* name) {
-  return name->sa_family == AF_INET6
-             ? reinterpret_cast<sockaddr_in6*>(name)->sin6_port
-             : reinterpret_cast<sockaddr_in*>(name)->sin_port;
+  return name->sa_family == AF_INET6 ? reinterpret_cast<sockaddr_in6*>(name)->sin6_port
+                                     : reinterpret_cast<sockaddr_in*>(name)->sin_port;
 }
 
 // OK if nothing is at the path, or a socket on which no process listens.
 absl::Status CheckReplaceable(const sockaddr_un& name) {
   const std::string path = name.sun_path;
   const std::string folder = path.substr(0, path.rfind('/') + 1);
-  if (!folder.empty() &&
-      faccessat(AT_FDCWD, folder.c_str(), W_OK | X_OK, AT_EACCESS) != 0) {
-    return absl::UnavailableError(absl::StrCat(
-        "'", folder, "': ", std::generic_category().message(errno)));
+  if (!folder.empty() && faccessat(AT_FDCWD, folder.c_str(), W_OK | X_OK, AT_EACCESS) != 0) {
+    return absl::UnavailableError(
+        absl::StrCat("'", folder, "': ", std::generic_category().message(errno)));
   }
   struct stat found {};
   if (lstat(path.c_str(), &found) != 0)
@@ -70,31 +65,27 @@ absl::Status CheckReplaceable(const sockaddr_un& name) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(
-    const char* host, const std::string& port, int family,
-    absl::FunctionRef<void(int socket)> configure) {
+absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(const char* host, const std::string& port,
+                                                    int family,
+                                                    absl::FunctionRef<void(int socket)> configure) {
   addrinfo hints{};
   hints.ai_family = family;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   if (const int error = getaddrinfo(host, port.c_str(), &hints, &found)) {
-    return absl::NotFoundError(
-        absl::StrCat("the host is unknown to DNS: ", gai_strerror(error)));
+    return absl::NotFoundError(absl::StrCat("the host is unknown to DNS: ", gai_strerror(error)));
   }
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found,
-                                                             freeaddrinfo);
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, freeaddrinfo);
   std::vector<Descriptor> sockets;
   std::set<std::string> tried;  // a host may have the same address twice
   int error = 0;
   // Not all of a host's addresses need to exist here. But where another process
   // has the port, it would get some of the calls.
-  for (const addrinfo* each = found; each != nullptr && error != EADDRINUSE;
-       each = each->ai_next) {
+  for (const addrinfo* each = found; each != nullptr && error != EADDRINUSE; each = each->ai_next) {
     const char* const name = reinterpret_cast<const char*>(each->ai_addr);
     if (!tried.emplace(name, each->ai_addrlen).second) continue;
     if (!sockets.empty()) {
-      PortIn(each->ai_addr) =
-          htons(static_cast<uint16_t>(BoundPort(sockets[0].get())));
+      PortIn(each->ai_addr) = htons(static_cast<uint16_t>(BoundPort(sockets[0].get())));
     }
     Descriptor made = NewSocket(each->ai_family);
     if (made.get() < 0) {
@@ -115,8 +106,8 @@ absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(
   return sockets;
 }
 
-absl::StatusOr<Descriptor> ListenOnUnixSocket(
-    const std::string& path, std::optional<mode_t> permissions) {
+absl::StatusOr<Descriptor> ListenOnUnixSocket(const std::string& path,
+                                              std::optional<mode_t> permissions) {
   sockaddr_un name{.sun_family = AF_UNIX, .sun_path = {}};
   if (path.size() >= sizeof(name.sun_path))
     return absl::InvalidArgumentError("the path must have at most 107 bytes");
@@ -125,10 +116,8 @@ absl::StatusOr<Descriptor> ListenOnUnixSocket(
   unlink(path.c_str());
   Descriptor made = NewSocket(AF_UNIX);
   // Nobody can connect before listen(), so the mode holds from the first client on.
-  if (made.get() < 0 ||
-      bind(made.get(), reinterpret_cast<sockaddr*>(&name), sizeof(name)) != 0 ||
-      (permissions && chmod(path.c_str(), *permissions) != 0) ||
-      listen(made.get(), SOMAXCONN) != 0)
+  if (made.get() < 0 || bind(made.get(), reinterpret_cast<sockaddr*>(&name), sizeof(name)) != 0 ||
+      (permissions && chmod(path.c_str(), *permissions) != 0) || listen(made.get(), SOMAXCONN) != 0)
     return SocketError(errno);
   return made;
 }

@@ -23,14 +23,14 @@ namespace vigil {
 // One socket for each address of `host` (null: loopback) that is of `family`
 // (AF_UNSPEC: any) and this machine's. All get the same port; "0" is any free
 // one. `configure` sets the options of each before it is bound.
-absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(
-    const char* host, const std::string& port, int family,
-    absl::FunctionRef<void(int socket)> configure);
+absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(const char* host, const std::string& port,
+                                                    int family,
+                                                    absl::FunctionRef<void(int socket)> configure);
 
 // Replaces a socket that a killed process has left at `path`, and nothing else.
 // The caller removes the file. kInvalidArgument: the path is too long.
-absl::StatusOr<Descriptor> ListenOnUnixSocket(
-    const std::string& path, std::optional<mode_t> permissions = {});
+absl::StatusOr<Descriptor> ListenOnUnixSocket(const std::string& path,
+                                              std::optional<mode_t> permissions = {});
 
 // REQUIRES: `socket` is of TCP.
 int BoundPort(int socket);

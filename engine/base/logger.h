@@ -15,8 +15,7 @@ namespace vigil {
 // Must be thread-safe and must not call the node. Empty: nothing is logged.
 using Logger = std::function<void(LogSeverity, std::string_view)>;
 
-inline void LogMessage(const Logger& logger, LogSeverity level,
-                       std::string_view line) {
+inline void LogMessage(const Logger& logger, LogSeverity level, std::string_view line) {
   if (logger) logger(level, line);
 }
 

@@ -10,10 +10,9 @@ namespace vigil {
 
 // Only the first call allocates. Engine::Open makes it.
 inline const absl::Status& OutOfMemoryError() {
-  static const absl::Status* const kOutOfMemory =
-      new absl::Status(absl::ResourceExhaustedError(
-          "the data do not fit into the memory that this process may have; "
-          "raise its limit (ulimit -v, ulimit -d)"));
+  static const absl::Status* const kOutOfMemory = new absl::Status(
+      absl::ResourceExhaustedError("the data do not fit into the memory that this process may "
+                                   "have; raise its limit (ulimit -v, ulimit -d)"));
   return *kOutOfMemory;
 }
 

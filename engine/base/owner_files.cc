@@ -17,23 +17,20 @@ absl::Status CheckSameUser(const std::string& dir) {
   if (stat((dir + "/CURRENT").c_str(), &present) != 0 &&
       (geteuid() != 0 || stat(dir.c_str(), &present) != 0))
     return absl::OkStatus();
-  if (present.st_uid == 0 || present.st_uid == geteuid())
-    return absl::OkStatus();
+  if (present.st_uid == 0 || present.st_uid == geteuid()) return absl::OkStatus();
   // Some mounts give all files one owner, whoever creates them.
   constexpr std::string_view kSuffix = ".dbtmp";
   std::string path = (dir + "/XXXXXX").append(kSuffix);
-  if (const Descriptor probe(mkostemps(path.data(), kSuffix.size(), O_CLOEXEC));
-      probe.get() >= 0) {
+  if (const Descriptor probe(mkostemps(path.data(), kSuffix.size(), O_CLOEXEC)); probe.get() >= 0) {
     struct stat created = {};
-    const bool is_same =
-        fstat(probe.get(), &created) == 0 && created.st_uid == present.st_uid;
+    const bool is_same = fstat(probe.get(), &created) == 0 && created.st_uid == present.st_uid;
     unlink(path.c_str());
     if (is_same) return absl::OkStatus();
   }
   return absl::PermissionDeniedError(
       absl::StrCat("data_dir '", dir, "' belongs to the user ", present.st_uid,
-                   ", who could not read the files of this process. Run as "
-                   "that user, or hand the directory over with: chown -R ",
+                   ", who could not read the files of this process. Run as that user, or hand the "
+                   "directory over with: chown -R ",
                    geteuid(), " ", dir));
 }
 

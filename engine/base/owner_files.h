@@ -26,8 +26,8 @@ absl::Status CheckSameUser(const std::string& dir);
 inline bool IsAt(int fd, const std::string& path) {
   struct stat mine = {};
   struct stat there = {};
-  return fstat(fd, &mine) == 0 && stat(path.c_str(), &there) == 0 &&
-         mine.st_dev == there.st_dev && mine.st_ino == there.st_ino;
+  return fstat(fd, &mine) == 0 && stat(path.c_str(), &there) == 0 && mine.st_dev == there.st_dev &&
+         mine.st_ino == there.st_ino;
 }
 
 }  // namespace vigil

@@ -24,8 +24,7 @@ class Random {
   // Uniform in [low, high], in whole microseconds. REQUIRES: low <= high.
   absl::Duration Between(absl::Duration low, absl::Duration high) {
     const int64_t span = absl::ToInt64Microseconds(high - low);
-    return low + absl::Microseconds(static_cast<int64_t>(
-                     Uniform(static_cast<uint64_t>(span) + 1)));
+    return low + absl::Microseconds(static_cast<int64_t>(Uniform(static_cast<uint64_t>(span) + 1)));
   }
 
  private:

@@ -16,46 +16,31 @@ inline constexpr Reason kLastReason = Reason::kWrongSecret;
 
 // The payload is a name, because Status::ToString() prints it.
 inline constexpr char kReasonPayload[] = "vigil/reason";
-inline constexpr const char* kReasonNames[] = {"",
-                                               "not-master",
-                                               "read-only",
-                                               "no-replicas",
-                                               "no-quorum",
-                                               "loading",
-                                               "out-of-memory",
-                                               "back-pressure",
-                                               "not-an-integer",
-                                               "not-a-float",
-                                               "too-large",
-                                               "wrong-type",
-                                               "mirror",
-                                               "wrong-secret"};
+inline constexpr const char* kReasonNames[] = {
+    "",          "not-master",    "read-only",     "no-replicas",    "no-quorum",
+    "loading",   "out-of-memory", "back-pressure", "not-an-integer", "not-a-float",
+    "too-large", "wrong-type",    "mirror",        "wrong-secret"};
 static_assert(std::size(kReasonNames) == static_cast<int>(kLastReason) + 1);
 
 inline absl::Status WithReason(Reason reason, absl::Status status) {
   if (reason != Reason::kNone) {
-    status.SetPayload(kReasonPayload,
-                      absl::Cord(kReasonNames[static_cast<int>(reason)]));
+    status.SetPayload(kReasonPayload, absl::Cord(kReasonNames[static_cast<int>(reason)]));
   }
   return status;
 }
 
-[[gnu::cold, gnu::noinline]] inline absl::Status TooLargeError(
-    const std::string& why) {
+[[gnu::cold, gnu::noinline]] inline absl::Status TooLargeError(const std::string& why) {
   return WithReason(Reason::kTooLarge, absl::InvalidArgumentError(why));
 }
 
 [[gnu::cold, gnu::noinline]] inline absl::Status WrongTypeError() {
-  return WithReason(
-      Reason::kWrongType,
-      absl::InvalidArgumentError("the key holds a value of another type"));
+  return WithReason(Reason::kWrongType,
+                    absl::InvalidArgumentError("the key holds a value of another type"));
 }
 
 // Of a number from the wire or the disk. A newer version's reason is none.
 inline Reason ToReason(uint64_t number) {
-  return number <= static_cast<uint64_t>(kLastReason)
-             ? static_cast<Reason>(number)
-             : Reason::kNone;
+  return number <= static_cast<uint64_t>(kLastReason) ? static_cast<Reason>(number) : Reason::kNone;
 }
 
 inline Reason ReasonIn(const absl::Status& status) {

@@ -31,8 +31,7 @@ inline bool SampleThisCall() {
   state.random ^= state.random >> 7;
   state.random ^= state.random << 17;
   // Uniform in [1, 2 * period - 1], so the mean is the period.
-  state.left = 1 + static_cast<uint32_t>((state.random >> 32) %
-                                         (2 * kSamplingPeriod - 1));
+  state.left = 1 + static_cast<uint32_t>((state.random >> 32) % (2 * kSamplingPeriod - 1));
   return true;
 }
 

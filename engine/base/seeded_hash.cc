@@ -17,8 +17,7 @@ size_t SeededHash::operator()(std::string_view bytes) const {
     std::ranges::generate(words, RandomFromSystem);
     return words;
   }();
-  return XXH3_64bits_withSecret(bytes.data(), bytes.size(), secret.data(),
-                                sizeof secret);
+  return XXH3_64bits_withSecret(bytes.data(), bytes.size(), secret.data(), sizeof secret);
 }
 
 }  // namespace vigil

@@ -30,9 +30,7 @@ class SharedBytes {
   bool empty() const { return view().empty(); }
 
   // Copies only bytes that are shared.
-  std::string ToString() && {
-    return shared_ ? std::string(view()) : std::move(own_);
-  }
+  std::string ToString() && { return shared_ ? std::string(view()) : std::move(own_); }
 
   friend bool operator==(const SharedBytes& a, const SharedBytes& b) {
     return a.view() == b.view();

@@ -11,11 +11,9 @@
 namespace vigil {
 
 template <typename... Arguments>
-std::string Sprintf(const absl::FormatSpec<Arguments...>& format,
-                    const Arguments&... arguments) {
+std::string Sprintf(const absl::FormatSpec<Arguments...>& format, const Arguments&... arguments) {
   char most[128];
-  const auto size = static_cast<size_t>(
-      absl::SNPrintF(most, sizeof most, format, arguments...));
+  const auto size = static_cast<size_t>(absl::SNPrintF(most, sizeof most, format, arguments...));
   if (size < sizeof most) return std::string(most, size);
   std::string text(size, '\0');
   absl::SNPrintF(text.data(), size + 1, format, arguments...);

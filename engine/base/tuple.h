@@ -63,8 +63,7 @@ auto TupleMembers(T& value) -> decltype(T::Members(value)) {
 }
 
 // Ten bytes that begin no other value: they are too long for a varint, and a NaN as a double.
-inline constexpr std::string_view kAddedMark =
-    "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff";
+inline constexpr std::string_view kAddedMark = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff";
 
 // A field that was added after version 0.4. No two added fields of the library have the same
 // `number`, and a number is never used again. REQUIRES: the default of the field is `T{}`.
@@ -81,8 +80,7 @@ template <typename Out = ByteBuffer>
 class TupleWriter {
  public:
   // Appends to `out`, until that is longer than `bytes_max`.
-  explicit TupleWriter(Out& out, size_t bytes_max = SIZE_MAX)
-      : out_(out), bytes_max_(bytes_max) {}
+  explicit TupleWriter(Out& out, size_t bytes_max = SIZE_MAX) : out_(out), bytes_max_(bytes_max) {}
 
   template <typename... Values>
   void Add(const Values&... values) {
@@ -136,8 +134,7 @@ class TupleWriter {
       }
       Append(false);
     } else {
-      std::apply([this](const auto&... each) { (this->Append(each), ...); },
-                 value);
+      std::apply([this](const auto&... each) { (this->Append(each), ...); }, value);
     }
   }
 
@@ -198,11 +195,7 @@ class TupleReader {
     } else if constexpr (requires { value.begin(); }) {
       while (More()) value.push_back(Read<typename T::value_type>());
     } else {
-      std::apply(
-          [this](auto&... each) {
-            ((done() ? void() : this->Read(each)), ...);
-          },
-          value);
+      std::apply([this](auto&... each) { ((done() ? void() : this->Read(each)), ...); }, value);
     }
   }
 
@@ -246,27 +239,24 @@ class TupleReader {
   }
 
   // Removes an added field from the front of `in`, and returns its number and its tuple.
-  static std::optional<std::pair<uint64_t, std::string_view>> TakeAddedField(
-      std::string_view& in) {
+  static std::optional<std::pair<uint64_t, std::string_view>> TakeAddedField(std::string_view& in) {
     if (!in.starts_with(kAddedMark)) return std::nullopt;
     std::string_view rest = in.substr(kAddedMark.size());
     uint64_t number = 0, size = 0;
-    if (!TakeVarint(rest, number) || !TakeVarint(rest, size) ||
-        size > rest.size())
+    if (!TakeVarint(rest, number) || !TakeVarint(rest, size) || size > rest.size())
       return std::nullopt;
     in = rest.substr(size);
     return std::pair(number, rest.substr(0, size));
   }
   // The next two are static, so that a reader can stay in registers.
-  [[gnu::noinline, gnu::cold]] static size_t BytesOfAddedFields(
-      std::string_view in) {
+  [[gnu::noinline, gnu::cold]] static size_t BytesOfAddedFields(std::string_view in) {
     const size_t size = in.size();
     while (TakeAddedField(in)) continue;
     return size - in.size();
   }
   // Returns the varint, and where it ends. Without one, returns 0 and the end of `in`.
-  [[gnu::noinline, gnu::cold]] static std::pair<uint64_t, size_t>
-  VarintBehindAddedFields(std::string_view in) {
+  [[gnu::noinline, gnu::cold]] static std::pair<uint64_t, size_t> VarintBehindAddedFields(
+      std::string_view in) {
     std::string_view rest = in.substr(BytesOfAddedFields(in));
     uint64_t value = 0;
     if (!TakeVarint(rest, value)) return {0, in.size()};

@@ -24,9 +24,7 @@
 namespace vigil {
 
 // The structs of the API that rules read or write, as tuples.
-auto TupleMembers(MaybeConst<Value> auto& s) {
-  return std::tie(s.data, s.version, s.expires_at);
-}
+auto TupleMembers(MaybeConst<Value> auto& s) { return std::tie(s.data, s.version, s.expires_at); }
 auto TupleMembers(MaybeConst<OperationResult> auto& s) {
   return std::tie(s.applied, s.size, s.integer, s.expires_at, s.real);
 }
@@ -49,14 +47,11 @@ struct AckAccess {
     return ack;
   }
 };
-inline Ack AckOf(Ack::Level level, int replicas) {
-  return AckAccess::Make(level, replicas);
-}
+inline Ack AckOf(Ack::Level level, int replicas) { return AckAccess::Make(level, replicas); }
 
 // Whether `ack` asks for a number of replicas in addition to another level.
 inline bool IsCombined(Ack ack) {
-  return ack.replicas() != 0 && ack.level() != Ack::kReplicas &&
-         ack.level() != Ack::kMemory;
+  return ack.replicas() != 0 && ack.level() != Ack::kReplicas && ack.level() != Ack::kMemory;
 }
 
 // Returns the weakest Ack that promises all that `a` and `b` do. REQUIRES: neither is kDefault.
@@ -91,8 +86,7 @@ struct RuleId {
   static constexpr RuleId Of(std::string_view name) {
     RuleId id;
     id.number = 2166136261;
-    for (const char c : name)
-      id.number = (id.number ^ static_cast<uint8_t>(c)) * 16777619;
+    for (const char c : name) id.number = (id.number ^ static_cast<uint8_t>(c)) * 16777619;
     return id;
   }
   friend bool operator==(RuleId, RuleId) = default;
@@ -111,8 +105,7 @@ inline constexpr auto kInPlace = std::in_place;
 inline constexpr RuleId kBatchRule = "batch", kCheckRule = "key.check";
 
 // How the keys of the recipes begin. A name follows.
-inline constexpr char kQueuePrefix[] = "queue:jobs:",
-                      kLockPrefix[] = "lock:beat:",
+inline constexpr char kQueuePrefix[] = "queue:jobs:", kLockPrefix[] = "lock:beat:",
                       kOwnerPrefix[] = "lock:owner:", kRatePrefix[] = "rate:";
 
 // Lifetime: it does not own its bytes.
@@ -150,16 +143,14 @@ struct Command {
   absl::Duration wait = {};  // how long to try again while the result is empty
 
   static auto Members(auto& self) {
-    return std::tie(self.kind, self.rule.number, self.key.name,
-                    self.key.database, self.more_keys, self.arguments,
-                    self.value, self.seed, self.ack.level_, self.ack.replicas_,
+    return std::tie(self.kind, self.rule.number, self.key.name, self.key.database, self.more_keys,
+                    self.arguments, self.value, self.seed, self.ack.level_, self.ack.replicas_,
                     self.receipt.epoch, self.receipt.index);
   }
   bool names_rule() const { return kind <= Kind::kRead; }
   template <typename Visit>
   void ForEachOfMoreKeys(Visit visit) const {
-    for (TupleReader in(more_keys); !in.done();)
-      visit(KeyName{in.String(), {in.Read<int>()}});
+    for (TupleReader in(more_keys); !in.done();) visit(KeyName{in.String(), {in.Read<int>()}});
   }
 };
 
@@ -169,10 +160,9 @@ class Request {
   template <typename... Arguments>
   explicit Request(const Command& command, const Arguments&... arguments)
       // Member by member, so that g++ builds it here and not in a temporary.
-      : command_{command.kind,      command.rule,      command.key,
-                 command.more_keys, command.arguments, command.value,
-                 command.seed,      command.ack,       command.receipt,
-                 command.timeout,   command.wait} {
+      : command_{command.kind,      command.rule,    command.key,  command.more_keys,
+                 command.arguments, command.value,   command.seed, command.ack,
+                 command.receipt,   command.timeout, command.wait} {
     AddArguments(arguments...);
   }
   // REQUIRES: no key was added yet.
@@ -181,9 +171,7 @@ class Request {
     TupleWriter<>(bytes_).Add(arguments...);
     arguments_bytes_ = bytes_.size();
   }
-  void AddKey(const KeyName& key) {
-    TupleWriter<>(bytes_).Add(key.name, key.database);
-  }
+  void AddKey(const KeyName& key) { TupleWriter<>(bytes_).Add(key.name, key.database); }
   // Valid until this request is changed or moved.
   Command& command() {
     command_.arguments = command_.more_keys = bytes_.view();

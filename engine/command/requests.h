@@ -17,8 +17,8 @@
 namespace vigil::internal {
 
 template <typename Options>
-Command CommandOf(RuleId rule, const Options& options,
-                  std::string_view key = {}, std::string_view value = {}) {
+Command CommandOf(RuleId rule, const Options& options, std::string_view key = {},
+                  std::string_view value = {}) {
   return {.rule = rule,
           .key = {key, {options.database}},
           .value = value,
@@ -27,33 +27,27 @@ Command CommandOf(RuleId rule, const Options& options,
 }
 
 // The *expiry* of a rule: each is left out if it is infinite.
-using ExpiryArgument =
-    std::pair<std::optional<absl::Duration>, std::optional<absl::Time>>;
-inline ExpiryArgument Expiry(absl::Duration ttl,
-                             absl::Time at = absl::InfiniteFuture()) {
-  return std::pair(
-      ttl == absl::InfiniteDuration() ? std::nullopt : std::optional(ttl),
-      at == absl::InfiniteFuture() ? std::nullopt : std::optional(at));
+using ExpiryArgument = std::pair<std::optional<absl::Duration>, std::optional<absl::Time>>;
+inline ExpiryArgument Expiry(absl::Duration ttl, absl::Time at = absl::InfiniteFuture()) {
+  return std::pair(ttl == absl::InfiniteDuration() ? std::nullopt : std::optional(ttl),
+                   at == absl::InfiniteFuture() ? std::nullopt : std::optional(at));
 }
 
-inline Request SetRequest(std::string_view key, std::string_view value,
-                          const SetOptions& options) {
+inline Request SetRequest(std::string_view key, std::string_view value, const SetOptions& options) {
   Request request(CommandOf("string.set", options, key, value));
   // Otherwise all arguments are zero, and need not be written.
-  if (options.when != When::kAlways || options.if_version ||
-      options.return_previous || options.keep_ttl ||
-      options.ttl != absl::InfiniteDuration() ||
+  if (options.when != When::kAlways || options.if_version || options.return_previous ||
+      options.keep_ttl || options.ttl != absl::InfiniteDuration() ||
       options.expires_at != absl::InfiniteFuture()) [[unlikely]] {
-    request.AddArguments(options.when, options.if_version,
-                         options.return_previous, options.keep_ttl,
-                         Expiry(options.ttl, options.expires_at));
+    request.AddArguments(options.when, options.if_version, options.return_previous,
+                         options.keep_ttl, Expiry(options.ttl, options.expires_at));
   }
   return request;
 }
 inline Request IncrementRequest(std::string_view key, int64_t delta,
                                 const IncrementOptions& options) {
-  return Request(CommandOf("string.increment", options, key), delta,
-                 options.max, Expiry(options.ttl));
+  return Request(CommandOf("string.increment", options, key), delta, options.max,
+                 Expiry(options.ttl));
 }
 inline Request IncrementFloatRequest(std::string_view key, double delta,
                                      const WriteOptions& options) {
@@ -63,26 +57,20 @@ inline Request AppendRequest(std::string_view key, std::string_view value,
                              const WriteOptions& options) {
   return Request(CommandOf("string.append", options, key, value));
 }
-inline Request SetRangeRequest(std::string_view key, uint64_t offset,
-                               std::string_view value,
+inline Request SetRangeRequest(std::string_view key, uint64_t offset, std::string_view value,
                                const WriteOptions& options) {
   return Request(CommandOf("string.set_range", options, key, value), offset);
 }
 
-inline Request CheckRequest(const KeyName& key, When when,
-                            std::optional<uint64_t> version) {
+inline Request CheckRequest(const KeyName& key, When when, std::optional<uint64_t> version) {
   return Request({.rule = kCheckRule, .key = key}, when, version);
 }
-inline Request DeleteRequest(std::string_view key,
-                             const DeleteOptions& options) {
-  return Request(CommandOf("key.delete", options, key), When::kAlways,
-                 options.if_version);
+inline Request DeleteRequest(std::string_view key, const DeleteOptions& options) {
+  return Request(CommandOf("key.delete", options, key), When::kAlways, options.if_version);
 }
-inline Request DeleteManyRequest(Items<std::string_view> keys,
-                                 const WriteOptions& options) {
+inline Request DeleteManyRequest(Items<std::string_view> keys, const WriteOptions& options) {
   Request request(CommandOf("key.delete_many", options));
-  for (const std::string_view key : keys)
-    request.AddKey({key, {options.database}});
+  for (const std::string_view key : keys) request.AddKey({key, {options.database}});
   return request;
 }
 inline Request RenameRequest(std::string_view key, std::string_view new_key,
@@ -92,18 +80,16 @@ inline Request RenameRequest(std::string_view key, std::string_view new_key,
   request.AddKey({new_key, {options.database}});
   return request;
 }
-inline Request ExpireRequest(std::string_view key, absl::Duration ttl,
-                             absl::Time at, const ExpireOptions& options) {
-  return Request(CommandOf("key.expire", options, key), When::kAlways,
-                 options.if_version, options.when, Expiry(ttl, at));
+inline Request ExpireRequest(std::string_view key, absl::Duration ttl, absl::Time at,
+                             const ExpireOptions& options) {
+  return Request(CommandOf("key.expire", options, key), When::kAlways, options.if_version,
+                 options.when, Expiry(ttl, at));
 }
-inline Request PersistRequest(std::string_view key,
-                              const WriteOptions& options) {
+inline Request PersistRequest(std::string_view key, const WriteOptions& options) {
   return Request(CommandOf("key.persist", options, key));
 }
 
-inline Request PublishRequest(std::string_view channel,
-                              std::string_view message,
+inline Request PublishRequest(std::string_view channel, std::string_view message,
                               const WriteOptions& options) {
   return Request(CommandOf("publish", options, channel, message));
 }
@@ -113,18 +99,13 @@ inline Request SwapRequest(int a, int b, const WriteOptions& options) {
 inline Request FlushRequest(bool all, const WriteOptions& options) {
   return Request(CommandOf("database.flush", options), all);
 }
-inline Request WaitRequest(const LogPosition& receipt, Ack ack,
-                           absl::Duration timeout) {
-  return Request({.kind = Command::Kind::kWait,
-                  .ack = ack,
-                  .receipt = receipt,
-                  .timeout = timeout});
+inline Request WaitRequest(const LogPosition& receipt, Ack ack, absl::Duration timeout) {
+  return Request(
+      {.kind = Command::Kind::kWait, .ack = ack, .receipt = receipt, .timeout = timeout});
 }
 // `read_at`: see CallAt in vigil/internal/hooks.h.
-inline Request CallRequest(std::string_view name,
-                           absl::Span<const KeyName> keys,
-                           std::string_view argument,
-                           const CallOptions& options,
+inline Request CallRequest(std::string_view name, absl::Span<const KeyName> keys,
+                           std::string_view argument, const CallOptions& options,
                            const LogPosition& read_at = {}) {
   Request request({.kind = Command::Kind::kCall,
                    .value = argument,

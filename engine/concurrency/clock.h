@@ -44,8 +44,7 @@ struct WallTime {
 
 // An expiry as the API shows it. Zero means never.
 inline absl::Time ToTime(WallTime expires_at) {
-  return expires_at == WallTime{} ? absl::InfiniteFuture()
-                                  : absl::FromUnixMillis(expires_at.ms);
+  return expires_at == WallTime{} ? absl::InfiniteFuture() : absl::FromUnixMillis(expires_at.ms);
 }
 
 // Thread-safe.
@@ -71,14 +70,11 @@ absl::Time SteadyNow();
 // to, and the time-out counts from then. Thread-compatible.
 class Deadline {
  public:
-  constexpr Deadline(MonoTime at = {})
-      : at_(at) {}  // NOLINT: a moment is a deadline.
-  Deadline(const Clock& clock, absl::Duration timeout)
-      : clock_(&clock), timeout_(timeout) {}
+  constexpr Deadline(MonoTime at = {}) : at_(at) {}  // NOLINT: a moment is a deadline.
+  Deadline(const Clock& clock, absl::Duration timeout) : clock_(&clock), timeout_(timeout) {}
 
   MonoTime at() const {
-    if (clock_ != nullptr)
-      at_ = std::exchange(clock_, nullptr)->Mono() + timeout_;
+    if (clock_ != nullptr) at_ = std::exchange(clock_, nullptr)->Mono() + timeout_;
     return at_;
   }
 

@@ -12,8 +12,8 @@ Executor::Executor(ExecutorOptions options) : options_(std::move(options)) {
 
 void Executor::AddWorker() {
   const size_t number = workers_.size();
-  workers_.push_back(std::make_shared<Worker>(
-      options_.thread, [this, number] { return Run(number); }));
+  workers_.push_back(
+      std::make_shared<Worker>(options_.thread, [this, number] { return Run(number); }));
   idle_.push_back(number);
 }
 
@@ -21,10 +21,8 @@ absl::Status Executor::TryPost(std::function<void()> task) {
   MutexLock lock(mu_);
   if (stopped_) return absl::CancelledError("the server is shutting down");
   const size_t place = tasks_.size();
-  if (place >= idle_.size() && workers_.size() < options_.threads_max)
-    AddWorker();
-  const bool has_thread =
-      place < idle_.size() && workers_[idle_[place]]->Wake();
+  if (place >= idle_.size() && workers_.size() < options_.threads_max) AddWorker();
+  const bool has_thread = place < idle_.size() && workers_[idle_[place]]->Wake();
   const bool any_at_work = place > 0 || idle_.size() < workers_.size();
   if (!has_thread && !(options_.queues && any_at_work)) {
     return absl::ResourceExhaustedError(

@@ -35,8 +35,7 @@ class ABSL_LOCKABLE FairMutex {
   }
   void Unlock() ABSL_UNLOCK_FUNCTION() {
     AnnotateUnlocking(this);
-    if (word_.exchange(kFree, std::memory_order_release) == kAwaited)
-      FutexWake(word_);
+    if (word_.exchange(kFree, std::memory_order_release) == kAwaited) FutexWake(word_);
   }
 
   // Whether a thread is waiting for the mutex; and whether for too long.
@@ -54,8 +53,7 @@ class ABSL_LOCKABLE FairMutex {
 
   bool TakeIfFree() {
     uint64_t free = kFree;
-    return word_.compare_exchange_strong(free, kLocked,
-                                         std::memory_order_acquire);
+    return word_.compare_exchange_strong(free, kLocked, std::memory_order_acquire);
   }
   [[gnu::noinline, gnu::cold]] void LockSlowly() {
     ++waiting_;
@@ -78,9 +76,7 @@ class ABSL_LOCKABLE FairMutex {
 
 class ABSL_SCOPED_LOCKABLE FairLock {
  public:
-  explicit FairLock(FairMutex& mu) ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) : mu_(mu) {
-    mu_.Lock();
-  }
+  explicit FairLock(FairMutex& mu) ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) : mu_(mu) { mu_.Lock(); }
   struct Held {};
   FairLock(FairMutex& mu, Held) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) : mu_(mu) {}
   ~FairLock() ABSL_UNLOCK_FUNCTION() { mu_.Unlock(); }

@@ -69,16 +69,14 @@ ForkDetector::ForkDetector() {
 // A shared libvigil exports this and CloseOnFork for the Redis port.
 [[gnu::visibility("default")]] absl::Status OpenedBeforeFork() {
   return absl::FailedPreconditionError(
-      "this node was opened before fork(), and works in the parent process "
-      "only; nothing was applied. Fork first, and open the node in the child");
+      "this node was opened before fork(), and works in the parent process only; nothing was "
+      "applied. Fork first, and open the node in the child");
 }
 
 [[gnu::visibility("default")]] void CloseOnFork(int descriptor) {
   ClosedOnFork::Get().Add(descriptor);
 }
 
-void CancelCloseOnFork(int descriptor) {
-  ClosedOnFork::Get().Remove(descriptor);
-}
+void CancelCloseOnFork(int descriptor) { ClosedOnFork::Get().Remove(descriptor); }
 
 }  // namespace vigil

@@ -21,9 +21,7 @@ class ForkDetector {
  public:
   ForkDetector();
   // Takes no lock and makes no system call.
-  bool forked() const {
-    return generation_.load(std::memory_order_relaxed) != constructed_in_;
-  }
+  bool forked() const { return generation_.load(std::memory_order_relaxed) != constructed_in_; }
 
  private:
   // One more in each child than in its parent.

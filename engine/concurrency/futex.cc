@@ -22,22 +22,22 @@ uint32_t* LowHalf(const std::atomic<uint64_t>& word) {
 
 }  // namespace
 
-bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value,
-               MonoTime deadline, uint32_t bits) {
+bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value, MonoTime deadline,
+               uint32_t bits) {
   if (deadline.ns < 0) return false;
   const timespec until{.tv_sec = deadline.ns / 1'000'000'000,
                        .tv_nsec = deadline.ns % 1'000'000'000};
   const bool forever = deadline == MonoTime::InfiniteFuture();
   // The form of FUTEX_WAIT whose deadline is absolute and monotonic.
-  const long slept = syscall(
-      SYS_futex, LowHalf(word), FUTEX_WAIT_BITSET | FUTEX_PRIVATE_FLAG,
-      static_cast<uint32_t>(value), forever ? nullptr : &until, nullptr, bits);
+  const long slept =
+      syscall(SYS_futex, LowHalf(word), FUTEX_WAIT_BITSET | FUTEX_PRIVATE_FLAG,
+              static_cast<uint32_t>(value), forever ? nullptr : &until, nullptr, bits);
   return slept == 0 || errno != ETIMEDOUT;
 }
 
 void FutexWake(const std::atomic<uint64_t>& word, uint32_t bits) {
-  syscall(SYS_futex, LowHalf(word), FUTEX_WAKE_BITSET | FUTEX_PRIVATE_FLAG,
-          INT_MAX, nullptr, nullptr, bits);
+  syscall(SYS_futex, LowHalf(word), FUTEX_WAKE_BITSET | FUTEX_PRIVATE_FLAG, INT_MAX, nullptr,
+          nullptr, bits);
 }
 
 }  // namespace vigil

@@ -23,12 +23,11 @@ inline constexpr uint32_t kAllFutexBits = ~uint32_t{0};
 // Sleeps if `word` equals `value`. Returns false when `deadline` (SystemClock)
 // has passed. Otherwise returns true, perhaps for no reason: test the condition
 // again.
-bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value,
-               MonoTime deadline, uint32_t bits = kAllFutexBits);
+bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value, MonoTime deadline,
+               uint32_t bits = kAllFutexBits);
 
 // Wakes all threads that sleep with one of `bits`.
-void FutexWake(const std::atomic<uint64_t>& word,
-               uint32_t bits = kAllFutexBits);
+void FutexWake(const std::atomic<uint64_t>& word, uint32_t bits = kAllFutexBits);
 
 }  // namespace vigil
 

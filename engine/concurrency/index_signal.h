@@ -42,16 +42,12 @@ class IndexSignal {
     return Wait(seen, deadline, BitOf(index));
   }
   // Likewise, but every notification wakes the thread.
-  bool WaitPast(uint64_t seen, MonoTime deadline) {
-    return Wait(seen, deadline, kAnyBit);
-  }
+  bool WaitPast(uint64_t seen, MonoTime deadline) { return Wait(seen, deadline, kAnyBit); }
 
  private:
   static constexpr uint32_t kNumberBits = 31;
   static constexpr uint32_t kAnyBit = uint32_t{1} << kNumberBits;
-  static uint32_t BitOf(uint64_t index) {
-    return uint32_t{1} << (index % kNumberBits);
-  }
+  static uint32_t BitOf(uint64_t index) { return uint32_t{1} << (index % kNumberBits); }
 
   // Wake sees the waiter, or the waiter sees the new sequence, as in Signal.
   void Wake(uint32_t bits) {
@@ -62,8 +58,7 @@ class IndexSignal {
   bool Wait(uint64_t seen, MonoTime deadline, uint32_t bits) {
     waiters_.fetch_add(1, std::memory_order_seq_cst);
     bool in_time = true;
-    while (Seen() == seen && in_time)
-      in_time = FutexWait(sequence_, seen, deadline, bits);
+    while (Seen() == seen && in_time) in_time = FutexWait(sequence_, seen, deadline, bits);
     waiters_.fetch_sub(1, std::memory_order_seq_cst);
     return Seen() != seen;
   }

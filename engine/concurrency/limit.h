@@ -23,14 +23,12 @@ struct Limit {
   std::stop_token stop;
 
   static Limit In(absl::Duration timeout, std::stop_token stop = {}) {
-    return {.deadline = SystemClock().Mono() + timeout,
-            .stop = std::move(stop)};
+    return {.deadline = SystemClock().Mono() + timeout, .stop = std::move(stop)};
   }
 
   // kCancelled: a stop was requested. kDeadlineExceeded: the deadline passed.
   absl::Status Check() const {
-    if (stop.stop_requested())
-      return absl::CancelledError("the operation was cancelled");
+    if (stop.stop_requested()) return absl::CancelledError("the operation was cancelled");
     if (SystemClock().Mono() >= deadline)
       return absl::DeadlineExceededError("the operation timed out");
     return absl::OkStatus();

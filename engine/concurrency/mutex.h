@@ -49,13 +49,10 @@ class ABSL_LOCKABLE Mutex {
       CheckLockOrder(&mu_);
       return mu_.lock();  // it learns no order from try_lock()
     }
-    if (!mu_.try_lock() && !SpinToLock([this] { return mu_.try_lock(); }))
-      mu_.lock();
+    if (!mu_.try_lock() && !SpinToLock([this] { return mu_.try_lock(); })) mu_.lock();
   }
   // Returns false if the mutex is locked.
-  bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) {
-    return mu_.try_lock();
-  }
+  bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) { return mu_.try_lock(); }
   void Unlock() ABSL_UNLOCK_FUNCTION() { mu_.unlock(); }
 
  private:
@@ -66,9 +63,7 @@ class ABSL_LOCKABLE Mutex {
 
 class ABSL_SCOPED_LOCKABLE MutexLock {
  public:
-  explicit MutexLock(Mutex& mu) ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) : mu_(mu) {
-    mu_.Lock();
-  }
+  explicit MutexLock(Mutex& mu) ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) : mu_(mu) { mu_.Lock(); }
   ~MutexLock() ABSL_UNLOCK_FUNCTION() { mu_.Unlock(); }
   MutexLock(const MutexLock&) = delete;
   MutexLock& operator=(const MutexLock&) = delete;
@@ -87,17 +82,14 @@ class CondVar {
   }
 
   // Returns false when `deadline`, of SystemClock, has passed.
-  bool WaitUntil(Mutex& mu, MonoTime deadline)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
+  bool WaitUntil(Mutex& mu, MonoTime deadline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
     if (deadline == MonoTime::InfiniteFuture()) {
       Wait(mu);
       return true;
     }
     std::unique_lock<std::mutex> lock(mu.mu_, std::adopt_lock);
-    const std::chrono::steady_clock::time_point until{
-        std::chrono::nanoseconds(deadline.ns)};
-    const bool in_time =
-        cv_.wait_until(lock, until) == std::cv_status::no_timeout;
+    const std::chrono::steady_clock::time_point until{std::chrono::nanoseconds(deadline.ns)};
+    const bool in_time = cv_.wait_until(lock, until) == std::cv_status::no_timeout;
     lock.release();
     return in_time;
   }

@@ -22,8 +22,7 @@ Scheduler::~Scheduler() {
 absl::Status Scheduler::Add(Job& job) {
   MutexLock lock(mu_);
   if (threads_.size() < threads_max_ && threads_.size() <= jobs_.size()) {
-    threads_.reserve(
-        threads_max_);  // a failure later would join under the lock
+    threads_.reserve(threads_max_);  // a failure later would join under the lock
     auto thread = Thread::Start(name_, [this] { Run(); });
     if (!thread.ok() && threads_.empty()) return thread.status();
     if (thread.ok()) threads_.push_back(*std::move(thread));
@@ -44,8 +43,7 @@ void Scheduler::Wake(Job& job) {
 void Scheduler::Remove(Job& job) {
   MutexLock lock(mu_);
   std::erase(jobs_, &job);
-  while (job.runner_ != std::thread::id() &&
-         job.runner_ != std::this_thread::get_id())
+  while (job.runner_ != std::thread::id() && job.runner_ != std::this_thread::get_id())
     step_ended_.Wait(mu_);
 }
 
@@ -54,8 +52,7 @@ void Scheduler::Run() {
   while (Job* const job = AwaitJob()) {
     const MonoTime begun = clock.Mono();
     MonoTime next;
-    if (!HadMemory([&] { next = job->step_(); }))
-      next = clock.Mono() + kPauseWithoutMemory;
+    if (!HadMemory([&] { next = job->step_(); })) next = clock.Mono() + kPauseWithoutMemory;
     MutexLock lock(mu_);
     if (job->slow_) --slow_steps_;
     job->slow_ = clock.Mono() - begun >= kSlowStep;
@@ -86,8 +83,7 @@ Scheduler::Job* Scheduler::Earliest() const {
   const bool slow_may_run = 2 * slow_steps_ < threads_max_;
   Job* earliest = nullptr;
   for (Job* const job : jobs_) {
-    if (job->runner_ != std::thread::id() || (job->slow_ && !slow_may_run))
-      continue;
+    if (job->runner_ != std::thread::id() || (job->slow_ && !slow_may_run)) continue;
     if (earliest == nullptr || job->due_ < earliest->due_) earliest = job;
   }
   return earliest;

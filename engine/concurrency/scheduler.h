@@ -34,8 +34,7 @@ class Scheduler {
 
   class Job {
    public:
-    Job(Scheduler& scheduler, Step step)
-        : scheduler_(scheduler), step_(std::move(step)) {}
+    Job(Scheduler& scheduler, Step step) : scheduler_(scheduler), step_(std::move(step)) {}
     ~Job() { Stop(); }
     Job(const Job&) = delete;
     Job& operator=(const Job&) = delete;
@@ -58,8 +57,7 @@ class Scheduler {
     bool slow_ = false;
   };
 
-  Scheduler(const char* thread, size_t threads_max)
-      : name_(thread), threads_max_(threads_max) {}
+  Scheduler(const char* thread, size_t threads_max) : name_(thread), threads_max_(threads_max) {}
   ~Scheduler();
 
  private:

@@ -22,8 +22,7 @@ class SeqLock {
   void Store(const T& value) {
     const auto words = std::bit_cast<Words>(value);
     ++sequence_;
-    for (size_t i = 0; i < kWords; ++i)
-      words_[i].store(words[i], std::memory_order_release);
+    for (size_t i = 0; i < kWords; ++i) words_[i].store(words[i], std::memory_order_release);
     ++sequence_;
   }
 
@@ -34,8 +33,7 @@ class SeqLock {
 #pragma GCC unroll 8
     for (size_t i = 0; i < kWords; ++i) {
       const uint64_t word = words_[i];
-      std::memcpy(reinterpret_cast<char*>(&value) + i * sizeof word, &word,
-                  sizeof word);
+      std::memcpy(reinterpret_cast<char*>(&value) + i * sizeof word, &word, sizeof word);
     }
     return before % 2 == 0 && sequence_ == before;
   }

@@ -26,8 +26,7 @@ class StripedCounters {
     const int slot = ThisThreadSlot();
     std::atomic<uint64_t>& count = rows_[static_cast<size_t>(slot)].of[which];
     if (slot < kThreadSlots) {
-      count.store(count.load(std::memory_order_relaxed) + n,
-                  std::memory_order_relaxed);
+      count.store(count.load(std::memory_order_relaxed) + n, std::memory_order_relaxed);
     } else {
       count.fetch_add(n, std::memory_order_relaxed);
     }

@@ -25,8 +25,7 @@ class SignalsBlocked {
   SignalsBlocked() {
     sigset_t blocked;
     sigfillset(&blocked);
-    for (const int own :
-         {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPROF, SIGSEGV, SIGSYS, SIGTRAP}) {
+    for (const int own : {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPROF, SIGSEGV, SIGSYS, SIGTRAP}) {
       sigdelset(&blocked, own);
     }
     pthread_sigmask(SIG_BLOCK, &blocked, &before_);
@@ -57,8 +56,7 @@ std::thread Spawn(const std::string& name, std::function<void()>& body) {
 }  // namespace
 
 Thread::Thread(const std::string& name, std::function<void()> body) {
-  while (!(thread_ = Spawn(name, body)).joinable())
-    std::this_thread::sleep_for(kStartAgainAfter);
+  while (!(thread_ = Spawn(name, body)).joinable()) std::this_thread::sleep_for(kStartAgainAfter);
 }
 
 bool Thread::Launch(const std::string& name, std::function<void()> body) {
@@ -69,13 +67,12 @@ bool Thread::Launch(const std::string& name, std::function<void()> body) {
   return true;
 }
 
-absl::StatusOr<Thread> Thread::Start(const std::string& name,
-                                     std::function<void()> body) {
+absl::StatusOr<Thread> Thread::Start(const std::string& name, std::function<void()> body) {
   Thread started;
   if (started.Launch(name, std::move(body))) return started;
-  return absl::ResourceExhaustedError(absl::StrCat(
-      "the system refuses another thread (", name,
-      "), so nothing was done; see ulimit -u, ulimit -v and pids.max"));
+  return absl::ResourceExhaustedError(
+      absl::StrCat("the system refuses another thread (", name,
+                   "), so nothing was done; see ulimit -u, ulimit -v and pids.max"));
 }
 
 // Limits on threads are shared with other processes, so only trying tells. Not
@@ -90,8 +87,7 @@ size_t Thread::Available(size_t wanted) {
   std::vector<pthread_t> threads(wanted);
   size_t started = 0;
   const SignalsBlocked inherited;
-  while (started < wanted &&
-         pthread_create(&threads[started], nullptr, wait, &may_end) == 0) {
+  while (started < wanted && pthread_create(&threads[started], nullptr, wait, &may_end) == 0) {
     ++started;
   }
   for (size_t i = 0; i < started; ++i) sem_post(&may_end);

@@ -24,8 +24,7 @@ class Thread {
   // another thread, this waits: to be late is better than to end the process.
   Thread(const std::string& name, std::function<void()> body);
   // Returns kResourceExhausted instead. For work whose caller can be told.
-  static absl::StatusOr<Thread> Start(const std::string& name,
-                                      std::function<void()> body);
+  static absl::StatusOr<Thread> Start(const std::string& name, std::function<void()> body);
   // For work that the caller can do itself, if this returns false. It does not throw.
   bool TryStart(const auto& name, const auto& body) {
     bool started = false;
@@ -47,16 +46,12 @@ class Thread {
   // before it ends.
   void Detach() { thread_.detach(); }
   // How many threads the machine runs at the same time; at least 1.
-  static size_t Cores() {
-    return std::max(1u, std::thread::hardware_concurrency());
-  }
+  static size_t Cores() { return std::max(1u, std::thread::hardware_concurrency()); }
   // How many more threads can be started now, up to `wanted`.
   static size_t Available(size_t wanted);
   // The address space of each.
   static size_t StackBytes();
-  bool IsCurrent() const {
-    return thread_.get_id() == std::this_thread::get_id();
-  }
+  bool IsCurrent() const { return thread_.get_id() == std::this_thread::get_id(); }
 
  private:
   bool Launch(const std::string& name, std::function<void()> body);

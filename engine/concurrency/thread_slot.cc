@@ -27,8 +27,7 @@ int TakeThreadSlot() {
   uint64_t seen = taken.load(std::memory_order_relaxed);
   while (seen != UINT64_MAX) {
     const int free = std::countr_one(seen);
-    if (taken.compare_exchange_weak(seen, seen | uint64_t{1} << free,
-                                    std::memory_order_acquire,
+    if (taken.compare_exchange_weak(seen, seen | uint64_t{1} << free, std::memory_order_acquire,
                                     std::memory_order_relaxed)) {
       owner.slot = free;
       break;

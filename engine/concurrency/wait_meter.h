@@ -34,9 +34,7 @@ class WaitMeter {
  public:
   class Wait {
    public:
-    explicit Wait(WaitMeter& meter) : meter_(meter), began_(clock_.Mono()) {
-      ++meter_.now_;
-    }
+    explicit Wait(WaitMeter& meter) : meter_(meter), began_(clock_.Mono()) { ++meter_.now_; }
     ~Wait() {
       meter_.total_ns_ += absl::ToInt64Nanoseconds(clock_.Mono() - began_);
       ++meter_.ended_;
@@ -52,9 +50,7 @@ class WaitMeter {
   };
 
   Waits waits() const {
-    return {.now = now_,
-            .ended = ended_,
-            .total = absl::Nanoseconds(total_ns_.load())};
+    return {.now = now_, .ended = ended_, .total = absl::Nanoseconds(total_ns_.load())};
   }
 
  private:

@@ -18,8 +18,8 @@ absl::Status Worker::Hold() {
   if (running_ || Start()) return absl::OkStatus();
   --holds_;
   return absl::ResourceExhaustedError(
-      "cannot start a thread: the process is at its limit of threads or of "
-      "memory; nothing was applied");
+      "cannot start a thread: the process is at its limit of threads or of memory; nothing was "
+      "applied");
 }
 
 void Worker::Stop() {
@@ -38,10 +38,9 @@ bool Worker::IsCurrent() const { return current_worker == this; }
 bool Worker::Start() {
   MutexLock lock(mu_);
   if (running_ || stopped_) return true;
-  const bool recurs =
-      retired_at_ && SystemClock().Mono() - *retired_at_ < kLingerIfRecurring;
-  running_ = thread_.TryStart(
-      name_, [this, recurs] { Run(recurs ? kLingerIfRecurring : kLinger); });
+  const bool recurs = retired_at_ && SystemClock().Mono() - *retired_at_ < kLingerIfRecurring;
+  running_ =
+      thread_.TryStart(name_, [this, recurs] { Run(recurs ? kLingerIfRecurring : kLinger); });
   refused_ = !running_;
   return running_;
 }
@@ -52,8 +51,7 @@ void Worker::Run(absl::Duration linger) {
     const uint64_t seen = wakeup_.Seen();
     if (stopped_) break;
     MonoTime next;
-    if (!HadMemory([&] { next = step_(); }))
-      next = SystemClock().Mono() + kRetryWithoutMemory;
+    if (!HadMemory([&] { next = step_(); })) next = SystemClock().Mono() + kRetryWithoutMemory;
     // Not beyond kLinger: what `next` was for may end without a Wake().
     const MonoTime until = std::min(next, SystemClock().Mono() + kLinger);
     const bool has_work = wakeup_.WaitPast(seen, until) || next != kIdle;

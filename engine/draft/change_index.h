@@ -22,8 +22,7 @@ class ChangeIndex {
       slots_ = std::vector<uint32_t>(std::bit_ceil(4 * size + 1), kNone);
       size_ = 0;
     }
-    for (; size_ < size; ++size_)
-      Probe(hash_of(size_), [](uint32_t) { return false; }) = size_;
+    for (; size_ < size; ++size_) Probe(hash_of(size_), [](uint32_t) { return false; }) = size_;
   }
   // The newest goes first, so no other place lies behind its slot.
   void ShrinkTo(size_t size, const auto& hash_of) {
@@ -35,9 +34,7 @@ class ChangeIndex {
   void Clear() { *this = {}; }
 
   // The place that `matches`, or kNone. REQUIRES: GrowTo was called.
-  uint32_t Find(uint64_t hash, const auto& matches) {
-    return Probe(hash, matches);
-  }
+  uint32_t Find(uint64_t hash, const auto& matches) { return Probe(hash, matches); }
 
  private:
   uint32_t& Probe(uint64_t hash, const auto& matches) {

@@ -32,26 +32,22 @@ size_t StoredSize(const CellRef& stored) {
 
 [[gnu::noinline]] Draft::Change* Draft::FindIndexed(const KeyRef& key) {
   ChangeIndex& index = rare().index;
-  index.GrowTo(changes_.size(),
-               [&](size_t at) { return changes_[at].stored.hash; });
-  const uint32_t found = index.Find(
-      key.stored.hash, [&](size_t at) { return Is(changes_[at], key); });
+  index.GrowTo(changes_.size(), [&](size_t at) { return changes_[at].stored.hash; });
+  const uint32_t found =
+      index.Find(key.stored.hash, [&](size_t at) { return Is(changes_[at], key); });
   return found == ChangeIndex::kNone ? nullptr : &changes_[found];
 }
 
 void Draft::Count(const Change& change, size_t sign) {
-  totals_.logged +=
-      sign * (change.effect.key.size() + change.effect.value.size());
+  totals_.logged += sign * (change.effect.key.size() + change.effect.value.size());
   totals_.sizes += sign * change.size;
-  if (change.effect.type == RecordType::kPatch)
-    totals_.patched += sign * change.size;
+  if (change.effect.type == RecordType::kPatch) totals_.patched += sign * change.size;
 }
 
 Draft::Change& Draft::Open(const KeyRef& key) {
   ++revision_;
   if (Change* const earlier = Find(key)) {
-    if (savepoint_ && earlier->revision <= savepoint_->revision)
-      SaveForUndo(*earlier);
+    if (savepoint_ && earlier->revision <= savepoint_->revision) SaveForUndo(*earlier);
     earlier->revision = revision_;
     Count(*earlier, kGoes);
     return *earlier;
@@ -104,8 +100,7 @@ void Draft::Log(Change& change, StoreHead store_head, std::string_view bytes) {
   if (change.effect.type == RecordType::kSet) return owned.logged;
   if (!owned.built) {
     owned.built.emplace().reserve(change.size);
-    Patch(owned.logged)
-        .ApplyTo(owned.built->append(change.stored.cell->value()));
+    Patch(owned.logged).ApplyTo(owned.built->append(change.stored.cell->value()));
     copied_bytes_ += change.size;
   }
   return *owned.built;
@@ -135,8 +130,8 @@ size_t Draft::SizeOf(const KeyRef& key) {
 
 // --- Changing
 
-[[gnu::flatten]] void Draft::Put(const KeyRef& key, std::string_view value,
-                                 WallTime expires_at, ValueType type) {
+[[gnu::flatten]] void Draft::Put(const KeyRef& key, std::string_view value, WallTime expires_at,
+                                 ValueType type) {
   Change& change = Open(key);
   const auto earlier = std::move(change.owned);  // `value` may be its own
   change.effect.type = RecordType::kSet;
@@ -154,9 +149,7 @@ size_t Draft::SizeOf(const KeyRef& key) {
 
 void Draft::Delete(const KeyRef& key) {
   Change& change = Open(key);
-  change.effect = {.type = RecordType::kDelete,
-                   .key = change.effect.key,
-                   .database = key.database};
+  change.effect = {.type = RecordType::kDelete, .key = change.effect.key, .database = key.database};
   change.size = 0;
   change.owned = nullptr;
   Count(change, kComes);
@@ -165,8 +158,7 @@ void Draft::Delete(const KeyRef& key) {
 [[gnu::noinline]] bool Draft::OrphanCollection(const KeyRef& key) {
   const Head head = Head::Decode(Read(key).value);
   if (head.id == 0 || !head.known) return head.known;
-  Put(locks_.Find(PageDatabaseOf(key.database), PageKey(head.id, 0)),
-      head.Orphan());
+  Put(locks_.Find(PageDatabaseOf(key.database), PageKey(head.id, 0)), head.Orphan());
   return true;
 }
 
@@ -205,22 +197,19 @@ void Draft::Delete(const KeyRef& key) {
   Log(change, store_head, edit.bytes);
   if (change.owned && change.owned->built) edit.ApplyTo(Build(change));
   if (effect.value.size() >= change.size ||
-      (IsPlainString(effect) &&
-       cell->value().size() <= limits_.patch_above_bytes)) {
+      (IsPlainString(effect) && cell->value().size() <= limits_.patch_above_bytes)) {
     LogWhole(change);
   }
   Count(change, kComes);
 }
 
-void Draft::Rewrite(const KeyRef& key, std::string_view value,
-                    WallTime expires_at) {
+void Draft::Rewrite(const KeyRef& key, std::string_view value, WallTime expires_at) {
   const KeyState present = Read(key);
   if (const Change* const change = Find(key);
       change != nullptr && change->effect.type == RecordType::kSet)
     return Put(key, value, expires_at, present.type);
-  Patch::ForEachDifference(present.value, value, [&](const Patch::Edit& edit) {
-    Edit(key, edit, expires_at);
-  });
+  Patch::ForEachDifference(present.value, value,
+                           [&](const Patch::Edit& edit) { Edit(key, edit, expires_at); });
 }
 
 // The old name goes first, for subscribers.
@@ -228,8 +217,7 @@ bool Draft::Rename(const KeyRef& from, const KeyRef& to) {
   KeyState moved = Read(from);
   std::string copy;
   if (HasChanged(from)) moved.value = copy.assign(moved.value);
-  const Head head =
-      moved.type == ValueType::kString ? Head{} : Head::Decode(moved.value);
+  const Head head = moved.type == ValueType::kString ? Head{} : Head::Decode(moved.value);
   if (!head.known || !Orphan(to)) return false;
   Delete(from);
   Put(to, moved.value, moved.expires_at, moved.type);
@@ -241,9 +229,7 @@ void Draft::Flush(uint8_t database) {
   rare().flushed.set(database);
   const auto dropped = [&](const Change& change) {
     const uint8_t in = change.effect.database;
-    if (in == kOwnDatabase ||
-        (in != database && in != PageDatabaseOf(database)))
-      return false;
+    if (in == kOwnDatabase || (in != database && in != PageDatabaseOf(database))) return false;
     Count(change, kGoes);
     totals_.stored -= StoredSize(change.stored);
     return true;
@@ -261,14 +247,12 @@ void Draft::PutOwn(std::string_view key, std::string_view value) {
 
 void Draft::Publish(std::string_view channel, std::string_view message) {
   ++revision_;
-  AppendEffect({.type = RecordType::kPublish, .key = channel, .value = message},
-               rare().messages);
+  AppendEffect({.type = RecordType::kPublish, .key = channel, .value = message}, rare().messages);
 }
 
 // --- Reports
 
-[[gnu::flatten]] void Draft::Report(const KeyRef& key, ValueType type,
-                                    WallTime expires_at,
+[[gnu::flatten]] void Draft::Report(const KeyRef& key, ValueType type, WallTime expires_at,
                                     const ElementEffect& what) {
   SmallBuffer<256> encoded;
   what.EncodeTo(encoded);
@@ -285,19 +269,17 @@ void Draft::Publish(std::string_view channel, std::string_view message) {
                                           std::optional<std::string_view> key) {
   const std::string later(record_.view().substr(from));
   record_.resize(from);
-  ForEachEffect({.type = RecordType::kBatch, .value = later},
-                [&](const RecordView& report) {
-                  if (report.database != database || (key && report.key != key))
-                    AppendEffect(report, record_);
-                });
+  ForEachEffect({.type = RecordType::kBatch, .value = later}, [&](const RecordView& report) {
+    if (report.database != database || (key && report.key != key)) AppendEffect(report, record_);
+  });
 }
 
 // --- Taking back
 
 // The original goes aside, and not the copy: so views of it stay valid.
 [[gnu::noinline]] void Draft::SaveForUndo(Change& change) {
-  auto& [place, saved] = rare().undo.emplace_back(
-      static_cast<size_t>(&change - changes_.data()), std::move(change));
+  auto& [place, saved] =
+      rare().undo.emplace_back(static_cast<size_t>(&change - changes_.data()), std::move(change));
   if (saved.owned == nullptr) return;
   change.owned = std::make_unique<Change::Owned>(*saved.owned);
   change.effect.value = change.owned->logged;
@@ -305,8 +287,7 @@ void Draft::Publish(std::string_view channel, std::string_view message) {
 }
 
 [[gnu::noinline]] void Draft::RollBackToSavepoint() {
-  rare().index.ShrinkTo(savepoint_->changes,
-                        [&](size_t at) { return changes_[at].stored.hash; });
+  rare().index.ShrinkTo(savepoint_->changes, [&](size_t at) { return changes_[at].stored.hash; });
   changes_.EraseFrom(changes_.begin() + savepoint_->changes);
   for (auto& [place, saved] : rare_->undo) changes_[place] = std::move(saved);
   record_.resize(savepoint_->reports);
@@ -318,10 +299,8 @@ void Draft::Publish(std::string_view channel, std::string_view message) {
 // --- Sizes
 
 int64_t Draft::growth() const {
-  const size_t overhead =
-      MemoryNeed::Of({}, kCollectionIdBytes + kVarintBytesMax);
-  return static_cast<int64_t>(totals_.sizes - totals_.stored +
-                              changes_.size() * overhead);
+  const size_t overhead = MemoryNeed::Of({}, kCollectionIdBytes + kVarintBytesMax);
+  return static_cast<int64_t>(totals_.sizes - totals_.stored + changes_.size() * overhead);
 }
 
 // Flushed and expired keys still take their memory, until they are overwritten or erased.
@@ -330,10 +309,8 @@ MemoryNeed Draft::Need() const {
   for (const Change& change : changes_) {
     if (!CountsAsData(change.effect)) continue;
     if (change.stored.cell != nullptr)
-      need.before +=
-          MemoryNeed::Of(change.effect.key, StoredSize(change.stored));
-    if (change.exists())
-      need.after += MemoryNeed::Of(change.effect.key, change.size);
+      need.before += MemoryNeed::Of(change.effect.key, StoredSize(change.stored));
+    if (change.exists()) need.after += MemoryNeed::Of(change.effect.key, change.size);
   }
   return need;
 }
@@ -361,8 +338,7 @@ bool Draft::Adds() const {
   rare_->index.Clear();
   std::string own;
   for (const Change& change : changes_) {
-    if (change.effect.database == kOwnDatabase)
-      AppendEffect(change.effect, own);
+    if (change.effect.database == kOwnDatabase) AppendEffect(change.effect, own);
   }
   record_.replace(0, 0, own);
 }
@@ -370,8 +346,7 @@ bool Draft::Adds() const {
 void Draft::Encode() {
   if (rare_ && rare_->changes_databases) PutDatabasesFirst();
   for (const Change& change : changes_) {
-    if (change.effect.database != kOwnDatabase)
-      AppendEffect(change.effect, record_);
+    if (change.effect.database != kOwnDatabase) AppendEffect(change.effect, record_);
   }
   if (rare_) record_.append(rare_->messages);
 }
@@ -392,8 +367,7 @@ void Draft::Encode() {
   record_.append(rare_->messages);
 }
 
-void Draft::Attach(std::string_view key, std::string_view value,
-                   WallTime expires_at) {
+void Draft::Attach(std::string_view key, std::string_view value, WallTime expires_at) {
   Put(locks_.Find(kOwnDatabase, key), value, expires_at);
   AppendEffect(changes_.back().effect, record_);
 }

@@ -53,19 +53,13 @@ class Draft {
       std::optional<std::string> built;  // of a kPatch: the new value
     };
     Change(std::string_view name, const KeyRef& key, uint64_t at)
-        : effect{.type = RecordType::kDelete,
-                 .key = name,
-                 .database = key.database},
+        : effect{.type = RecordType::kDelete, .key = name, .database = key.database},
           stored(key.stored),
           revision(at) {}
     bool exists() const { return effect.type != RecordType::kDelete; }
     // Without the value.
     KeyState state() const {
-      return {exists(),
-              {},
-              kVersionNotKnownYet,
-              effect.expires_at,
-              effect.value_type};
+      return {exists(), {}, kVersionNotKnownYet, effect.expires_at, effect.value_type};
     }
 
     RecordView effect;
@@ -81,8 +75,7 @@ class Draft {
     size_t at;
   };
 
-  Draft(const LockPlan& locks, const WriteLimits& limits)
-      : locks_(locks), limits_(limits) {}
+  Draft(const LockPlan& locks, const WriteLimits& limits) : locks_(locks), limits_(limits) {}
   Draft(const Draft&) = delete;
 
   // Values that lie within `bytes` are not copied. REQUIRES: they outlive the draft.
@@ -100,9 +93,7 @@ class Draft {
   }
   bool HasChanged(const KeyRef& key) { return Find(key) != nullptr; }
   size_t SizeOf(const KeyRef& key);  // never builds the value
-  bool flushed(uint8_t database) const {
-    return rare_ && rare_->flushed[database];
-  }
+  bool flushed(uint8_t database) const { return rare_ && rare_->flushed[database]; }
   // In the order of their first change.
   absl::Span<const Change> changes() const { return changes_; }
 
@@ -115,17 +106,15 @@ class Draft {
   bool Orphan(const KeyRef& key) {
     const Change* const change = Find(key);
     const Cell* const cell = key.stored.cell;
-    if (change != nullptr
-            ? change->effect.value_type != ValueType::kString
-            : cell != nullptr && cell->type() != ValueType::kString)
+    if (change != nullptr ? change->effect.value_type != ValueType::kString
+                          : cell != nullptr && cell->type() != ValueType::kString)
       return OrphanCollection(key);
     return true;
   }
   // Makes the timer of the collection `key` agree with its head.
   void SetTimer(const KeyRef& key, const Head& head);
   // The next three REQUIRE that the key exists.
-  void Edit(const KeyRef& key, const Patch::Edit& edit,
-            std::optional<WallTime> expires_at = {});
+  void Edit(const KeyRef& key, const Patch::Edit& edit, std::optional<WallTime> expires_at = {});
   // As Put of the same type, but logged as a patch if that is shorter.
   void Rewrite(const KeyRef& key, std::string_view value, WallTime expires_at);
   // Returns false, and changes nothing, if either key has a head of an unknown format.
@@ -137,18 +126,15 @@ class Draft {
   void Publish(std::string_view channel, std::string_view message);
 
   // --- Reports about the collection `key`. They change nothing.
-  void Report(const KeyRef& key, ValueType type, WallTime expires_at,
-              const ElementEffect& what);
+  void Report(const KeyRef& key, ValueType type, WallTime expires_at, const ElementEffect& what);
   size_t report_bytes() const { return record_.size(); }
   // Of those from the byte `from` on: the ones about `key`, or about all keys if it is nullopt.
-  void DropReports(size_t from, uint8_t database,
-                   std::optional<std::string_view> key);
+  void DropReports(size_t from, uint8_t database, std::optional<std::string_view> key);
 
   // --- Taking back. There is one savepoint at a time; a second call changes nothing.
   void SetSavepoint() {
     if (savepoint_) return;
-    savepoint_ = {changes_.size(), record_.size(), message_bytes(), totals_,
-                  revision_};
+    savepoint_ = {changes_.size(), record_.size(), message_bytes(), totals_, revision_};
   }
   bool has_savepoint() const { return savepoint_.has_value(); }
   void ReleaseSavepoint() {
@@ -173,9 +159,7 @@ class Draft {
   // Grows with every change and message.
   uint64_t revision() const { return revision_; }
   // A little less than its record.
-  size_t logged_bytes() const {
-    return totals_.logged + record_.size() + message_bytes();
-  }
+  size_t logged_bytes() const { return totals_.logged + record_.size() + message_bytes(); }
   // About its memory, which for short keys is mostly overhead.
   size_t held_bytes() const {
     return logged_bytes() + totals_.patched + changes_.size() * kChangeBytes;
@@ -191,8 +175,7 @@ class Draft {
   bool empty() const { return changes_.empty() && message_bytes() == 0; }
   // The effect, if it is the only one and can be a record by itself; otherwise null.
   const RecordView* plain_record() const {
-    const bool plain = changes_.size() == 1 && record_.empty() &&
-                       message_bytes() == 0 &&
+    const bool plain = changes_.size() == 1 && record_.empty() && message_bytes() == 0 &&
                        changes_[0].effect.database != kOwnDatabase;
     return plain ? &changes_[0].effect : nullptr;
   }
@@ -205,12 +188,9 @@ class Draft {
   // REQUIRES: has_gaps().
   absl::Span<const Gap> gaps() const { return rare_->gaps; }
   // With the gaps filled.
-  size_t record_bytes() const {
-    return record_.size() + (rare_ ? rare_->gap_bytes : 0);
-  }
+  size_t record_bytes() const { return record_.size() + (rare_ ? rare_->gap_bytes : 0); }
   // After Encode(): adds a key of kOwnDatabase.
-  void Attach(std::string_view key, std::string_view value,
-              WallTime expires_at);
+  void Attach(std::string_view key, std::string_view value, WallTime expires_at);
   // `large`: null, or one for each change, as for Shard::Apply.
   void Apply(DataSet& data, uint64_t index, CellDraft* large) {
     DataSet::Commit commit(data, locks_.at());
@@ -235,7 +215,7 @@ class Draft {
   };
   // What only some drafts need.
   struct Rare {
-    ChangeIndex index;  // the next search brings it up to date
+    ChangeIndex index;                    // the next search brings it up to date
     std::forward_list<std::string> keys;  // for which the arena had no room
     std::string messages;                 // encoded effects
     std::bitset<256> flushed;
@@ -251,14 +231,11 @@ class Draft {
     uint64_t revision;
   };
 
-  [[gnu::noinline]] Rare& rare() {
-    return rare_ ? *rare_ : *(rare_ = std::make_unique<Rare>());
-  }
+  [[gnu::noinline]] Rare& rare() { return rare_ ? *rare_ : *(rare_ = std::make_unique<Rare>()); }
   size_t message_bytes() const { return rare_ ? rare_->messages.size() : 0; }
   size_t room() const { return static_cast<size_t>(std::end(arena_) - top_); }
   static bool Is(const Change& change, const KeyRef& key) {
-    return change.stored.hash == key.stored.hash &&
-           change.effect.database == key.database &&
+    return change.stored.hash == key.stored.hash && change.effect.database == key.database &&
            BytesEqual(change.effect.key, key.key);
   }
   Change* Find(const KeyRef& key) {

@@ -18,8 +18,7 @@ namespace vigil::engine {
 
 // The largest size of a record's effects: 32 of the longest values, but 512 MiB at most.
 constexpr size_t RecordBytesMax(size_t max_key_bytes, size_t max_value_bytes) {
-  return 32 * std::min<size_t>(max_value_bytes, 16 << 20) + 2 * max_key_bytes +
-         64;
+  return 32 * std::min<size_t>(max_value_bytes, 16 << 20) + 2 * max_key_bytes + 64;
 }
 
 // The first members are those of EngineOptions. All errors are kInvalidArgument.
@@ -52,23 +51,19 @@ struct WriteLimits {
   }
 
  private:
-  [[gnu::cold, gnu::noinline]] static absl::Status TooLarge(const char* what,
-                                                            uint64_t bytes,
-                                                            size_t bytes_max,
-                                                            const char* limit) {
-    return TooLargeError(absl::StrCat("the ", what, " has ", bytes, " bytes; ",
-                                      limit, " ", bytes_max));
+  [[gnu::cold, gnu::noinline]] static absl::Status TooLarge(const char* what, uint64_t bytes,
+                                                            size_t bytes_max, const char* limit) {
+    return TooLargeError(
+        absl::StrCat("the ", what, " has ", bytes, " bytes; ", limit, " ", bytes_max));
   }
 };
 
-[[gnu::cold, gnu::noinline]] inline absl::Status NoSuchDatabase(
-    int64_t database, int databases) {
-  return absl::InvalidArgumentError(absl::StrCat(
-      "database is ", database, "; allowed: 0 to ", databases - 1));
+[[gnu::cold, gnu::noinline]] inline absl::Status NoSuchDatabase(int64_t database, int databases) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("database is ", database, "; allowed: 0 to ", databases - 1));
 }
 inline absl::Status CheckDatabase(int64_t database, int databases) {
-  return IsDatabase(database, databases) ? absl::OkStatus()
-                                         : NoSuchDatabase(database, databases);
+  return IsDatabase(database, databases) ? absl::OkStatus() : NoSuchDatabase(database, databases);
 }
 
 // Whether a transaction may declare keys of this database.
@@ -76,23 +71,21 @@ inline bool IsDeclarable(int64_t database, int databases) {
   return IsDatabase(database, databases) || database == kCacheDatabase;
 }
 inline absl::Status CheckDeclared(const KeyName& key, int databases) {
-  return IsDeclarable(key.database, databases)
-             ? absl::OkStatus()
-             : NoSuchDatabase(key.database, databases);
+  return IsDeclarable(key.database, databases) ? absl::OkStatus()
+                                               : NoSuchDatabase(key.database, databases);
 }
 
 // For a write of a cache while the format gate is closed.
 [[gnu::cold, gnu::noinline]] inline absl::Status CachesNotAllowedError() {
   return absl::UnavailableError(
-      "the group cannot share caches while it may be rolled back to version "
-      "0.4; run `vigil-cli upgrade finish`");
+      "the group cannot share caches while it may be rolled back to version 0.4; run `vigil-cli "
+      "upgrade finish`");
 }
 
 [[gnu::cold, gnu::noinline]] inline absl::Status CheckTtl(absl::Duration ttl) {
   if (ttl > absl::ZeroDuration()) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("ttl is '", absl::FormatDuration(ttl),
-                   "'; allowed: more than 0, infinite for no expiry"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "ttl is '", absl::FormatDuration(ttl), "'; allowed: more than 0, infinite for no expiry"));
 }
 
 }  // namespace vigil::engine

@@ -11,12 +11,10 @@ namespace vigil::engine {
 }
 
 [[gnu::noinline]] size_t LockPlan::ShardOfMark(std::string_view key) const {
-  return ShardOf(data_.Hash(kOwnDatabase, BucketKey(MarkId::Of(key))),
-                 data_.shards());
+  return ShardOf(data_.Hash(kOwnDatabase, BucketKey(MarkId::Of(key))), data_.shards());
 }
 
-[[gnu::noinline, gnu::flatten]] void LockPlan::LockSeveral(
-    absl::FunctionRef<void()> on_wait) {
+[[gnu::noinline, gnu::flatten]] void LockPlan::LockSeveral(absl::FunctionRef<void()> on_wait) {
   Several& all = several();
   for (size_t i = 0; all_keys_ && i < data_.shards(); ++i) all.shards.Add(i);
   do {
@@ -39,23 +37,20 @@ bool LockPlan::FindSeveral() {
     key.stored.shard = &at_(ShardOf(key.stored.hash, data_.shards()));
     key.stored.shard->PrefetchBucket(key.stored.hash);
   }
-  for (Key& key : keys_)
-    key.stored.cell = key.stored.shard->PrefetchCell(key.stored.hash);
+  for (Key& key : keys_) key.stored.cell = key.stored.shard->PrefetchCell(key.stored.hash);
   bool swapped = false;
   std::vector<size_t> missing;
   const KeyName* name = names_.data();
   for (Key& key : keys_) {
     const auto [shard, hash, likely] = key.stored;
-    key.Found(
-        {shard, hash, shard->FindStored(hash, key.database, key.name, likely)});
+    key.Found({shard, hash, shard->FindStored(hash, key.database, key.name, likely)});
     swapped |= at_.Physical(name++->database) != key.database;
     // A pipeline often has one collection many times.
     if (&key != keys_.data() && key.stored.cell != nullptr &&
         key.stored.cell == (&key - 1)->stored.cell)
       continue;
     const std::optional<size_t> further = FurtherShardOf(key);
-    if (further && !std::ranges::binary_search(locked_, *further))
-      missing.push_back(*further);
+    if (further && !std::ranges::binary_search(locked_, *further)) missing.push_back(*further);
   }
   if (!swapped && missing.empty()) return true;
   Unlock();
@@ -63,13 +58,10 @@ bool LockPlan::FindSeveral() {
   return false;
 }
 
-[[gnu::noinline]] CellRef LockPlan::FindOther(uint8_t physical,
-                                              std::string_view key) {
-  for (Key* near = last_;
-       near != nullptr && near != keys_.end() && near - last_ < 2; ++near) {
+[[gnu::noinline]] CellRef LockPlan::FindOther(uint8_t physical, std::string_view key) {
+  for (Key* near = last_; near != nullptr && near != keys_.end() && near - last_ < 2; ++near) {
     if (!near->Is(physical, key)) continue;
-    if (!near->is_current())
-      near->Found(at_.Find(near->stored.hash, physical, key));
+    if (!near->is_current()) near->Found(at_.Find(near->stored.hash, physical, key));
     return (last_ = near)->stored;
   }
   const uint64_t hash = data_.Hash(physical, key);

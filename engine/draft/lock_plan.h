@@ -38,8 +38,8 @@ class LockPlan {
       at_ = data_.Lock({&shard_id, 1}, on_wait);
       locked_ = {&(only_shard_ = shard_id), 1};
       Shard& shard = at_(shard_id);
-      key.Found({&shard, key.stored.hash,
-                 shard.FindStored(key.stored.hash, key.database, key.name)});
+      key.Found(
+          {&shard, key.stored.hash, shard.FindStored(key.stored.hash, key.database, key.name)});
       keys_ = {last_ = std::construct_at(&only_key_, key), 1};
       if (at_.Physical(names_[0].database) == key.database &&
           FurtherShardOf(key).value_or(shard_id) == shard_id)
@@ -63,8 +63,7 @@ class LockPlan {
   }
   // Of any key; it has no shard if it was not declared.
   CellRef FindDeclared(uint8_t physical, std::string_view key) {
-    if (last_ != nullptr && last_->Is(physical, key) && last_->is_current())
-      return last_->stored;
+    if (last_ != nullptr && last_->Is(physical, key) && last_->is_current()) return last_->stored;
     return FindOther(physical, key);
   }
 
@@ -91,8 +90,7 @@ class LockPlan {
     Several() {}  // NOLINT: "= default" would fill the vectors with zeros
     ShardList shards;
     SmallVector<Key, 32> keys;
-    std::vector<uint64_t>
-        hashes;  // of the keys, ascending, once they are needed
+    std::vector<uint64_t> hashes;  // of the keys, ascending, once they are needed
   };
 
   Key Hash(const KeyName& key) const {

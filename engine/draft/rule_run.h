@@ -40,9 +40,7 @@ class RuleRun {
         " is stored in an unknown format; nothing was applied. A newer version "
         "of Vigil probably wrote it: upgrade this node"));
   }
-  [[gnu::noinline, gnu::cold]] void FailAsUnknownHead() {
-    FailAsUnknownFormat("this collection");
-  }
+  [[gnu::noinline, gnu::cold]] void FailAsUnknownHead() { FailAsUnknownFormat("this collection"); }
   // As Draft::Orphan. False: the rule has failed.
   bool Orphan(const KeyRef& key) {
     if (draft().Orphan(key)) return true;

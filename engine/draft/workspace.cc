@@ -31,23 +31,21 @@ constexpr size_t kResultBytesMax = 256 << 20;
 
 void Workspace::FailAsUndeclared(std::string_view key) {
   constexpr size_t kShownBytesMax = 64;
-  status_.Update(absl::InvalidArgumentError(absl::StrCat(
-      "the transaction uses the key '",
-      absl::CHexEscape(std::string(key.substr(0, kShownBytesMax))),
-      "', which it has not declared in that database; nothing was applied")));
+  status_.Update(absl::InvalidArgumentError(
+      absl::StrCat("the transaction uses the key '",
+                   absl::CHexEscape(std::string(key.substr(0, kShownBytesMax))),
+                   "', which it has not declared in that database; nothing was applied")));
 }
 
 absl::Status Workspace::ReadOnlyError() {
-  return WithReason(Reason::kReadOnly,
-                    absl::FailedPreconditionError(
-                        "the transaction is read_only; nothing was applied"));
+  return WithReason(Reason::kReadOnly, absl::FailedPreconditionError(
+                                           "the transaction is read_only; nothing was applied"));
 }
 
 bool Workspace::RequireAllKeys() {
   if (!locks().all_keys()) {
     status_.Update(absl::InvalidArgumentError(
-        "the transaction uses a whole database, which needs all_keys; nothing "
-        "was applied"));
+        "the transaction uses a whole database, which needs all_keys; nothing was applied"));
   } else if (proposes()) {
     // No check of versions could tell the master that this still holds.
     status_.Update(GateClosedError());
@@ -58,32 +56,25 @@ bool Workspace::RequireAllKeys() {
 // However small max_memory is, there is room to write and read the largest values.
 size_t Workspace::WithinMaxMemory(size_t bytes) const {
   if (context_.max_memory == 0) return bytes;
-  return std::min(bytes,
-                  std::max(context_.max_memory, 4 * limits().entry_bytes_max));
+  return std::min(bytes, std::max(context_.max_memory, 4 * limits().entry_bytes_max));
 }
 
-size_t Workspace::RecordBytesMax() const {
-  return WithinMaxMemory(limits().record_bytes_max);
-}
+size_t Workspace::RecordBytesMax() const { return WithinMaxMemory(limits().record_bytes_max); }
 
 absl::Status Workspace::CheckRecordSize(size_t bytes) const {
-  if (bytes <= limits().entry_bytes_max || bytes <= RecordBytesMax())
-    return absl::OkStatus();
-  return TooLargeError(absl::StrCat(
-      "the write changes at least ", bytes, " bytes; allowed",
-      RecordBytesMax() < limits().record_bytes_max ? " by max_memory: " : ": ",
-      RecordBytesMax(), ". Nothing was applied; split it"));
+  if (bytes <= limits().entry_bytes_max || bytes <= RecordBytesMax()) return absl::OkStatus();
+  return TooLargeError(
+      absl::StrCat("the write changes at least ", bytes, " bytes; allowed",
+                   RecordBytesMax() < limits().record_bytes_max ? " by max_memory: " : ": ",
+                   RecordBytesMax(), ". Nothing was applied; split it"));
 }
 
 // Short keys take much more memory than record.
 size_t Workspace::HeldBytesMax() const {
-  return WithinMaxMemory(
-      std::max(kResultBytesMax, 2 * limits().record_bytes_max));
+  return WithinMaxMemory(std::max(kResultBytesMax, 2 * limits().record_bytes_max));
 }
 
-size_t Workspace::ResultBytesMax() const {
-  return WithinMaxMemory(kResultBytesMax);
-}
+size_t Workspace::ResultBytesMax() const { return WithinMaxMemory(kResultBytesMax); }
 
 bool Workspace::Hold(size_t bytes) {
   const size_t all = draft_.held_bytes() + other_bytes_ + bytes;
@@ -92,8 +83,7 @@ bool Workspace::Hold(size_t bytes) {
     return true;
   }
   status_.Update(TooLargeError(absl::StrCat(
-      "the transaction needs ", all,
-      " bytes for its changes and for what it has read; allowed: ",
+      "the transaction needs ", all, " bytes for its changes and for what it has read; allowed: ",
       HeldBytesMax(), ". Nothing was applied; split the transaction")));
   return false;
 }
@@ -110,8 +100,7 @@ void Workspace::DependOn(const KeyRef& key, uint64_t version) {
   // Such a key never exists, and the master would refuse to check it.
   if (key.key.size() > limits().max_key_bytes) return;
   Key name(key.database, key.key);
-  if (!rare().versions_read.contains(name) &&
-      Hold(kMapEntryBytes + key.key.size()))
+  if (!rare().versions_read.contains(name) && Hold(kMapEntryBytes + key.key.size()))
     rare_->versions_read.emplace(std::move(name), version);
 }
 
@@ -133,8 +122,7 @@ std::string Workspace::EncodeProposal() const {
   std::string commands;
   for (const auto& [key, version] : rare_->versions_read) {
     TupleWriter(commands).Add(
-        internal::CheckRequest({key.second, {numbers.Logical(key.first)}},
-                               When::kAlways, version)
+        internal::CheckRequest({key.second, {numbers.Logical(key.first)}}, When::kAlways, version)
             .command());
   }
   return commands + rare_->writes;

@@ -39,11 +39,9 @@ class Workspace {
     uint64_t last_index;  // of the log; see DataSet::Draw
   };
   // It may be used while locks() are held. Destroy it after they are released.
-  Workspace(const Context& context, const DataSet& data,
-            absl::Span<const KeyName> keys, bool all_keys)
-      : context_(context),
-        locks_(data, keys, all_keys),
-        draft_(locks_, context.limits) {}
+  Workspace(const Context& context, const DataSet& data, absl::Span<const KeyName> keys,
+            bool all_keys)
+      : context_(context), locks_(data, keys, all_keys), draft_(locks_, context.limits) {}
 
   Draft& draft() { return draft_; }
   LockPlan& locks() { return locks_; }
@@ -52,18 +50,14 @@ class Workspace {
   const WriteLimits& limits() const { return context_.limits; }
 
   // --- Time and chance. The clock is read once, and only if somebody needs it.
-  WallTime now() {
-    return replayed_at_ != WallTime{} ? replayed_at_ : LocalNow();
-  }
+  WallTime now() { return replayed_at_ != WallTime{} ? replayed_at_ : LocalNow(); }
   // This node's own, even in a replay.
   WallTime LocalNow() {
     if (now_ == WallTime{}) now_ = context_.clock.Wall();
     return now_;
   }
   // What expires up to this time is gone. It is now(), unless an external replica is written.
-  WallTime expiry_cutoff() {
-    return context_.scope.from_source ? WallTime{} : now();
-  }
+  WallTime expiry_cutoff() { return context_.scope.from_source ? WallTime{} : now(); }
   // The commands that follow repeat what a replica has done at this time.
   void Replay(WallTime at) { replayed_at_ = at; }
   uint64_t Draw() const { return locks().data().Draw(context_.last_index); }
@@ -72,13 +66,10 @@ class Workspace {
   uint8_t Physical(int database) const {
     return rare_ == nullptr || database >= std::ssize(rare_->map)
                ? locks().at().Physical(database)
-               : static_cast<uint8_t>(
-                     rare_->map[static_cast<size_t>(database)]);
+               : static_cast<uint8_t>(rare_->map[static_cast<size_t>(database)]);
   }
   // The result has no shard if the key is out of scope.
-  KeyRef Locate(const KeyName& name) {
-    return Locate(Physical(name.database), name.name);
-  }
+  KeyRef Locate(const KeyName& name) { return Locate(Physical(name.database), name.name); }
   KeyRef Locate(uint8_t physical, std::string_view name) {
     const KeyRef key{physical, name, locks().FindDeclared(physical, name)};
     if (key.stored.shard == nullptr) FailAsUndeclared(name);
@@ -88,16 +79,14 @@ class Workspace {
   KeyState Read(const KeyRef& key) {
     KeyState state = draft().Read(key);
     const bool is_stored = state.version != Draft::kVersionNotKnownYet;
-    if (state.expires_at != WallTime{} && HasExpired(state, is_stored))
-      state = {};
+    if (state.expires_at != WallTime{} && HasExpired(state, is_stored)) state = {};
     if (proposes() && !draft().HasChanged(key)) DependOn(key, state.version);
     return state;
   }
   // Tells the eviction policy of a use. Not in a forked child, where it would copy each
   // page of memory that is read.
   void Touch(const KeyRef& key) const {
-    if (key.stored.cell != nullptr && touches_ &&
-        !context_.stats.process.forked())
+    if (key.stored.cell != nullptr && touches_ && !context_.stats.process.forked())
       key.stored.shard->Touch(*key.stored.cell);
   }
   bool touches() const { return touches_; }
@@ -110,9 +99,7 @@ class Workspace {
   // Not OK: it must not be committed.
   const absl::Status& status() const { return status_; }
   void Fail(const absl::Status& why) { status_.Update(why); }
-  bool read_only() const {
-    return context_.scope.mode == TransactionScope::Mode::kRead;
-  }
+  bool read_only() const { return context_.scope.mode == TransactionScope::Mode::kRead; }
   static absl::Status ReadOnlyError();
   // Fails the transaction, unless whole databases are in its scope.
   bool RequireAllKeys();
@@ -120,9 +107,7 @@ class Workspace {
   size_t RecordBytesMax() const;
   // kInvalidArgument: a record cannot have so many bytes.
   absl::Status CheckRecordSize(size_t bytes) const;
-  absl::Status CheckRecordSize() const {
-    return CheckRecordSize(draft_.logged_bytes());
-  }
+  absl::Status CheckRecordSize() const { return CheckRecordSize(draft_.logged_bytes()); }
   // After a write: fails the transaction if it has become too large.
   void CheckSize() {
     if (draft_.held_bytes() + other_bytes_ <= limits().entry_bytes_max) return;
@@ -134,9 +119,7 @@ class Workspace {
   size_t ResultBytesMax() const;  // of one operation
 
   // --- What its commands have done.
-  bool proposes() const {
-    return context_.scope.mode == TransactionScope::Mode::kPropose;
-  }
+  bool proposes() const { return context_.scope.mode == TransactionScope::Mode::kPropose; }
   void Propose(internal::Command write, uint64_t seed);
   // To take back what Propose() has added since.
   size_t proposed_bytes() const { return rare_ ? rare_->writes.size() : 0; }

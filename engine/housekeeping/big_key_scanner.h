@@ -32,14 +32,12 @@ class BigKeyScanner {
   // If an allocation fails, the next call begins a new round.
   void Step(Version version) {
     if (!under_way_ && scanned_ == version) return;
-    Round round =
-        std::exchange(under_way_, std::nullopt).value_or(Round{version});
+    Round round = std::exchange(under_way_, std::nullopt).value_or(Round{version});
     for (int i = 0; i < kSegmentsPerStep; ++i) {
       data_.ReadLowPriority(round.shard_id, [&](const Shard& shard) {
         shard.VisitSome(round.position, [&](const Cell& cell) {
           if (IsHidden(cell.database())) return;
-          round.found.Add(cell.database(), cell.key(),
-                          cell.value().size() + PageBytesOf(cell));
+          round.found.Add(cell.database(), cell.key(), cell.value().size() + PageBytesOf(cell));
         });
       });
       if (round.position < HashTable::kPositionEnd) continue;

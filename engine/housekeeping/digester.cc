@@ -53,8 +53,7 @@ class Digester::Sink final : public DigestSink {
     for (auto& [prefix, bucket] : buckets_) {
       bucket.prefix = prefix;
       if (request.depth == DigestRequest::kKeyDepth)
-        bucket.database =
-            numbers.Logical(static_cast<uint8_t>(bucket.database));
+        bucket.database = numbers.Logical(static_cast<uint8_t>(bucket.database));
       digest.buckets.push_back(std::move(bucket));
     }
     std::ranges::sort(digest.buckets, {}, &Digest::Bucket::prefix);
@@ -73,8 +72,7 @@ class Digester::Sink final : public DigestSink {
 };
 
 void Digester::Ask(DigestRequest request) {
-  auto sink = std::make_shared<Sink>(std::move(request),
-                                     DigestSink::kNotAppended, log_.gate());
+  auto sink = std::make_shared<Sink>(std::move(request), DigestSink::kNotAppended, log_.gate());
   const MutexLock lock(mu_);
   wanted_ = std::move(sink);
   wakeup_.Notify();
@@ -89,8 +87,7 @@ void Digester::OnNote(const RecordView& note) {
   if (kind != NoteKind::kDigestRequest) return;
   DigestRequest request = DecodeDigestRequest(note.key.substr(1));
   if (request.algorithm != DigestAlgorithm::kSumOfHashes) return;
-  auto sink =
-      std::make_shared<Sink>(std::move(request), note.index, /*in_gate=*/0);
+  auto sink = std::make_shared<Sink>(std::move(request), note.index, /*in_gate=*/0);
   BeginScans(sink);
   const MutexLock lock(mu_);
   wanted_ = std::move(sink);
@@ -126,10 +123,9 @@ void Digester::BeginScans(const std::shared_ptr<Sink>& sink) {
 // earlier records, and a later record finds the scan, and its index.
 void Digester::AppendRequest(const std::shared_ptr<Sink>& sink) {
   BeginScans(sink);
-  const std::string key = static_cast<char>(NoteKind::kDigestRequest) +
-                          EncodeDigestRequest(sink->request);
-  if (log_.AppendAndTell({.type = RecordType::kBatch, .key = key}, sink->gate,
-                         sink->record) != 0)
+  const std::string key =
+      static_cast<char>(NoteKind::kDigestRequest) + EncodeDigestRequest(sink->request);
+  if (log_.AppendAndTell({.type = RecordType::kBatch, .key = key}, sink->gate, sink->record) != 0)
     log_.Announce();
 }
 
@@ -154,8 +150,7 @@ bool Digester::FollowWanted() {
 }
 
 void Digester::RunOnce() {
-  if (!FollowWanted() && running_ != nullptr)
-    ScanUntil(MonoTime::InfiniteFuture());
+  if (!FollowWanted() && running_ != nullptr) ScanUntil(MonoTime::InfiniteFuture());
 }
 
 MonoTime Digester::Run(absl::Duration piece) {
@@ -164,8 +159,7 @@ MonoTime Digester::Run(absl::Duration piece) {
   const absl::Status had_memory = CatchOutOfMemory([&] {
     FollowWanted();
     if (running_ == nullptr || began < rests_until_) return absl::OkStatus();
-    const int rest =
-        running_->request.urgent ? kRestIfUrgent : kRestInBackground;
+    const int rest = running_->request.urgent ? kRestIfUrgent : kRestInBackground;
     if (!ScanUntil(began + piece)) {
       const MonoTime now = stopwatch.Mono();
       rests_until_ = now + rest * (now - began);
@@ -182,9 +176,8 @@ bool Digester::ScanUntil(MonoTime deadline) {
   bool ended = running_->index() == DigestSink::kNotAppended;
   while (!ended && shard_id_ < data_.shards()) {
     std::vector<CellPin> large;
-    const auto progress = data_.WriteLowPriority(shard_id_, [&](Shard& shard) {
-      return shard.DigestSome(*running_, large);
-    });
+    const auto progress = data_.WriteLowPriority(
+        shard_id_, [&](Shard& shard) { return shard.DigestSome(*running_, large); });
     for (const CellPin& pin : large) running_->Add(*pin.get());
     if (task_) task_->Add(0, running_->bytes.exchange(0));
     ended = progress == kEnded;
@@ -218,8 +211,7 @@ Digest::Bucket Digester::DigestNow() const {
   };
   for (size_t i = 0; i < data_.shards(); ++i) {
     for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
-      data_.ReadLowPriority(
-          i, [&](const Shard& shard) { shard.VisitSome(at, add); });
+      data_.ReadLowPriority(i, [&](const Shard& shard) { shard.VisitSome(at, add); });
     }
   }
   return all;

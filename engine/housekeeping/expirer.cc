@@ -43,8 +43,7 @@ void Expirer::ExpireDeferred() {
   const CellCopy& cell = deferred_.back();
   if (IsPageDatabase(cell.database)) {
     const DatabaseNumbers numbers(data_.MapBytes());
-    if (expire_fields_({cell.entry.value,
-                        {numbers.Logical(HeadDatabaseOf(cell.database))}}))
+    if (expire_fields_({cell.entry.value, {numbers.Logical(HeadDatabaseOf(cell.database))}}))
       return;
   } else {
     expired_ += lazy_free_.DeleteHead(cell, Cause::kExpired);
@@ -66,27 +65,24 @@ bool Expirer::DeleteSome(WallTime now) {
     bool looked = false;
     for (int i = 0; i < kHoldSegments && !looked; ++i) {
       if (position_ >= HashTable::kPositionEnd) break;
-      looked = shard.VisitExpired(
-          position_, now, kExpiredPerLock, [&](const Cell& cell) {
-            if (SpansShards(cell)) {
-              deferred_.emplace_back(cell);
-              return true;
-            }
-            RecordView record{.type = RecordType::kDelete,
-                              .key = cell.key(),
-                              .database = cell.database(),
-                              .cause = Cause::kExpired};
-            const uint64_t hash = shard.HashOf(cell);
-            const bool own = cell.database() == kOwnDatabase;
-            record.index = log_.Append(record);
-            open = record.index != 0;
-            const bool erased = open && data_.MustFinish([&] {
-              return shard.Apply(hash, record);
-            });
-            deleted += erased;
-            internal += erased && own;
-            return open;
-          });
+      looked = shard.VisitExpired(position_, now, kExpiredPerLock, [&](const Cell& cell) {
+        if (SpansShards(cell)) {
+          deferred_.emplace_back(cell);
+          return true;
+        }
+        RecordView record{.type = RecordType::kDelete,
+                          .key = cell.key(),
+                          .database = cell.database(),
+                          .cause = Cause::kExpired};
+        const uint64_t hash = shard.HashOf(cell);
+        const bool own = cell.database() == kOwnDatabase;
+        record.index = log_.Append(record);
+        open = record.index != 0;
+        const bool erased = open && data_.MustFinish([&] { return shard.Apply(hash, record); });
+        deleted += erased;
+        internal += erased && own;
+        return open;
+      });
     }
     return open;
   });

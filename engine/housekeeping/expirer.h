@@ -28,8 +28,7 @@ class Expirer {
   // Deletes some expired fields of a hash. False: it has changed nothing.
   using ExpireFields = std::function<bool(const KeyName& hash)>;
 
-  Expirer(DataSet& data, Log& log, const Clock& clock,
-          ExpireFields expire_fields)
+  Expirer(DataSet& data, Log& log, const Clock& clock, ExpireFields expire_fields)
       : data_(data),
         log_(log),
         clock_(clock),

@@ -14,8 +14,7 @@ namespace vigil::engine {
 
 class FlushTask {
  public:
-  FlushTask(const DataSet& data, TaskRegistry& tasks)
-      : data_(data), tasks_(tasks) {}
+  FlushTask(const DataSet& data, TaskRegistry& tasks) : data_(data), tasks_(tasks) {}
 
   // Updates the progress.
   void Update() {

@@ -64,22 +64,18 @@ void Housekeeper::Run(const std::function<void()>& on_tick) {
       next_on_tick = now + tick;
     }
     const MonoTime next_digest = digester_.Run(kPiece);
-    if (!stopping_)
-      wakeup.WaitPast(seen,
-                      std::min({next, next_digest, stopwatch_.Mono() + tick}));
+    if (!stopping_) wakeup.WaitPast(seen, std::min({next, next_digest, stopwatch_.Mono() + tick}));
   }
 }
 
-absl::Duration Housekeeper::RestAfter(absl::Duration worked, bool done,
-                                      absl::Duration period) {
+absl::Duration Housekeeper::RestAfter(absl::Duration worked, bool done, absl::Duration period) {
   return done ? std::max(period, kRest * worked) : kRest * worked;
 }
 
 void Housekeeper::Tick() {
   MutexLock lock(mu_);
   // From 0, which is the tick of all keys that come before the first call.
-  const auto tick =
-      static_cast<uint32_t>((stopwatch_.Mono().ns - began_.ns) / kTickNs);
+  const auto tick = static_cast<uint32_t>((stopwatch_.Mono().ns - began_.ns) / kTickNs);
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
     data_.Write(shard_id, [&](Shard& shard) { shard.SetTick(tick); });
   big_key_scanner_.Step({log_.last_index(), sweeper_.data_bytes()});
@@ -97,12 +93,11 @@ bool Housekeeper::Round(MonoTime deadline) {
   }
   done_.reset();
   turn_ = 0;
-  const uint64_t outlived =
-      log_shrinker_.Update({.data_bytes = sweeper_.data_bytes(),
-                            .log_bytes = log_.bytes(),
-                            .last_index = log_.last_index(),
-                            .on_disk = log_.is_on_disk()},
-                           stopwatch_.Mono());
+  const uint64_t outlived = log_shrinker_.Update({.data_bytes = sweeper_.data_bytes(),
+                                                  .log_bytes = log_.bytes(),
+                                                  .last_index = log_.last_index(),
+                                                  .on_disk = log_.is_on_disk()},
+                                                 stopwatch_.Mono());
   if (outlived != 0) log_.Shrink(outlived);
   log_.FitTo(sweeper_.data_bytes());
   reclaimer_.Trim();

@@ -46,10 +46,9 @@ class Housekeeper {
   using Evict = std::function<bool(MonoTime)>;
 
   // `clock`: keys expire by it. `period`: the time between two rounds.
-  Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer,
-              TaskRegistry& tasks, const Clock& clock, absl::Duration period,
-              Evict evict, Expirer::ExpireFields expire_fields,
-              LockReaper::Execute execute)
+  Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer, TaskRegistry& tasks,
+              const Clock& clock, absl::Duration period, Evict evict,
+              Expirer::ExpireFields expire_fields, LockReaper::Execute execute)
       : data_(data),
         log_(log),
         pool_(pool),
@@ -75,8 +74,7 @@ class Housekeeper {
 
   // How long the thread rests after it has worked for `worked`. `done`: nothing
   // is left to do, so it need not look again before the next `period`.
-  static absl::Duration RestAfter(absl::Duration worked, bool done,
-                                  absl::Duration period);
+  static absl::Duration RestAfter(absl::Duration worked, bool done, absl::Duration period);
 
   uint64_t expired() const { return expirer_.expired(); }
   BigKeys big_keys() const { return big_key_scanner_.big_keys(); }

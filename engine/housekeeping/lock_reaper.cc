@@ -25,10 +25,9 @@ bool LockReaper::Advance() {
   for (; shard_id_ < data_.shards(); ++shard_id_) {
     data_.Read(shard_id_, [&](const Shard& shard) {
       const std::set<std::string>& keys = shard.recipe_keys().names;
-      const auto next = key_.empty() ? keys.lower_bound(internal::kLockPrefix)
-                                     : keys.upper_bound(key_);
-      const bool is_lock =
-          next != keys.end() && next->starts_with(internal::kLockPrefix);
+      const auto next =
+          key_.empty() ? keys.lower_bound(internal::kLockPrefix) : keys.upper_bound(key_);
+      const bool is_lock = next != keys.end() && next->starts_with(internal::kLockPrefix);
       key_ = is_lock ? *next : "";
     });
     if (!key_.empty()) return true;
@@ -40,14 +39,11 @@ LockReaper::Sighting LockReaper::Visit(Sighting last) const {
   const uint64_t gate = log_.gate();
   if (last.gate != gate) last = {};
   if (clock_.Mono() < last.free_at) return last;
-  internal::Request reap(
-      {.rule = "lock.reap", .key = {key_, {kProtectedDatabase}}}, last.beat);
+  internal::Request reap({.rule = "lock.reap", .key = {key_, {kProtectedDatabase}}}, last.beat);
   const std::string owner =
-      internal::kOwnerPrefix +
-      key_.substr(std::string_view(internal::kLockPrefix).size());
+      internal::kOwnerPrefix + key_.substr(std::string_view(internal::kLockPrefix).size());
   reap.AddKey({owner, {kProtectedDatabase}});
-  const auto [beat, ttl] =
-      execute_(reap.command(), gate).As<std::pair<uint64_t, absl::Duration>>();
+  const auto [beat, ttl] = execute_(reap.command(), gate).As<std::pair<uint64_t, absl::Duration>>();
   return {gate, beat, clock_.Mono() + ttl};
 }
 

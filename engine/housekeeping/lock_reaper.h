@@ -26,8 +26,7 @@ namespace vigil::engine {
 class LockReaper {
  public:
   // Runs a write, with TransactionScope::gate. After an error the outcome is empty.
-  using Execute =
-      std::function<internal::Outcome(const internal::Command&, uint64_t gate)>;
+  using Execute = std::function<internal::Outcome(const internal::Command&, uint64_t gate)>;
 
   LockReaper(DataSet& data, Log& log, const Clock& clock, Execute execute)
       : data_(data), log_(log), clock_(clock), execute_(std::move(execute)) {}

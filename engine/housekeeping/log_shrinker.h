@@ -37,10 +37,8 @@ class LogShrinker {
 
   // Returns the index up to which the log is to be dropped now; 0: nothing.
   uint64_t Update(const Sizes& sizes, MonoTime now) {
-    if (std::exchange(last_index_, sizes.last_index) != sizes.last_index)
-      written_at_ = now;
-    if (sizes.on_disk && sizes.log_bytes >= kLostBytesMin &&
-        now - written_at_ >= kIdle)
+    if (std::exchange(last_index_, sizes.last_index) != sizes.last_index) written_at_ = now;
+    if (sizes.on_disk && sizes.log_bytes >= kLostBytesMin && now - written_at_ >= kIdle)
       return last_index_;
     const size_t data = sizes.data_bytes;
     peak_bytes_ = std::max(peak_bytes_, data);

@@ -14,8 +14,7 @@ Sweeper::Sweeper(DataSet& data)
 bool Sweeper::RunUntil(MonoTime deadline) {
   const SystemClock stopwatch;
   while (shard_id_ < data_.shards()) {
-    if (data_.WriteLowPriority(shard_id_,
-                               [this](Shard& shard) { return Step(shard); })) {
+    if (data_.WriteLowPriority(shard_id_, [this](Shard& shard) { return Step(shard); })) {
       // After the other kinds of work, the shard may be worth a compaction.
       const bool again = work_ == Work::kErase || work_ == Work::kPurge;
       work_ = Work::kNone;
@@ -31,9 +30,7 @@ size_t Sweeper::data_bytes() const {
   return std::accumulate(used_bytes_.begin(), used_bytes_.end(), size_t{0});
 }
 
-size_t Sweeper::Retries() {
-  return static_cast<size_t>(getpagesize()) / (8 << 10);
-}
+size_t Sweeper::Retries() { return static_cast<size_t>(getpagesize()) / (8 << 10); }
 
 Sweeper::Work Sweeper::Needed(Shard& shard) {
   used_bytes_[shard_id_] = shard.bytes().used();

@@ -29,10 +29,8 @@ Cell* Cell::Make(void* memory, const Content& content) {
   }
   std::memcpy(out, content.key.data(), content.key.size());
   out += content.key.size();
-  if (!content.value.empty())
-    std::memcpy(out, content.value.data(), content.value.size());
-  if (content.zeros != 0)
-    std::memset(out + content.value.size(), 0, content.zeros);
+  if (!content.value.empty()) std::memcpy(out, content.value.data(), content.value.size());
+  if (content.zeros != 0) std::memset(out + content.value.size(), 0, content.zeros);
   return cell;
 }
 
@@ -52,8 +50,7 @@ void Cell::Replace(const Content& content) {
   // The value may be this cell's own: for a patch, or if only the expiry changes.
   if (!content.value.empty() && content.value.data() != out)
     std::memmove(out, content.value.data(), content.value.size());
-  if (content.zeros != 0)
-    std::memset(out + content.value.size(), 0, content.zeros);
+  if (content.zeros != 0) std::memset(out + content.value.size(), 0, content.zeros);
 }
 
 }  // namespace vigil::engine

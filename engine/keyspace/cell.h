@@ -52,8 +52,8 @@ class Cell {
   // Bytes that a cell with this content takes.
   static size_t BytesFor(const Content& content) {
     return kHeadBytes + (IsWide(content) ? kWideSizes : kNarrowSizes) +
-           (content.expires_at != WallTime{} ? kExpiryBytes : 0) +
-           content.key.size() + content.value_bytes();
+           (content.expires_at != WallTime{} ? kExpiryBytes : 0) + content.key.size() +
+           content.value_bytes();
   }
   // Writes a cell into BytesFor(content) bytes of `memory`.
   static Cell* Make(void* memory, const Content& content);
@@ -79,17 +79,12 @@ class Cell {
   std::string_view value() const { return Parts().value; }
   uint8_t database() const { return database_and_version_[0]; }
   uint64_t version() const { return Load<8>(database_and_version_) >> 8; }
-  ValueType type() const {
-    return static_cast<ValueType>(flags() >> kTypeShift);
-  }
+  ValueType type() const { return static_cast<ValueType>(flags() >> kTypeShift); }
   bool expires() const { return (flags() & kExpires) != 0; }
   WallTime expires_at() const {
-    return {expires() ? static_cast<int64_t>(Load<8>(Sizes() + SizesBytes()))
-                      : 0};
+    return {expires() ? static_cast<int64_t>(Load<8>(Sizes() + SizesBytes())) : 0};
   }
-  bool ExpiredAt(WallTime now) const {
-    return expires() && expires_at() <= now;
-  }
+  bool ExpiredAt(WallTime now) const { return expires() && expires_at() <= now; }
   size_t bytes() const {
     const std::string_view last = value();
     return static_cast<size_t>(last.data() - Base()) + last.size();
@@ -97,15 +92,13 @@ class Cell {
   // Prefetches all but the head. Unless it is inlined, g++ drops the call as one
   // without effect.
   [[gnu::always_inline]] void PrefetchRest() const {
-    for (size_t at = kCacheLine; at < bytes(); at += kCacheLine)
-      __builtin_prefetch(Base() + at);
+    for (size_t at = kCacheLine; at < bytes(); at += kCacheLine) __builtin_prefetch(Base() + at);
   }
 
   // A small cell that is not in a slab (cell_heap.h).
   bool overflow() const { return (flags() & kOverflow) != 0; }
   void set_overflow(bool on) {
-    flags_ =
-        static_cast<uint8_t>(on ? flags_ | kOverflow : flags_ & ~kOverflow);
+    flags_ = static_cast<uint8_t>(on ? flags_ | kOverflow : flags_ & ~kOverflow);
   }
 
   // What the eviction policy remembers about accesses to the key.
@@ -142,10 +135,9 @@ class Cell {
     return content.key.size() > 0xff || content.value_bytes() > 0xffff;
   }
   static uint8_t FlagsFor(const Content& content) {
-    return static_cast<uint8_t>(
-        static_cast<int>(content.type) << kTypeShift |
-        (IsWide(content) ? kWide : 0) |
-        (content.expires_at != WallTime{} ? kExpires : 0));
+    return static_cast<uint8_t>(static_cast<int>(content.type) << kTypeShift |
+                                (IsWide(content) ? kWide : 0) |
+                                (content.expires_at != WallTime{} ? kExpires : 0));
   }
   uint8_t flags() const { return flags_; }
   bool wide() const { return (flags() & kWide) != 0; }

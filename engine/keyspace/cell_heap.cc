@@ -37,9 +37,7 @@ class Returning {
   template <typename U>
   Returning(const Returning<U>& other) : to_(other.to()) {}
 
-  T* allocate(size_t n) {
-    return static_cast<T*>(to_->Allocate(n * sizeof(T)));
-  }
+  T* allocate(size_t n) { return static_cast<T*>(to_->Allocate(n * sizeof(T))); }
   void deallocate(T* memory, size_t n) { to_->Give(memory, n * sizeof(T)); }
 
   const std::shared_ptr<LargeMemory>& to() const { return to_; }
@@ -52,16 +50,11 @@ class Returning {
   std::shared_ptr<LargeMemory> to_;
 };
 
-bool IsVeryLarge(size_t cell_bytes) {
-  return cell_bytes >= LargeMemory::kBytesMin;
-}
+bool IsVeryLarge(size_t cell_bytes) { return cell_bytes >= LargeMemory::kBytesMin; }
 
-Share AllocateShared(size_t bytes,
-                     const std::shared_ptr<LargeMemory>& large_memory) {
-  if (large_memory == nullptr)
-    return std::make_shared_for_overwrite<char[]>(bytes);
-  return std::allocate_shared_for_overwrite<char[]>(
-      Returning<char>(large_memory), bytes);
+Share AllocateShared(size_t bytes, const std::shared_ptr<LargeMemory>& large_memory) {
+  if (large_memory == nullptr) return std::make_shared_for_overwrite<char[]>(bytes);
+  return std::allocate_shared_for_overwrite<char[]>(Returning<char>(large_memory), bytes);
 }
 
 Share& ShareOf(const Cell& cell) {
@@ -70,8 +63,7 @@ Share& ShareOf(const Cell& cell) {
 }
 
 Cell* CellIn(const Share& memory) {
-  return reinterpret_cast<Cell*>(static_cast<char*>(memory.get()) +
-                                 sizeof(Share));
+  return reinterpret_cast<Cell*>(static_cast<char*>(memory.get()) + sizeof(Share));
 }
 
 // A large cell. In front of it there is room for the shard's own reference.
@@ -82,13 +74,9 @@ Share MakeLarge(const Cell::Content& content, size_t bytes,
   return memory;
 }
 
-size_t LargeBytes(const Cell& cell) {
-  return cell.bytes() + sizeof(Share) + kSharedBytes;
-}
+size_t LargeBytes(const Cell& cell) { return cell.bytes() + sizeof(Share) + kSharedBytes; }
 
-size_t RoomOf(const Cell& cell) {
-  return RoomFor(cell.database(), cell.bytes());
-}
+size_t RoomOf(const Cell& cell) { return RoomFor(cell.database(), cell.bytes()); }
 
 size_t OverflowBytes(size_t cell_bytes) {
   constexpr size_t kAlignment = alignof(std::max_align_t);
@@ -121,13 +109,11 @@ size_t CellHeap::BytesOf(const Cell& cell) {
 template <typename MakeIn>
 Cell* CellHeap::MakeSmall(size_t bytes, MakeIn make) {
   const size_t pages = slab_.page_bytes();
-  const bool wasteful = pages - slab_.used_bytes() >
-                        std::max(kEmptyPageBytesMax, pages / kEmptyPageShare);
-  void* const slot = wasteful && large_memory_ != nullptr
-                         ? slab_.TryAllocate(bytes)
-                         : slab_.Allocate(bytes);
-  Cell* const cell =
-      make(slot != nullptr ? slot : large_memory_->Allocate(bytes));
+  const bool wasteful =
+      pages - slab_.used_bytes() > std::max(kEmptyPageBytesMax, pages / kEmptyPageShare);
+  void* const slot =
+      wasteful && large_memory_ != nullptr ? slab_.TryAllocate(bytes) : slab_.Allocate(bytes);
+  Cell* const cell = make(slot != nullptr ? slot : large_memory_->Allocate(bytes));
   cell->set_overflow(slot == nullptr);
   if (slot == nullptr) large_bytes_ += OverflowBytes(bytes);
   return cell;
@@ -162,8 +148,7 @@ Cell* CellHeap::Copy(const Cell& cell) {
     return static_cast<Cell*>(memory);
   };
   if (!IsLarge(cell)) return MakeSmall(RoomOf(cell), copy_to);
-  const Share memory =
-      AllocateShared(sizeof(Share) + cell.bytes(), large_memory_);
+  const Share memory = AllocateShared(sizeof(Share) + cell.bytes(), large_memory_);
   copy_to(CellIn(memory));
   return Adopt(memory);
 }
@@ -178,8 +163,7 @@ bool CellHeap::SparseAt(const Cell& cell) const {
 
 size_t CellHeap::large_hole_bytes() const {
   if (!has_large() || large_memory_ == nullptr) return 0;
-  return static_cast<size_t>(static_cast<double>(large_bytes_) *
-                             large_memory_->fragmentation());
+  return static_cast<size_t>(static_cast<double>(large_bytes_) * large_memory_->fragmentation());
 }
 
 void CellHeap::Free(Cell* cell) {

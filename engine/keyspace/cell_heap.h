@@ -33,10 +33,8 @@ struct CellSizes {
     size_t step;
   };
   static constexpr size_t kBytesMax = 2048;
-  static constexpr Steps kSteps[] = {
-      {4, 4}, {160, 2}, {256, 4}, {512, 8}, {kBytesMax, 64}};
-  static constexpr size_t kClasses =
-      1 + 156 / 2 + 96 / 4 + 256 / 8 + (kBytesMax - 512) / 64;
+  static constexpr Steps kSteps[] = {{4, 4}, {160, 2}, {256, 4}, {512, 8}, {kBytesMax, 64}};
+  static constexpr size_t kClasses = 1 + 156 / 2 + 96 / 4 + 256 / 8 + (kBytesMax - 512) / 64;
 
   static constexpr size_t ClassOf(size_t bytes) {
     size_t below = 0;
@@ -64,13 +62,9 @@ struct CellSizes {
   }
 };
 
-inline bool IsLarge(const Cell& cell) {
-  return cell.bytes() > CellSizes::kBytesMax;
-}
+inline bool IsLarge(const Cell& cell) { return cell.bytes() > CellSizes::kBytesMax; }
 
-inline bool IsInSlab(const Cell& cell) {
-  return !IsLarge(cell) && !cell.overflow();
-}
+inline bool IsInSlab(const Cell& cell) { return !IsLarge(cell) && !cell.overflow(); }
 
 // The memory for a small cell. A page grows by a few bytes at a time, and shall not move for each.
 inline size_t RoomFor(uint8_t database, size_t bytes) {
@@ -102,8 +96,7 @@ class CellDraft {
  public:
   CellDraft() = default;  // empty
   // Stays empty if the cell is so small that making it under the lock is fine.
-  CellDraft(const Cell::Content& content,
-            const std::shared_ptr<LargeMemory>& large_memory);
+  CellDraft(const Cell::Content& content, const std::shared_ptr<LargeMemory>& large_memory);
   bool empty() const { return memory_ == nullptr; }
 
  private:
@@ -114,8 +107,7 @@ class CellDraft {
 class CellHeap {
  public:
   // `large_memory` may be null: then large cells come from `new`.
-  explicit CellHeap(PageSource& pool,
-                    std::shared_ptr<LargeMemory> large_memory = nullptr)
+  explicit CellHeap(PageSource& pool, std::shared_ptr<LargeMemory> large_memory = nullptr)
       : slab_(pool), large_memory_(std::move(large_memory)) {}
   CellHeap(CellHeap&& other) noexcept
       : slab_(std::move(other.slab_)),

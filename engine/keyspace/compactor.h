@@ -28,8 +28,7 @@ class Compactor {
     const size_t empty = EmptyBytes(shard, bytes);
     const size_t taken = bytes.pages + bytes.cells - bytes.small_cells;
     left_empty_ = std::min(left_empty_, empty);
-    if (empty * 100 <= taken * empty_percent_ ||
-        empty <= left_empty_ + kEmptyBytesMin) {
+    if (empty * 100 <= taken * empty_percent_ || empty <= left_empty_ + kEmptyBytesMin) {
       return false;
     }
     shard.BeginCompaction();
@@ -48,8 +47,7 @@ class Compactor {
     // already compacted.
     const bool changed = shard.cells() * 8 < cells_at_begin_ * 7;
     const bool helped = empty * 4 < empty_at_begin_ * 3;
-    const bool retry = !helped && retried_ < retries_ &&
-                       shard.large_hole_bytes() > kEmptyBytesMin;
+    const bool retry = !helped && retried_ < retries_ && shard.large_hole_bytes() > kEmptyBytesMin;
     retried_ = retry ? retried_ + 1 : 0;
     left_empty_ = changed || helped || retry ? 0 : empty;
   }

@@ -13,18 +13,15 @@ constexpr size_t kGroupSize = 16;
 
 bool DataSet::ApplyAll(absl::Span<const EncodedRecord> records) {
   bool found_bases = true;
-  for (; !records.empty();
-       records.remove_prefix(std::min(kGroupSize, records.size()))) {
+  for (; !records.empty(); records.remove_prefix(std::min(kGroupSize, records.size()))) {
     const auto group = records.subspan(0, kGroupSize);
     std::array<uint64_t, kGroupSize> hashes;
     for (size_t i = 0; i < group.size(); ++i) {
       hashes[i] = Hash(group[i].record.database, group[i].record.key);
-      ReadHash(hashes[i],
-               [&](const Shard& shard) { shard.PrefetchBucket(hashes[i]); });
+      ReadHash(hashes[i], [&](const Shard& shard) { shard.PrefetchBucket(hashes[i]); });
     }
     for (size_t i = 0; i < group.size(); ++i) {
-      ReadHash(hashes[i],
-               [&](const Shard& shard) { shard.PrefetchCell(hashes[i]); });
+      ReadHash(hashes[i], [&](const Shard& shard) { shard.PrefetchCell(hashes[i]); });
     }
     for (const EncodedRecord& each : group) found_bases &= Apply(each.record);
   }
@@ -35,12 +32,10 @@ bool DataSet::Apply(const RecordView& record) {
   Effects effects = EffectsOf(record);
   std::vector<CellDraft> large;
   if (record.value.size() >= LargeMemory::kBytesMin) {
-    for (const auto& [effect, hash] : effects.with_hashes)
-      large.push_back(Draft(effect));
+    for (const auto& [effect, hash] : effects.with_hashes) large.push_back(Draft(effect));
   }
   return ReadMany(effects.shards.Sorted(), [&](At at) {
-    return Commit(*this, at).Apply(effects, record.index,
-                                   large.empty() ? nullptr : large.data());
+    return Commit(*this, at).Apply(effects, record.index, large.empty() ? nullptr : large.data());
   });
 }
 
@@ -51,29 +46,25 @@ DataSet::Effects DataSet::EffectsOf(const RecordView& record) const {
     const uint64_t hash = Hash(effect.database, effect.key);
     effects.with_hashes.emplace_back(effect, hash);
     effects.shards.Add(ShardOf(hash, shards_));
-    if (effect.database != kOwnDatabase || !ConcernsDatabases(effect.key))
-      return;
+    if (effect.database != kOwnDatabase || !ConcernsDatabases(effect.key)) return;
     for (size_t i = 0; i < shards_; ++i) effects.shards.Add(i);
   });
   return effects;
 }
 
-bool DataSet::Commit::Apply(const Effects& effects, uint64_t index,
-                            CellDraft* large) {
+bool DataSet::Commit::Apply(const Effects& effects, uint64_t index, CellDraft* large) {
   return data_.MustFinish([&] {
     bool found_bases = true;
     for (auto [effect, hash] : effects.with_hashes) {
       effect.index = index;
-      found_bases &=
-          Apply(effect, at_.Find(hash, effect.database, effect.key), large);
+      found_bases &= Apply(effect, at_.Find(hash, effect.database, effect.key), large);
       if (large != nullptr) ++large;
     }
     return found_bases;
   });
 }
 
-[[gnu::noinline, gnu::cold]] void DataSet::Commit::ApplyToDatabases(
-    const RecordView& own) {
+[[gnu::noinline, gnu::cold]] void DataSet::Commit::ApplyToDatabases(const RecordView& own) {
   NoteClear(own);
   if (own.key == kMapKey) at_.array_->map.Set(own.value);
   if (own.key == kExternalReplicaKey)
@@ -108,16 +99,15 @@ void DataSet::Commit::Restore(const RecordView& entry) {
 }
 
 [[gnu::noinline, gnu::cold]] bool DataSet::EmptyIfTorn(
-    const Array& array,
-    GuardedShard& guarded) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    const Array& array, GuardedShard& guarded) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
   if (!torn() || &array != present_) return false;
   if (!guarded.emptied) guarded.shard.emplace(options_, pool_);
   guarded.live = false;  // Tear() may not have come to it yet
   return guarded.emptied = true;
 }
 
-[[gnu::noinline, gnu::cold]] bool DataSet::EmptyIfTorn(
-    const At& at, absl::Span<const size_t> shards) const {
+[[gnu::noinline, gnu::cold]] bool DataSet::EmptyIfTorn(const At& at,
+                                                       absl::Span<const size_t> shards) const {
   absl::Cleanup unlock = [&] { at.Unlock(shards); };
   for (const size_t i : shards) {
     if (!EmptyIfTorn(*at.array_, at.array_->shards[i])) return false;
@@ -130,17 +120,14 @@ void DataSet::SetEviction(Eviction policy) {
   const MutexLock no_replace(replace_mu_);
   if (eviction_.exchange(policy) == policy) return;
   for (size_t i = 0; i < shards_; ++i)
-    Write(i, [&](Shard& shard) {
-      MustFinish([&] { shard.SetEviction(policy); });
-    });
+    Write(i, [&](Shard& shard) { MustFinish([&] { shard.SetEviction(policy); }); });
 }
 
 void DataSet::BeginMetering() {
   const MutexLock no_replace(replace_mu_);
   if (metered_) return;
   ReadMany(AllShards(), [this](auto at) {
-    for (size_t i = 0; i < shards_; ++i)
-      used_ += static_cast<int64_t>(at(i).bytes().used());
+    for (size_t i = 0; i < shards_; ++i) used_ += static_cast<int64_t>(at(i).bytes().used());
     metered_ = true;
   });
 }
@@ -160,21 +147,17 @@ uint64_t DataSet::MapVersion() const {
 
 const Cell* DataSet::OwnCellIn(ShardSet& shard_set, std::string_view key) {
   const uint64_t hash = HashKey(kOwnDatabase, key, shard_set.seed());
-  return shard_set[ShardOf(hash, shard_set.size())].FindStored(
-      hash, kOwnDatabase, key);
+  return shard_set[ShardOf(hash, shard_set.size())].FindStored(hash, kOwnDatabase, key);
 }
 
 std::string DataSet::OwnValueIn(ShardSet& shard_set, std::string_view key) {
   return std::string(StateOf(OwnCellIn(shard_set, key)).value);
 }
 
-std::array<uint64_t, kClearBuckets> DataSet::ClearVersionsIn(
-    ShardSet& shard_set) {
+std::array<uint64_t, kClearBuckets> DataSet::ClearVersionsIn(ShardSet& shard_set) {
   std::array<uint64_t, kClearBuckets> versions;
   for (size_t i = 0; i < kClearBuckets; ++i)
-    versions[i] =
-        StateOf(OwnCellIn(shard_set, BucketKey({CacheScope::kCache, i})))
-            .version;
+    versions[i] = StateOf(OwnCellIn(shard_set, BucketKey({CacheScope::kCache, i}))).version;
   return versions;
 }
 

@@ -89,10 +89,8 @@ class DataSet {
   // A number that nobody outside can guess. `index`, the end of the log, makes it differ
   // from those before a restart. It reads no device, so a simulation repeats it.
   uint64_t Draw(uint64_t index) const {
-    const uint64_t both[] = {index,
-                             draws_.fetch_add(1, std::memory_order_relaxed)};
-    return Hash(kOwnDatabase,
-                {reinterpret_cast<const char*>(both), sizeof both});
+    const uint64_t both[] = {index, draws_.fetch_add(1, std::memory_order_relaxed)};
+    return Hash(kOwnDatabase, {reinterpret_cast<const char*>(both), sizeof both});
   }
   // Empty shards like those of this data set, to be filled for Replace().
   ShardSet NewShardSet(PageSource& pool) const {
@@ -147,8 +145,7 @@ class DataSet {
   // calls use(shard, location). Databases are not swapped during the call.
   // on_wait() is called first if another thread holds the lock.
   template <typename Use, typename OnWait>
-  auto ReadKey(int database, std::string_view key, Use use,
-               OnWait on_wait) const {
+  auto ReadKey(int database, std::string_view key, Use use, OnWait on_wait) const {
     for (;;) {
       Array& array = *present_.load(std::memory_order_acquire);
       const uint8_t physical = array.map.Get(database);
@@ -156,8 +153,7 @@ class DataSet {
       GuardedShard& guarded = array.shards[ShardOf(hash, shards_)];
       LockOne(guarded.mu, on_wait);
       FairLock lock(guarded.mu, FairLock::Held());
-      if (!IsUsable(array, guarded) || array.map.Get(database) != physical)
-        continue;
+      if (!IsUsable(array, guarded) || array.map.Get(database) != physical) continue;
       return use(*guarded.shard, Location{physical, hash});
     }
   }
@@ -183,9 +179,7 @@ class DataSet {
   void OnTear(std::function<void()> call) { on_tear_ = std::move(call); }
 
   // Whether a thread is waiting for any shard.
-  bool contended() const {
-    return waiting_.load(std::memory_order_relaxed) > 0;
-  }
+  bool contended() const { return waiting_.load(std::memory_order_relaxed) > 0; }
   std::vector<size_t> AllShards() const {
     std::vector<size_t> all(shards_);
     for (size_t i = 0; i < shards_; ++i) all[i] = i;
@@ -218,17 +212,13 @@ class DataSet {
 
   // Returns an index that is not below the last Clear of the cache with this MarkId::hash. It
   // spares most reads of an entry the lookup of that mark. REQUIRES: the entry's shard is locked.
-  uint64_t LastClearBound(uint64_t cache) const {
-    return clear_bounds_[cache % kClearBuckets];
-  }
+  uint64_t LastClearBound(uint64_t cache) const { return clear_bounds_[cache % kClearBuckets]; }
 
   // A record changes it only while all shards are locked.
   const std::atomic<ExternalReplicaPhase>& external_replica_phase() const {
     return external_replica_phase_;
   }
-  bool is_external_replica() const {
-    return external_replica_phase_ != ExternalReplicaPhase::kOff;
-  }
+  bool is_external_replica() const { return external_replica_phase_ != ExternalReplicaPhase::kOff; }
 
   // Locks one shard after the other, each for a visit of all its cells.
   void SetEviction(Eviction policy);
@@ -258,11 +248,9 @@ class DataSet {
     const std::string map = OwnValueIn(shard_set, kMapKey);
     const ExternalReplicaPhase phase =
         ExternalReplicaPhaseOf(OwnValueIn(shard_set, kExternalReplicaKey));
-    if (phase == ExternalReplicaPhase::kLoading)
-      external_replica_phase_ = phase;
+    if (phase == ExternalReplicaPhase::kLoading) external_replica_phase_ = phase;
     // The bounds must hold for both data sets while readers may find either.
-    const std::array<uint64_t, kClearBuckets> cleared =
-        ClearVersionsIn(shard_set);
+    const std::array<uint64_t, kClearBuckets> cleared = ClearVersionsIn(shard_set);
     for (size_t i = 0; i < kClearBuckets; ++i) RaiseClearBound(i, cleared[i]);
     Array& old = *present_.load();
     Array& next = &old == &arrays_[0] ? arrays_[1] : arrays_[0];
@@ -302,8 +290,7 @@ class DataSet {
   const std::atomic<int>& absent() const { return absent_; }
   absl::Status CheckLoaded() const {
     if (!unloaded()) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        "the data set is on disk only, or being loaded");
+    return absl::FailedPreconditionError("the data set is on disk only, or being loaded");
   }
 
  private:
@@ -317,8 +304,7 @@ class DataSet {
     std::optional<Shard> shard ABSL_GUARDED_BY(mu);
   };
   struct Array {
-    explicit Array(size_t size)
-        : shards(std::make_unique<GuardedShard[]>(size)) {}
+    explicit Array(size_t size) : shards(std::make_unique<GuardedShard[]>(size)) {}
     const std::unique_ptr<GuardedShard[]> shards;
     DatabaseMap map;
   };
@@ -335,8 +321,7 @@ class DataSet {
     template <typename Change>
     auto Around(const Shard& shard, Change change) {
       const bool metered = data_.metered_;
-      const size_t flushed = shard.flushed_cells(),
-                   orphans = shard.orphans().size();
+      const size_t flushed = shard.flushed_cells(), orphans = shard.orphans().size();
       if (metered) bytes_ -= shard.bytes().used();
       const absl::Cleanup after = [&] {
         if (metered) bytes_ += shard.bytes().used();
@@ -348,8 +333,7 @@ class DataSet {
 
    private:
     static void Publish(size_t change, std::atomic<int64_t>& sum) {
-      if (change != 0)
-        sum.fetch_add(static_cast<int64_t>(change), std::memory_order_relaxed);
+      if (change != 0) sum.fetch_add(static_cast<int64_t>(change), std::memory_order_relaxed);
     }
 
     DataSet& data_;
@@ -357,22 +341,19 @@ class DataSet {
   };
 
   static const Cell* OwnCellIn(ShardSet& shard_set, std::string_view key);
-  static std::array<uint64_t, kClearBuckets> ClearVersionsIn(
-      ShardSet& shard_set);
+  static std::array<uint64_t, kClearBuckets> ClearVersionsIn(ShardSet& shard_set);
   // One caller at a time for each bucket.
   void RaiseClearBound(size_t bucket, uint64_t index) {
     if (index > clear_bounds_[bucket]) clear_bounds_[bucket] = index;
   }
 
   static size_t AtLeastZero(const std::atomic<int64_t>& sum) {
-    return static_cast<size_t>(
-        std::max<int64_t>(0, sum.load(std::memory_order_relaxed)));
+    return static_cast<size_t>(std::max<int64_t>(0, sum.load(std::memory_order_relaxed)));
   }
 
   // False: it is retired. REQUIRES: it is locked.
   bool IsUsable(const Array& array, GuardedShard& guarded) const {
-    return guarded.live.load(std::memory_order_relaxed) ||
-           EmptyIfTorn(array, guarded);
+    return guarded.live.load(std::memory_order_relaxed) || EmptyIfTorn(array, guarded);
   }
   bool EmptyIfTorn(const Array& array, GuardedShard& guarded) const;
   // Unlocks them unless it returns true.
@@ -388,8 +369,7 @@ class DataSet {
   }
 
   template <typename OnWait>
-  void LockOne(FairMutex& mu, OnWait on_wait) const
-      ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) {
+  void LockOne(FairMutex& mu, OnWait on_wait) const ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) {
     if (mu.TryLock()) [[likely]]
       return;
     on_wait();
@@ -424,8 +404,7 @@ class DataSet {
     }
     uint8_t Physical(int logical) const { return array_->map.Get(logical); }
     std::string MapBytes() const { return array_->map.Bytes(); }
-    void Unlock(absl::Span<const size_t> shards) const
-        ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    void Unlock(absl::Span<const size_t> shards) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
       for (const size_t i : shards) array_->shards[i].mu.Unlock();
     }
 
@@ -451,8 +430,7 @@ class DataSet {
   // Likewise, until At::Unlock(). The thread-safety analysis cannot follow a number of
   // locks that is known only at run time.
   template <typename OnWait>
-  At Lock(absl::Span<const size_t> shards,
-          OnWait on_wait) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
+  At Lock(absl::Span<const size_t> shards, OnWait on_wait) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
     for (;;) {
       Array& array = *present_.load(std::memory_order_acquire);
       bool retired = false;
@@ -471,16 +449,14 @@ class DataSet {
    public:
     Commit(DataSet& data, At at) : data_(data), at_(at), tally_(data) {}
 
-    bool Apply(const RecordView& effect, const CellRef& stored,
-               CellDraft* large = nullptr) {
+    bool Apply(const RecordView& effect, const CellRef& stored, CellDraft* large = nullptr) {
       const bool changed = tally_.Around(*stored.shard, [&] {
         return stored.shard->Apply(stored.hash, effect, stored.cell, large);
       });
       if (effect.database == kOwnDatabase) ApplyToDatabases(effect);
       return changed || effect.type != RecordType::kPatch;
     }
-    bool Apply(const Effects& effects, uint64_t index,
-               CellDraft* large = nullptr);
+    bool Apply(const Effects& effects, uint64_t index, CellDraft* large = nullptr);
     // As Shard::Restore, by a kSet or a kDelete.
     void Restore(const RecordView& entry);
 
@@ -509,8 +485,7 @@ class DataSet {
   Array arrays_[2];
   std::atomic<Array*> present_;
   std::atomic<int> absent_{0};
-  std::atomic<ExternalReplicaPhase> external_replica_phase_{
-      ExternalReplicaPhase::kOff};
+  std::atomic<ExternalReplicaPhase> external_replica_phase_{ExternalReplicaPhase::kOff};
   std::array<std::atomic<uint64_t>, kClearBuckets> clear_bounds_{};
   alignas(64) mutable std::atomic<uint64_t> draws_{0};
   mutable std::atomic<int> waiting_{0};

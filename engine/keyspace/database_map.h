@@ -23,8 +23,7 @@ class DatabaseMap {
   DatabaseMap() { Set({}); }
 
   uint8_t Get(int logical) const {
-    return physical_[static_cast<size_t>(logical)].load(
-        std::memory_order_relaxed);
+    return physical_[static_cast<size_t>(logical)].load(std::memory_order_relaxed);
   }
   // Numbers that `bytes` does not cover map to themselves.
   void Set(std::string_view bytes) {
@@ -34,8 +33,7 @@ class DatabaseMap {
   }
   std::string Bytes() const {
     std::string bytes;
-    for (int i = 0; i < kDatabasesMax; ++i)
-      bytes.push_back(static_cast<char>(Get(i)));
+    for (int i = 0; i < kDatabasesMax; ++i) bytes.push_back(static_cast<char>(Get(i)));
     return bytes;
   }
 

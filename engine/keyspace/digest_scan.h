@@ -29,20 +29,17 @@ class DigestSink {
 
 class DigestScan {
  public:
-  explicit DigestScan(std::shared_ptr<DigestSink> sink)
-      : sink_(std::move(sink)) {}
+  explicit DigestScan(std::shared_ptr<DigestSink> sink) : sink_(std::move(sink)) {}
 
   bool IsFor(const DigestSink& sink) const { return sink_.get() == &sink; }
   uint64_t& position() { return position_; }
 
   // Whether the cell was there at the sink's index, and is unchanged.
   bool Sees(const Cell& cell) const {
-    return cell.version() <= sink_->index() &&
-           cell.version() >= floors_[cell.database()];
+    return cell.version() <= sink_->index() && cell.version() >= floors_[cell.database()];
   }
   // The record `index` is about to change or erase `cell`.
-  [[gnu::noinline]] void BeforeChange(uint64_t hash, const Cell* cell,
-                                      uint64_t index) const {
+  [[gnu::noinline]] void BeforeChange(uint64_t hash, const Cell* cell, uint64_t index) const {
     if (cell != nullptr && index > sink_->index() && Sees(*cell) &&
         hash % HashTable::kPositionEnd >= position_)
       sink_->Add(*cell);

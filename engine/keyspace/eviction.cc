@@ -30,10 +30,8 @@ class SamplingEvictor final : public Evictor {
   // REQUIRES: one of Redis' policies that evict.
   SamplingEvictor(Eviction policy, uint64_t seed)
       : volatile_only_(IsVolatile(policy)),
-        lru_(policy == Eviction::kAllkeysLru ||
-             policy == Eviction::kVolatileLru),
-        lfu_(policy == Eviction::kAllkeysLfu ||
-             policy == Eviction::kVolatileLfu),
+        lru_(policy == Eviction::kAllkeysLru || policy == Eviction::kVolatileLru),
+        lfu_(policy == Eviction::kAllkeysLfu || policy == Eviction::kVolatileLfu),
         by_ttl_(policy == Eviction::kVolatileTtl),
         random_(seed) {}
 
@@ -50,8 +48,7 @@ class SamplingEvictor final : public Evictor {
     if (counter < kLfuMax) {
       const double base = counter > kLfuInit ? counter - kLfuInit : 0;
       // With probability 1 / (base * factor + 1).
-      if (random_.Uniform(1 << 20) * (base * kLfuLogFactor + 1) < (1 << 20))
-        ++counter;
+      if (random_.Uniform(1 << 20) * (base * kLfuLogFactor + 1) < (1 << 20)) ++counter;
     }
     cell.set_access(Minute() << 8 | counter);
   }
@@ -72,11 +69,9 @@ class SamplingEvictor final : public Evictor {
       ++seen;
       return true;
     };
-    for (int tries = 0; seen < kSamples && tries < kSampledSegmentsMax;
-         ++tries) {
+    for (int tries = 0; seen < kSamples && tries < kSampledSegmentsMax; ++tries) {
       const uint64_t position = random_.Uniform(HashTable::kPositionEnd);
-      table.Sample(position, random_.Next(), kSamples - seen, volatile_only_,
-                   rank);
+      table.Sample(position, random_.Next(), kSamples - seen, volatile_only_, rank);
     }
     // The candidates are rare among pages, or among keys that do not expire. One that was
     // found by chance must not lose for want of rivals.
@@ -115,12 +110,8 @@ class SamplingEvictor final : public Evictor {
 
   // What LRU keeps: the tick, and below it whether the key was used again. A
   // small cache can be replaced within one tick.
-  uint32_t Recency(bool used_again) const {
-    return (tick_ << 1 | used_again) & 0xffffff;
-  }
-  uint32_t Age(const Cell& cell) const {
-    return (Recency(true) - cell.access()) & kRecencyMask;
-  }
+  uint32_t Recency(bool used_again) const { return (tick_ << 1 | used_again) & 0xffffff; }
+  uint32_t Age(const Cell& cell) const { return (Recency(true) - cell.access()) & kRecencyMask; }
   uint32_t Minute() const { return tick_ / 600 & 0xffff; }
 
   const bool volatile_only_;
@@ -132,8 +123,7 @@ class SamplingEvictor final : public Evictor {
 
 }  // namespace
 
-std::unique_ptr<Evictor> MakeEvictor(Eviction policy, uint64_t seed,
-                                     PageSource& pool) {
+std::unique_ptr<Evictor> MakeEvictor(Eviction policy, uint64_t seed, PageSource& pool) {
   switch (policy) {
     case Eviction::kNoEviction:
       return nullptr;

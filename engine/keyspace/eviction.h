@@ -29,14 +29,12 @@ namespace vigil::engine {
 // Whether the policy evicts only keys that expire.
 constexpr bool IsVolatile(Eviction policy) {
   return policy == Eviction::kVolatileLru || policy == Eviction::kVolatileLfu ||
-         policy == Eviction::kVolatileRandom ||
-         policy == Eviction::kVolatileTtl;
+         policy == Eviction::kVolatileRandom || policy == Eviction::kVolatileTtl;
 }
 
 // Whether the policy chooses among the cells of a physical database.
 inline bool Covers(Eviction policy, uint8_t database) {
-  return policy == Eviction::kCacheEntries ? database == kCacheDatabase
-                                           : IsEvictable(database);
+  return policy == Eviction::kCacheEntries ? database == kCacheDatabase : IsEvictable(database);
 }
 
 // What a policy knows of the use of a key: LRU the one, LFU the other.
@@ -53,8 +51,7 @@ class Evictor {
 
   // `cell` was just inserted into the table. `loaded`: it comes from disk or
   // from a full sync, so its age is unknown.
-  virtual void Inserted(uint64_t hash, Cell& cell, bool loaded,
-                        const HashTable& table) = 0;
+  virtual void Inserted(uint64_t hash, Cell& cell, bool loaded, const HashTable& table) = 0;
   virtual void Accessed(Cell& cell) = 0;
   // `cell` is about to be erased. `evicted`: because this policy has chosen it.
   virtual void Erased(uint64_t hash, const Cell& cell, bool evicted) = 0;
@@ -66,9 +63,7 @@ class Evictor {
   virtual double Rank(const Cell& cell) const = 0;
   // Returns the highest Rank() among the next `count` candidates of a policy that keeps its
   // cells in order. Changes nothing.
-  virtual double RankNext(const HashTable&, size_t /*count*/) const {
-    return kRankMin;
-  }
+  virtual double RankNext(const HashTable&, size_t /*count*/) const { return kRankMin; }
   virtual Usage UsageOf(const Cell&) const { return {}; }
   // After Victim() returned nullptr: whether to call it again. The search met
   // so many queue positions of deleted keys that it stopped, to let others lock
@@ -87,8 +82,7 @@ class Evictor {
 };
 
 // nullptr for kNoEviction. `pool` outlives it.
-std::unique_ptr<Evictor> MakeEvictor(Eviction policy, uint64_t seed,
-                                     PageSource& pool);
+std::unique_ptr<Evictor> MakeEvictor(Eviction policy, uint64_t seed, PageSource& pool);
 
 }  // namespace vigil::engine
 

@@ -23,9 +23,7 @@ struct QueueMark {
     const uint32_t bits = cell.access();
     return {bits >> 4, (bits & 8) != 0, bits & 7};
   }
-  void WriteTo(Cell& cell) const {
-    cell.set_access(position << 4 | (main ? 8u : 0u) | reads);
-  }
+  void WriteTo(Cell& cell) const { cell.set_access(position << 4 | (main ? 8u : 0u) | reads); }
 };
 
 // One key in kSmallShare is in the small queue, and one read takes it to the
@@ -49,25 +47,21 @@ class HashQueue {
  public:
   // `blocks` outlives it.
   HashQueue(Eviction policy, bool main, DequeBlocks& blocks)
-      : policy_(policy),
-        main_(main),
-        hashes_(SlabAllocator<uint64_t>(blocks)) {}
+      : policy_(policy), main_(main), hashes_(SlabAllocator<uint64_t>(blocks)) {}
 
   // Adds `cell` as the youngest key, with `reads` as its count of reads.
   void Push(uint64_t hash, Cell& cell, uint32_t reads) {
     const uint64_t position = first_position_ + hashes_.size();
     hashes_.push_back(hash);
     ++live_;
-    QueueMark{static_cast<uint32_t>(position & QueueMark::kPositionMask), main_,
-              reads}
-        .WriteTo(cell);
+    QueueMark{static_cast<uint32_t>(position & QueueMark::kPositionMask), main_, reads}.WriteTo(
+        cell);
   }
 
   // The cell at position `i`, the oldest being 0; nullptr if it is no longer
   // there.
   Cell* At(size_t i, const HashTable& table) const {
-    const auto position =
-        static_cast<uint32_t>((first_position_ + i) & QueueMark::kPositionMask);
+    const auto position = static_cast<uint32_t>((first_position_ + i) & QueueMark::kPositionMask);
     return table.FindByHash(hashes_[i], [&](const Cell& cell) {
       // The access bits of other cells mean nothing, and may look like this mark.
       if (!Covers(policy_, cell.database())) return false;
@@ -81,8 +75,7 @@ class HashQueue {
   void PopOldest() {
     // What Purge has emptied at the front is removed in one piece.
     const size_t count = write_ == 0 && read_ > 0 ? read_ : 1;
-    hashes_.erase(hashes_.begin(),
-                  hashes_.begin() + static_cast<ptrdiff_t>(count));
+    hashes_.erase(hashes_.begin(), hashes_.begin() + static_cast<ptrdiff_t>(count));
     first_position_ += count;
     read_ -= std::min(read_, count);
     write_ -= std::min(write_, count);
@@ -101,13 +94,11 @@ class HashQueue {
     if (!needs_purge()) return;
     const size_t end = std::min(read_ + count, hashes_.size());
     for (; read_ < end; ++read_) {
-      if (read_ + kPurgeAhead < end)
-        table.PrefetchBucket(hashes_[read_ + kPurgeAhead]);
+      if (read_ + kPurgeAhead < end) table.PrefetchBucket(hashes_[read_ + kPurgeAhead]);
       Cell* const cell = At(read_, table);
       if (cell == nullptr) continue;
       QueueMark mark = QueueMark::Of(*cell);
-      mark.position = static_cast<uint32_t>((first_position_ + write_) &
-                                            QueueMark::kPositionMask);
+      mark.position = static_cast<uint32_t>((first_position_ + write_) & QueueMark::kPositionMask);
       mark.WriteTo(*cell);
       hashes_[write_++] = hashes_[read_];
     }
@@ -164,16 +155,13 @@ class Ghost {
 class S3Fifo final : public Evictor {
  public:
   S3Fifo(Eviction policy, PageSource& pool)
-      : blocks_(pool),
-        small_(policy, false, blocks_),
-        main_(policy, true, blocks_) {}
+      : blocks_(pool), small_(policy, false, blocks_), main_(policy, true, blocks_) {}
 
   // Keys that were never read go first, the oldest first. The others are equal:
   // their reads count only against the keys of their own shard, where they fade.
   double Rank(const Cell& cell) const override {
     const QueueMark mark = QueueMark::Of(cell);
-    return mark.main || mark.reads != 0 ? kRankMin
-                                        : -static_cast<double>(cell.version());
+    return mark.main || mark.reads != 0 ? kRankMin : -static_cast<double>(cell.version());
   }
 
   // Only cells of the small queue rank above kRankMin.
@@ -187,8 +175,7 @@ class S3Fifo final : public Evictor {
 
   bool searching() const override { return skipped_ >= kSkippedMax; }
 
-  void Inserted(uint64_t hash, Cell& cell, bool loaded,
-                const HashTable& table) override {
+  void Inserted(uint64_t hash, Cell& cell, bool loaded, const HashTable& table) override {
     HashQueue& queue = loaded || ghost_.Take(hash) ? main_ : small_;
     queue.Push(hash, cell, 0);
     queue.Purge(table, kPurgedAtInsert);
@@ -228,26 +215,21 @@ class S3Fifo final : public Evictor {
     return searching() ? nullptr : FromMain(table);
   }
 
-  bool needs_purge() const override {
-    return small_.needs_purge() || main_.needs_purge();
-  }
+  bool needs_purge() const override { return small_.needs_purge() || main_.needs_purge(); }
 
   void Purge(const HashTable& table) override {
     small_.Purge(table, kPurgedAtOnce);
     main_.Purge(table, kPurgedAtOnce);
   }
 
-  size_t bytes() const override {
-    return blocks_.used_bytes() + ghost_.bytes();
-  }
+  size_t bytes() const override { return blocks_.used_bytes() + ghost_.bytes(); }
 
  private:
   // nullptr: small_ is empty, or searching(), or all keys that were checked had
   // been read and are in main_ now.
   const Cell* FromSmall(const HashTable& table) {
     size_t second_chances = 0;
-    while (small_.size() > 0 && second_chances < kSecondChancesMax &&
-           !searching()) {
+    while (small_.size() > 0 && second_chances < kSecondChancesMax && !searching()) {
       Cell* const cell = small_.At(0, table);
       const uint64_t hash = small_.hash(0);
       if (cell != nullptr && QueueMark::Of(*cell).reads == 0) return cell;
@@ -270,9 +252,7 @@ class S3Fifo final : public Evictor {
       Cell* const cell = main_.At(0, table);
       const uint64_t hash = main_.hash(0);
       const uint32_t reads = cell == nullptr ? 0 : QueueMark::Of(*cell).reads;
-      if (cell != nullptr &&
-          (reads == 0 || second_chances == kSecondChancesMax))
-        return cell;
+      if (cell != nullptr && (reads == 0 || second_chances == kSecondChancesMax)) return cell;
       main_.PopOldest();
       if (cell == nullptr) {
         ++skipped_;

@@ -36,15 +36,11 @@ struct alignas(kCacheLine) HashTable::Segment {
   Summary summary;
 
   uint64_t* slots() { return reinterpret_cast<uint64_t*>(this + 1); }
-  const uint64_t* slots() const {
-    return reinterpret_cast<const uint64_t*>(this + 1);
-  }
+  const uint64_t* slots() const { return reinterpret_cast<const uint64_t*>(this + 1); }
   size_t slot_count() const { return buckets * kBucketSlots; }
   size_t bytes() const { return sizeof(Segment) + slot_count() * 8; }
   size_t Home(uint64_t tag) const { return HomeOf(tag, buckets); }
-  size_t Probe(size_t home, size_t n) const {
-    return ProbeOf(home, n, buckets);
-  }
+  size_t Probe(size_t home, size_t n) const { return ProbeOf(home, n, buckets); }
   size_t probes() const { return std::min<size_t>(kProbes, buckets); }
 
   // The home bucket of a tag in a segment of `buckets`; the n-th
@@ -56,9 +52,7 @@ struct alignas(kCacheLine) HashTable::Segment {
     const size_t bucket = home + n;
     return bucket < buckets ? bucket : bucket - buckets;
   }
-  static uint64_t OverflowBit(size_t home) {
-    return uint64_t{1} << (home % 64);
-  }
+  static uint64_t OverflowBit(size_t home) { return uint64_t{1} << (home % 64); }
 };
 
 // Inlined into Find(), the hottest function of all.
@@ -68,8 +62,7 @@ inline void HashTable::VisitTagged(Link link, uint64_t hash, Visit visit) {
   const size_t buckets = link.buckets();
   const uint64_t tag = hash & kTagMask;
   const size_t home = Segment::HomeOf(tag, buckets);
-  for (size_t n = 0, probe = home;;
-       probe = Segment::ProbeOf(home, n, buckets)) {
+  for (size_t n = 0, probe = home;; probe = Segment::ProbeOf(home, n, buckets)) {
     const uint64_t* const bucket = segment.slots() + probe * kBucketSlots;
     // Compared one by one. With all at once (SSE2) a lookup that misses the
     // cache took a sixth longer, because it had to wait for the whole bucket.
@@ -78,14 +71,12 @@ inline void HashTable::VisitTagged(Link link, uint64_t hash, Visit visit) {
       if (bucket[i] >> kTagShift != tag || bucket[i] == 0) continue;
       if (visit(CellIn(bucket[i]))) return;
     }
-    if ((segment.overflowed & Segment::OverflowBit(home)) == 0 ||
-        ++n == std::min(kProbes, buckets))
+    if ((segment.overflowed & Segment::OverflowBit(home)) == 0 || ++n == std::min(kProbes, buckets))
       return;
   }
 }
 
-HashTable::HashTable(uint64_t seed, PageSource& pool)
-    : seed_(seed), heap_(pool) {
+HashTable::HashTable(uint64_t seed, PageSource& pool) : seed_(seed), heap_(pool) {
   directory_.resize(1);
   Point(0, NewSegment(kBucketsMin));
 }
@@ -97,8 +88,7 @@ size_t HashTable::SegmentSizes::ClassOf(size_t bytes) {
 }
 
 HashTable::Segment* HashTable::NewSegment(size_t buckets) {
-  const size_t bytes =
-      heap_.SlotBytes(sizeof(Segment) + buckets * kBucketSlots * 8);
+  const size_t bytes = heap_.SlotBytes(sizeof(Segment) + buckets * kBucketSlots * 8);
   void* const memory = heap_.Allocate(bytes);
   std::memset(memory, 0, bytes);
   auto* const segment = new (memory) Segment{};
@@ -119,15 +109,12 @@ uint64_t HashTable::SlotFor(uint64_t hash, const Cell* cell) {
   return FindAmongTagged(hash, database, key);
 }
 
-[[gnu::noinline]] Cell* HashTable::FindAmongTagged(uint64_t hash,
-                                                   uint8_t database,
+[[gnu::noinline]] Cell* HashTable::FindAmongTagged(uint64_t hash, uint8_t database,
                                                    std::string_view key) const {
-  return FindByHash(
-      hash, [&](const Cell& cell) { return IsThere(&cell, database, key); });
+  return FindByHash(hash, [&](const Cell& cell) { return IsThere(&cell, database, key); });
 }
 
-Cell* HashTable::FindByHash(uint64_t hash,
-                            absl::FunctionRef<bool(const Cell&)> is_it) const {
+Cell* HashTable::FindByHash(uint64_t hash, absl::FunctionRef<bool(const Cell&)> is_it) const {
   Cell* found = nullptr;
   VisitTagged(LinkAt(hash), hash, [&](Cell* cell) {
     if (is_it(*cell)) found = cell;
@@ -165,16 +152,13 @@ Cell* HashTable::PrefetchCell(uint64_t hash) const {
   return cell;
 }
 
-uint64_t* HashTable::FindSlot(const Segment& segment, uint64_t hash,
-                              const Cell* cell) {
+uint64_t* HashTable::FindSlot(const Segment& segment, uint64_t hash, const Cell* cell) {
   const uint64_t address = reinterpret_cast<uint64_t>(cell);
   const size_t home = segment.Home(hash & kTagMask);
   for (size_t n = 0; n < segment.probes(); ++n) {
-    const uint64_t* const bucket =
-        segment.slots() + segment.Probe(home, n) * kBucketSlots;
+    const uint64_t* const bucket = segment.slots() + segment.Probe(home, n) * kBucketSlots;
     for (size_t i = 0; i < kBucketSlots; ++i) {
-      if ((bucket[i] & kAddressMask) == address)
-        return const_cast<uint64_t*>(bucket + i);
+      if ((bucket[i] & kAddressMask) == address) return const_cast<uint64_t*>(bucket + i);
     }
   }
   return nullptr;
@@ -183,8 +167,7 @@ uint64_t* HashTable::FindSlot(const Segment& segment, uint64_t hash,
 bool HashTable::TryInsert(Segment& segment, uint64_t slot) {
   const size_t home = segment.Home(slot >> kTagShift);
   for (size_t n = 0; n < segment.probes(); ++n) {
-    uint64_t* const bucket =
-        segment.slots() + segment.Probe(home, n) * kBucketSlots;
+    uint64_t* const bucket = segment.slots() + segment.Probe(home, n) * kBucketSlots;
     for (size_t i = 0; i < kBucketSlots; ++i) {
       if (bucket[i] != 0) continue;
       bucket[i] = slot;
@@ -222,19 +205,15 @@ void HashTable::Erase(uint64_t hash, const Cell* cell) {
   --size_;
 }
 
-HashTable::Summary& HashTable::SummaryAt(uint64_t hash) {
-  return SegmentAt(hash).summary;
-}
+HashTable::Summary& HashTable::SummaryAt(uint64_t hash) { return SegmentAt(hash).summary; }
 
 // --- Growing
 
 void HashTable::Grow(uint64_t position) {
   Segment& segment = *directory_[DirectoryIndex(position)].segment();
   // Clamped, so that RoomFor() cannot overflow.
-  const size_t expected =
-      std::min(expected_ >> segment.depth, kBucketsMax * kBucketSlots);
-  const size_t buckets =
-      std::max<size_t>(segment.buckets + 1u, RoomFor(expected));
+  const size_t expected = std::min(expected_ >> segment.depth, kBucketsMax * kBucketSlots);
+  const size_t buckets = std::max<size_t>(segment.buckets + 1u, RoomFor(expected));
   if (buckets <= kBucketsMax) {
     Rebuild(segment, position, buckets);
   } else {
@@ -244,8 +223,7 @@ void HashTable::Grow(uint64_t position) {
 
 // Replaces `segment` by a new one with at least `buckets`.
 void HashTable::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
-  Segment* const fresh =
-      Filled({segment.slots(), segment.slot_count()}, buckets, segment);
+  Segment* const fresh = Filled({segment.slots(), segment.slot_count()}, buckets, segment);
   if (fresh == nullptr) return Split(segment, position);
   fresh->depth = segment.depth;
   Point(position, fresh);
@@ -255,8 +233,8 @@ void HashTable::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
 // Returns a segment with these slots and the summary of `old`. It is larger
 // than asked for if they do not fit, which a few equal tags in a row can cause;
 // nullptr if they do not even fit into the largest.
-HashTable::Segment* HashTable::Filled(absl::Span<const uint64_t> slots,
-                                      size_t buckets, const Segment& old) {
+HashTable::Segment* HashTable::Filled(absl::Span<const uint64_t> slots, size_t buckets,
+                                      const Segment& old) {
   if (buckets > kBucketsMax) return nullptr;
   Segment* const fresh = NewSegment(buckets);
   fresh->summary = old.summary;
@@ -270,9 +248,7 @@ HashTable::Segment* HashTable::Filled(absl::Span<const uint64_t> slots,
 }
 
 // The number of buckets that hold so many keys with a fifth to spare.
-size_t HashTable::RoomFor(size_t keys) {
-  return std::max(keys * 10 / 64 + 1, kBucketsMin);
-}
+size_t HashTable::RoomFor(size_t keys) { return std::max(keys * 10 / 64 + 1, kBucketsMin); }
 
 void HashTable::Split(Segment& segment, uint64_t position) {
   if (segment.depth == depth_) {
@@ -282,8 +258,7 @@ void HashTable::Split(Segment& segment, uint64_t position) {
     ++depth_;
   }
   const int depth = segment.depth + 1;
-  const uint64_t begin = position >> (48 - segment.depth)
-                                         << (48 - segment.depth);
+  const uint64_t begin = position >> (48 - segment.depth) << (48 - segment.depth);
   const uint64_t middle = begin + (kPositionEnd >> depth);
 
   // Prefetches all cells before the first is read.
@@ -300,8 +275,7 @@ void HashTable::Split(Segment& segment, uint64_t position) {
   }
   const auto segment_of = [&](const std::vector<uint64_t>& half) {
     const auto empty = std::count(half.begin(), half.end(), 0u);
-    Segment* fresh = Filled(
-        half, RoomFor(half.size() - static_cast<size_t>(empty)), segment);
+    Segment* fresh = Filled(half, RoomFor(half.size() - static_cast<size_t>(empty)), segment);
     if (fresh == nullptr) fresh = Copied(half, segment);
     fresh->depth = static_cast<uint8_t>(depth);
     return fresh;
@@ -315,15 +289,13 @@ void HashTable::Split(Segment& segment, uint64_t position) {
 }
 
 // A segment as large as `old`, with each of these slots where it was in `old`.
-HashTable::Segment* HashTable::Copied(absl::Span<const uint64_t> slots,
-                                      const Segment& old) {
+HashTable::Segment* HashTable::Copied(absl::Span<const uint64_t> slots, const Segment& old) {
   Segment* const fresh = NewSegment(old.buckets);
   fresh->summary = old.summary;
   fresh->overflowed = old.overflowed;
   std::copy(slots.begin(), slots.end(), fresh->slots());
   const auto empty = std::count(slots.begin(), slots.end(), 0u);
-  fresh->count =
-      static_cast<uint32_t>(slots.size() - static_cast<size_t>(empty));
+  fresh->count = static_cast<uint32_t>(slots.size() - static_cast<size_t>(empty));
   return fresh;
 }
 
@@ -332,8 +304,7 @@ void HashTable::Point(uint64_t position, Segment* segment) {
   const int shift = 48 - segment->depth;
   const size_t first = DirectoryIndex(position >> shift << shift);
   std::fill_n(directory_.begin() + static_cast<ptrdiff_t>(first),
-              size_t{1} << (depth_ - segment->depth),
-              Link(segment, segment->buckets));
+              size_t{1} << (depth_ - segment->depth), Link(segment, segment->buckets));
 }
 
 // --- Scanning
@@ -348,8 +319,7 @@ HashTable::Group HashTable::Step(uint64_t& position) {
 void HashTable::Compact(uint64_t position) {
   Segment& segment = *directory_[DirectoryIndex(position)].segment();
   if (segment.count * 4 >= segment.slot_count()) {
-    if (heap_.SparseAt(&segment, kSparsePercent))
-      Rebuild(segment, position, segment.buckets);
+    if (heap_.SparseAt(&segment, kSparsePercent)) Rebuild(segment, position, segment.buckets);
     return;
   }
   const size_t buckets = RoomFor(segment.count);

@@ -51,18 +51,15 @@ class HashTable {
   Cell* Find(uint64_t hash, uint8_t database, std::string_view key) const;
   // Likewise, but finds the cell of this hash for which is_it(cell) returns
   // true.
-  Cell* FindByHash(uint64_t hash,
-                   absl::FunctionRef<bool(const Cell&)> is_it) const;
+  Cell* FindByHash(uint64_t hash, absl::FunctionRef<bool(const Cell&)> is_it) const;
   // These prefetch what a later lookup needs. Call PrefetchCell() when the
   // bucket has had the time to arrive. It returns the first cell in the bucket
   // with the right tag, or nullptr. That is mostly the cell of the key: if
   // IsThere(cell, ...) confirms it, no Find() is needed.
   void PrefetchBucket(uint64_t hash) const;
   Cell* PrefetchCell(uint64_t hash) const;
-  static bool IsThere(const Cell* cell, uint8_t database,
-                      std::string_view key) {
-    return cell != nullptr && cell->database() == database &&
-           BytesEqual(cell->key(), key);
+  static bool IsThere(const Cell* cell, uint8_t database, std::string_view key) {
+    return cell != nullptr && cell->database() == database && BytesEqual(cell->key(), key);
   }
 
   // REQUIRES: Find() finds no such key.
@@ -80,9 +77,7 @@ class HashTable {
 
   size_t size() const { return size_; }
   size_t bytes() const { return heap_.used_bytes(); }  // of the segments
-  size_t directory_bytes() const {
-    return directory_.capacity() * sizeof(Link);
-  }
+  size_t directory_bytes() const { return directory_.capacity() * sizeof(Link); }
   size_t page_bytes() const { return heap_.page_bytes(); }
 
   // What is known about all cells of a segment.
@@ -115,8 +110,7 @@ class HashTable {
     // The cell of slot i, if there is such a slot and it has one of `bits`.
     // Unless it is inlined, g++ drops the call as one without effect.
     [[gnu::always_inline]] void Prefetch(size_t i, uint64_t bits) const {
-      if (i < slot_count_ && (slots_[i] & bits) != 0)
-        __builtin_prefetch(CellIn(slots_[i]));
+      if (i < slot_count_ && (slots_[i] & bits) != 0) __builtin_prefetch(CellIn(slots_[i]));
     }
     uint64_t* slots_;
     size_t slot_count_;
@@ -128,8 +122,8 @@ class HashTable {
   // Calls visit(cell) for up to `count` neighbouring cells of the segment at
   // `position`, from a slot chosen by `random` on.
   template <typename Visit>
-  void Sample(uint64_t position, uint64_t random, size_t count,
-              bool expiring_only, Visit visit) const;
+  void Sample(uint64_t position, uint64_t random, size_t count, bool expiring_only,
+              Visit visit) const;
   // Shrinks the segment at `position` if most of its slots are empty, or moves
   // it to another page if its own is sparse. Call BeginCompaction() before the
   // first segment.
@@ -144,9 +138,7 @@ class HashTable {
   static constexpr uint64_t kTagMask = 0x7fff;
   static constexpr size_t kBucketSlots = 8;
 
-  static Cell* CellIn(uint64_t slot) {
-    return reinterpret_cast<Cell*>(slot & kAddressMask);
-  }
+  static Cell* CellIn(uint64_t slot) { return reinterpret_cast<Cell*>(slot & kAddressMask); }
   // An entry of the directory: the address of a segment and, in its lower
   // bits, the number of buckets. (Segments are aligned to cache lines, so
   // these bits are free.)
@@ -155,9 +147,7 @@ class HashTable {
     Link() = default;
     Link(Segment* segment, size_t buckets)
         : bits_(reinterpret_cast<uintptr_t>(segment) | buckets) {}
-    Segment* segment() const {
-      return reinterpret_cast<Segment*>(bits_ & ~kBucketsMask);
-    }
+    Segment* segment() const { return reinterpret_cast<Segment*>(bits_ & ~kBucketsMask); }
     size_t buckets() const { return bits_ & kBucketsMask; }
 
    private:
@@ -170,23 +160,18 @@ class HashTable {
   // true.
   template <typename Visit>
   static void VisitTagged(Link link, uint64_t hash, Visit visit);
-  Cell* FindAmongTagged(uint64_t hash, uint8_t database,
-                        std::string_view key) const;
-  static uint64_t* FindSlot(const Segment& segment, uint64_t hash,
-                            const Cell* cell);
+  Cell* FindAmongTagged(uint64_t hash, uint8_t database, std::string_view key) const;
+  static uint64_t* FindSlot(const Segment& segment, uint64_t hash, const Cell* cell);
 
   size_t DirectoryIndex(uint64_t position) const {
     return static_cast<size_t>(position >> (48 - depth_));
   }
-  Link LinkAt(uint64_t hash) const {
-    return directory_[DirectoryIndex(hash & (kPositionEnd - 1))];
-  }
+  Link LinkAt(uint64_t hash) const { return directory_[DirectoryIndex(hash & (kPositionEnd - 1))]; }
   Segment& SegmentAt(uint64_t hash) const { return *LinkAt(hash).segment(); }
   static size_t RoomFor(size_t keys);
   // A segment with at least `buckets`. REQUIRES: there is such a size.
   Segment* NewSegment(size_t buckets);
-  Segment* Filled(absl::Span<const uint64_t> slots, size_t buckets,
-                  const Segment& old);
+  Segment* Filled(absl::Span<const uint64_t> slots, size_t buckets, const Segment& old);
   Segment* Copied(absl::Span<const uint64_t> slots, const Segment& old);
   static bool TryInsert(Segment& segment, uint64_t slot);
   void Grow(uint64_t position);
@@ -197,13 +182,10 @@ class HashTable {
   // The sizes of segments: a whole number of each fills a page of a slab.
   struct SegmentSizes {
     static constexpr size_t kClasses = 12;
-    static constexpr size_t kBuckets[kClasses] = {2,  4,  6,  9,  14, 20,
-                                                  24, 30, 35, 41, 50, 62};
+    static constexpr size_t kBuckets[kClasses] = {2, 4, 6, 9, 14, 20, 24, 30, 35, 41, 50, 62};
     static constexpr size_t kBytesMax = (1 + 62) * 64;
     static size_t ClassOf(size_t bytes);
-    static size_t BytesOf(size_t size_class) {
-      return (1 + kBuckets[size_class]) * 64;
-    }
+    static size_t BytesOf(size_t size_class) { return (1 + kBuckets[size_class]) * 64; }
   };
 
   uint64_t seed_;
@@ -215,8 +197,8 @@ class HashTable {
 };
 
 template <typename Visit>
-void HashTable::Sample(uint64_t position, uint64_t random, size_t count,
-                       bool expiring_only, Visit visit) const {
+void HashTable::Sample(uint64_t position, uint64_t random, size_t count, bool expiring_only,
+                       Visit visit) const {
   const Group group = const_cast<HashTable*>(this)->Step(position);
   const size_t first = static_cast<size_t>(random % group.slot_count_);
   for (size_t i = 0; i < group.slot_count_ && count > 0; ++i) {

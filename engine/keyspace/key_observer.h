@@ -11,8 +11,7 @@ class KeyObserver {
  public:
   // Under the lock of the key's shard. `database` is physical, and may be hidden.
   // Not `by_command`: the key expires, is evicted, or is rewound.
-  virtual void OnChange(uint8_t database, std::string_view key,
-                        bool by_command) = 0;
+  virtual void OnChange(uint8_t database, std::string_view key, bool by_command) = 0;
   virtual void OnAnyChange() = 0;
 
  protected:

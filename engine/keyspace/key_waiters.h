@@ -31,11 +31,11 @@ class KeyWaiters final : public KeyObserver {
  public:
   using Ticket = WaitQueues::Ticket;
   // No `key`: any may have changed. `of_cache`: the key is one of kCacheDatabase, or kAnyCacheEntry.
-  using Listener = std::function<void(std::optional<std::string_view> key,
-                                      bool by_command, bool of_cache)>;
+  using Listener =
+      std::function<void(std::optional<std::string_view> key, bool by_command, bool of_cache)>;
 
-  Ticket Join(absl::Span<const KeyName> keys, std::string_view queue,
-              MonoTime since, WaitQueues::Wake wake) {
+  Ticket Join(absl::Span<const KeyName> keys, std::string_view queue, MonoTime since,
+              WaitQueues::Wake wake) {
     const MutexLock lock(mu_);
     anybody_ = true;
     for (const KeyName& key : keys) ++CountOf(key.name);
@@ -63,8 +63,7 @@ class KeyWaiters final : public KeyObserver {
     anybody_ = !queues_.empty() || listened_;
   }
 
-  void OnChange(uint8_t database, std::string_view key,
-                bool by_command) override {
+  void OnChange(uint8_t database, std::string_view key, bool by_command) override {
     if (!anybody_) return;
     // An external replica notes its position with each write.
     if (database == kOwnDatabase && ConcernsDatabases(key))
@@ -76,8 +75,7 @@ class KeyWaiters final : public KeyObserver {
     const MutexLock lock(mu_);
     queues_.OnChange(key);
     if (database == kProtectedDatabase) return;
-    for (const Listener* listener : listeners_)
-      (*listener)(key, by_command, false);
+    for (const Listener* listener : listeners_) (*listener)(key, by_command, false);
   }
   void OnCacheChange(std::string_view key) {
     if (!listened_) return;
@@ -87,8 +85,7 @@ class KeyWaiters final : public KeyObserver {
   void OnAnyChange() override {
     const MutexLock lock(mu_);
     queues_.OnAnyChange();
-    for (const Listener* listener : listeners_)
-      (*listener)(std::nullopt, false, false);
+    for (const Listener* listener : listeners_) (*listener)(std::nullopt, false, false);
   }
 
  private:

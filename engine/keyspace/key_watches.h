@@ -23,8 +23,7 @@ class KeyWatches {
 
   Token Add(uint64_t hash) {
     if (tokens_.size() >= purge_at_) {
-      std::erase_if(tokens_,
-                    [](const auto& each) { return each.second.expired(); });
+      std::erase_if(tokens_, [](const auto& each) { return each.second.expired(); });
       purge_at_ = 2 * tokens_.size() + kPurgedAtLeast;
     }
     Token token = tokens_[hash].lock();
@@ -38,8 +37,7 @@ class KeyWatches {
 
   bool IsValid(uint64_t hash, const Token& token) const {
     const auto it = tokens_.find(hash);
-    return token != nullptr && it != tokens_.end() &&
-           it->second.lock() == token;
+    return token != nullptr && it != tokens_.end() && it->second.lock() == token;
   }
 
   size_t size() const { return tokens_.size(); }

@@ -16,12 +16,10 @@ namespace vigil::engine {
 struct RecipeKeys {
   // `key` comes into the protected database, or goes.
   [[gnu::noinline]] void Count(std::string_view key, bool comes) {
-    constexpr size_t kCounterBytes =
-        48;  // about: a cell without its key, and its slot
+    constexpr size_t kCounterBytes = 48;  // about: a cell without its key, and its slot
     if (key.starts_with(internal::kRatePrefix)) {
       counter_bytes += (comes ? 1 : size_t(-1)) * (key.size() + kCounterBytes);
-    } else if (key.starts_with(internal::kQueuePrefix) ||
-               key.starts_with(internal::kLockPrefix)) {
+    } else if (key.starts_with(internal::kQueuePrefix) || key.starts_with(internal::kLockPrefix)) {
       if (comes) {
         names.emplace(key);
       } else {

@@ -28,8 +28,7 @@ Cell::Content ContentOf(const RecordView& effect) {
 }
 
 bool MayOverwriteInPlace(const Cell& cell, const Cell::Content& content) {
-  if (cell.type() != content.type ||
-      cell.expires() != (content.expires_at != WallTime{}))
+  if (cell.type() != content.type || cell.expires() != (content.expires_at != WallTime{}))
     return false;
   if (cell.value().size() != content.value_bytes()) {
     const size_t before = RoomFor(content.database, cell.bytes());
@@ -37,12 +36,10 @@ bool MayOverwriteInPlace(const Cell& cell, const Cell::Content& content) {
     // A slot has room for all sizes of its class.
     return cell.HasLayoutOf(content) && !IsLarge(cell) &&
            (before == after ||
-            (!cell.overflow() &&
-             CellSizes::ClassOf(before) == CellSizes::ClassOf(after)));
+            (!cell.overflow() && CellSizes::ClassOf(before) == CellSizes::ClassOf(after)));
   }
   // Another large value is not copied here: it has a draft, made without the lock.
-  return !IsLarge(cell) ||
-         (content.value.data() == cell.value().data() && !IsPinned(cell));
+  return !IsLarge(cell) || (content.value.data() == cell.value().data() && !IsPinned(cell));
 }
 
 }  // namespace
@@ -73,8 +70,7 @@ uint64_t Shard::HashOf(const Cell& cell) const {
 
 // --- Reading
 
-Cell* Shard::Find(uint64_t hash, uint8_t database, std::string_view key,
-                  WallTime now) const {
+Cell* Shard::Find(uint64_t hash, uint8_t database, std::string_view key, WallTime now) const {
   Cell* const cell = FindStored(hash, database, key);
   return cell == nullptr || cell->ExpiredAt(now) ? nullptr : cell;
 }
@@ -92,8 +88,7 @@ void Shard::Count(const Cell& cell, bool comes) {
   evictable_bytes_ += one * EvictableBytes(cell);
   if (!IsEvictable(cell.database())) {
     unevictable_ += one;
-    if (cell.database() == kProtectedDatabase)
-      recipe_keys_.Count(cell.key(), comes);
+    if (cell.database() == kProtectedDatabase) recipe_keys_.Count(cell.key(), comes);
   }
   if (IsPageDatabase(cell.database()) && !cell.expires()) {
     const std::pair orphan(cell.database(), IdOfPageZero(cell.key()));
@@ -109,21 +104,18 @@ void Shard::Count(const Cell& cell, bool comes) {
   if (cell.expires()) database.expiring += one;
 }
 
-CellDraft Shard::Draft(const RecordView& effect,
-                       const std::shared_ptr<LargeMemory>& large_memory) {
+CellDraft Shard::Draft(const RecordView& effect, const std::shared_ptr<LargeMemory>& large_memory) {
   if (effect.type != RecordType::kSet) return {};
   return CellDraft(ContentOf(effect), large_memory);
 }
 
-[[gnu::flatten]] bool Shard::Apply(uint64_t hash, const RecordView& effect,
-                                   Cell* found, CellDraft* draft) {
+[[gnu::flatten]] bool Shard::Apply(uint64_t hash, const RecordView& effect, Cell* found,
+                                   CellDraft* draft) {
   if (!ChangesKey(effect)) return false;
   if (effect.cause == Cause::kCommand) watches_.OnWrite(hash);
-  options_.observer->OnChange(effect.database, effect.key,
-                              effect.cause == Cause::kCommand);
+  options_.observer->OnChange(effect.database, effect.key, effect.cause == Cause::kCommand);
   if (found == nullptr) {
-    if (effect.database < databases_.size() &&
-        effect.type == RecordType::kSet &&
+    if (effect.database < databases_.size() && effect.type == RecordType::kSet &&
         effect.index < databases_[effect.database].floor)
       return false;
     if (flushed_ != 0) found = table_.Find(hash, effect.database, effect.key);
@@ -131,8 +123,7 @@ CellDraft Shard::Draft(const RecordView& effect,
   if (digest_ != nullptr) [[unlikely]]
     digest_->BeforeChange(hash, found, effect.index);
   if (effect.type == RecordType::kDelete) return Erase(hash, effect, found);
-  if (effect.type == RecordType::kPatch)
-    return ApplyPatch(hash, effect, found) != nullptr;
+  if (effect.type == RecordType::kPatch) return ApplyPatch(hash, effect, found) != nullptr;
   return Store(hash, effect, found, /*loaded=*/false, draft) != nullptr;
 }
 
@@ -143,8 +134,8 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell) {
     return nullptr;
   }
   newest_ = std::max(newest_, effect.index);
-  if (cell->expires_at() != effect.expires_at ||
-      cell->type() != effect.value_type || (IsLarge(*cell) && IsPinned(*cell)))
+  if (cell->expires_at() != effect.expires_at || cell->type() != effect.value_type ||
+      (IsLarge(*cell) && IsPinned(*cell)))
     return Resize(hash, effect, patch, cell);
   // The bytes that a head counts for depend on its value.
   evictable_bytes_ -= EvictableBytes(*cell);
@@ -156,8 +147,7 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell) {
   return cell;
 }
 
-[[gnu::noinline, gnu::flatten]] Cell* Shard::Resize(uint64_t hash,
-                                                    const RecordView& effect,
+[[gnu::noinline, gnu::flatten]] Cell* Shard::Resize(uint64_t hash, const RecordView& effect,
                                                     Patch patch, Cell* cell) {
   Cell::Content content = ContentOf(effect);
   content.value = cell->value();
@@ -166,8 +156,7 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell) {
   patch.ForEachEdit([&](const Patch::Edit& edit) {
     edits.emplace_back(edit);
     shrinks |= edit.removed > edit.bytes.size();
-    content.zeros =
-        edit.SizeAfter(content.value_bytes()) - content.value.size();
+    content.zeros = edit.SizeAfter(content.value_bytes()) - content.value.size();
   });
   if (shrinks) {
     SmallBuffer<CellSizes::kBytesMax> value(content.value);
@@ -184,8 +173,7 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell) {
   for (const Patch::Edit& edit : edits) {
     const size_t behind = edit.BytesBehind(size);
     const size_t end = edit.offset + edit.bytes.size();
-    if (end + behind != size)
-      std::memmove(value + end, value + size - behind, behind);
+    if (end + behind != size) std::memmove(value + end, value + size - behind, behind);
     CopyBytes(edit.bytes, value + edit.offset);
     size = end + behind;
   }
@@ -203,24 +191,22 @@ void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
                     const RecordView* entry) {
   watches_.OnWrite(hash);
   options_.observer->OnChange(database, key, /*by_command=*/false);
-  if (Cell* const cell = table_.Find(hash, database, key))
-    Remove(hash, *cell, /*evicted=*/false);
+  if (Cell* const cell = table_.Find(hash, database, key)) Remove(hash, *cell, /*evicted=*/false);
   if (entry != nullptr) Load(hash, *entry);
 }
 
-Cell* Shard::Store(uint64_t hash, const RecordView& effect, Cell* cell,
-                   bool loaded, CellDraft* draft) {
+Cell* Shard::Store(uint64_t hash, const RecordView& effect, Cell* cell, bool loaded,
+                   CellDraft* draft) {
   // Not for the entry of a flush, which is stored just before Flush() is
   // called: otherwise Flush() would look at all cells of the shard.
-  if (effect.database != kOwnDatabase)
-    newest_ = std::max(newest_, effect.index);
+  if (effect.database != kOwnDatabase) newest_ = std::max(newest_, effect.index);
   if (cell == nullptr) return Insert(hash, effect, loaded, draft);
   if (effect.index <= cell->version()) return nullptr;
   return Overwrite(hash, *cell, ContentOf(effect), draft);
 }
 
-[[gnu::noinline]] Cell* Shard::Insert(uint64_t hash, const RecordView& effect,
-                                      bool loaded, CellDraft* draft) {
+[[gnu::noinline]] Cell* Shard::Insert(uint64_t hash, const RecordView& effect, bool loaded,
+                                      CellDraft* draft) {
   Cell* const cell = heap_.Make(ContentOf(effect), draft);
   absl::Cleanup unless_inserted = [&] { heap_.Free(cell); };
   table_.Insert(hash, cell);
@@ -230,14 +216,12 @@ Cell* Shard::Store(uint64_t hash, const RecordView& effect, Cell* cell,
   return cell;
 }
 
-Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
-                       CellDraft* draft) {
+Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content, CellDraft* draft) {
   if (!MayOverwriteInPlace(cell, content) || IsFlushed(cell))
-    return Relocate(
-        hash, cell,
-        {content.database, content.key, content.value, content.version,
-         content.expires_at, content.type, content.zeros},
-        draft);
+    return Relocate(hash, cell,
+                    {content.database, content.key, content.value, content.version,
+                     content.expires_at, content.type, content.zeros},
+                    draft);
   // Of all that Count() counts, only the bytes change in place.
   const size_t before = EvictableBytes(cell);
   cell.Replace(content);
@@ -249,8 +233,7 @@ Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
   return &cell;
 }
 
-[[gnu::noinline]] Cell* Shard::Relocate(uint64_t hash, Cell& cell,
-                                        Cell::Content content,
+[[gnu::noinline]] Cell* Shard::Relocate(uint64_t hash, Cell& cell, Cell::Content content,
                                         CellDraft* draft) {
   Count(cell, false);
   Cell* const fresh = heap_.Make(content, draft);
@@ -307,8 +290,7 @@ void Shard::SetEviction(Eviction policy) {
   for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
     table_.Step(at).Update([this](Cell* cell) {
       evictable_bytes_ += EvictableBytes(*cell);
-      if (PolicyKnows(*cell))
-        evictor_->Inserted(HashOf(*cell), *cell, /*loaded=*/true, table_);
+      if (PolicyKnows(*cell)) evictor_->Inserted(HashOf(*cell), *cell, /*loaded=*/true, table_);
       return cell;
     });
   }
@@ -348,8 +330,7 @@ Shard::Ranking Shard::RankVictims(size_t keys_max) const {
 }
 
 // For when the policy chooses only keys that must stay.
-const Cell* Shard::AnyVictimExcept(
-    absl::FunctionRef<bool(const Cell&)> stays) const {
+const Cell* Shard::AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) const {
   const Cell* found = nullptr;
   for (uint64_t at = 0; at < HashTable::kPositionEnd && found == nullptr;) {
     VisitSome(at, [&](const Cell& cell) {
@@ -361,8 +342,7 @@ const Cell* Shard::AnyVictimExcept(
 
 // --- Segment by segment
 
-void Shard::VisitSome(uint64_t& position,
-                      absl::FunctionRef<void(const Cell&)> visit) const {
+void Shard::VisitSome(uint64_t& position, absl::FunctionRef<void(const Cell&)> visit) const {
   const_cast<HashTable&>(table_).Step(position).ForEach([&](const Cell& cell) {
     if (!IsFlushed(cell)) visit(cell);
   });
@@ -410,8 +390,7 @@ void Shard::EraseSomeFlushed() {
   });
   for (Cell* cell : flushed) {
     const uint64_t hash = HashOf(*cell);
-    if (digest_ != nullptr)
-      digest_->BeforeChange(hash, cell, databases_[cell->database()].floor);
+    if (digest_ != nullptr) digest_->BeforeChange(hash, cell, databases_[cell->database()].floor);
     Remove(hash, *cell, /*evicted=*/false);
   }
 }
@@ -424,17 +403,14 @@ void Shard::BeginDigest(std::shared_ptr<DigestSink> sink) {
     digest_->OnFlush(static_cast<uint8_t>(i), databases_[i].floor);
 }
 
-Shard::DigestProgress Shard::DigestSome(DigestSink& sink,
-                                        std::vector<CellPin>& large) {
-  if (digest_ == nullptr || !digest_->IsFor(sink))
-    return DigestProgress::kEnded;
+Shard::DigestProgress Shard::DigestSome(DigestSink& sink, std::vector<CellPin>& large) {
+  if (digest_ == nullptr || !digest_->IsFor(sink)) return DigestProgress::kEnded;
   table_.Step(digest_->position()).ForEach([&](const Cell& cell) {
     if (!digest_->Sees(cell)) return;
     if (cell.bytes() <= kCopiedLockedMax) return sink.Add(cell);
     large.emplace_back(cell);
   });
-  if (digest_->position() < HashTable::kPositionEnd)
-    return DigestProgress::kMore;
+  if (digest_->position() < HashTable::kPositionEnd) return DigestProgress::kMore;
   digest_.reset();
   return DigestProgress::kDone;
 }
@@ -445,8 +421,7 @@ void Shard::Compact(uint64_t& position) {
   size_t nth = 0;
   size_t moved_bytes = 0;
   table_.Step(position).Update([&](Cell* cell) {
-    if (++nth <= skipped || compacted_ != 0 || !heap_.SparseAt(*cell))
-      return cell;
+    if (++nth <= skipped || compacted_ != 0 || !heap_.SparseAt(*cell)) return cell;
     if (IsLarge(*cell)) moved_bytes += cell->bytes();
     if (moved_bytes >= kMovedBytesMax) compacted_ = nth;
     Cell* const moved = heap_.Copy(*cell);

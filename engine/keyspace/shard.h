@@ -72,8 +72,7 @@ inline KeyState StateOf(const Cell* cell) {
 }
 
 inline Entry CopyOf(const Cell& cell) {
-  return {std::string(cell.value()), cell.version(), cell.expires_at(),
-          cell.type()};
+  return {std::string(cell.value()), cell.version(), cell.expires_at(), cell.type()};
 }
 
 // Of the head of a collection that has pages; otherwise 0.
@@ -81,9 +80,7 @@ inline uint64_t CollectionIdOf(const Cell& cell) {
   return cell.type() == ValueType::kString ? 0 : Head::DecodeId(cell.value());
 }
 inline uint64_t PageBytesOf(const Cell& cell) {
-  return cell.type() == ValueType::kString
-             ? 0
-             : Head::Decode(cell.value()).page_bytes;
+  return cell.type() == ValueType::kString ? 0 : Head::Decode(cell.value()).page_bytes;
 }
 // Whether its expiry or eviction concerns another shard, too: such a head, or a timer.
 inline bool SpansShards(const Cell& cell) {
@@ -112,10 +109,8 @@ class Shard {
   // --- Reading. `hash` is HashKey of the key. These return nullptr if there is
   // no such key; a cell is valid until the next change. FindStored also finds
   // expired keys, which the disk and replicas must still have.
-  Cell* Find(uint64_t hash, uint8_t database, std::string_view key,
-             WallTime now) const;
-  Cell* FindStored(uint64_t hash, uint8_t database,
-                   std::string_view key) const {
+  Cell* Find(uint64_t hash, uint8_t database, std::string_view key, WallTime now) const;
+  Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key) const {
     Cell* const cell = table_.Find(hash, database, key);
     return cell == nullptr || IsFlushed(*cell) ? nullptr : cell;
   }
@@ -124,11 +119,9 @@ class Shard {
   // PrefetchCell has returned.
   void PrefetchBucket(uint64_t hash) const { table_.PrefetchBucket(hash); }
   Cell* PrefetchCell(uint64_t hash) const { return table_.PrefetchCell(hash); }
-  Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key,
-                   Cell* likely) const {
+  Cell* FindStored(uint64_t hash, uint8_t database, std::string_view key, Cell* likely) const {
     if (likely == nullptr) return nullptr;
-    if (!HashTable::IsThere(likely, database, key))
-      return FindStored(hash, database, key);
+    if (!HashTable::IsThere(likely, database, key)) return FindStored(hash, database, key);
     return IsFlushed(*likely) ? nullptr : likely;
   }
   // Tells the eviction policy that `cell` was read.
@@ -149,8 +142,7 @@ class Shard {
   }
   // `found`: what FindStored() has returned for the key, perhaps null. `draft`: what Draft()
   // has returned for the same key and value, or null.
-  bool Apply(uint64_t hash, const RecordView& effect, Cell* found,
-             CellDraft* draft = nullptr);
+  bool Apply(uint64_t hash, const RecordView& effect, Cell* found, CellDraft* draft = nullptr);
   // The cell for a kSet of a large value, or an empty draft. For callers that
   // have not locked the shard yet.
   static CellDraft Draft(const RecordView& effect,
@@ -162,16 +154,14 @@ class Shard {
   // Inserts an entry of a snapshot. No observer is told.
   void Load(uint64_t hash, const RecordView& entry);
   // Replaces the cell of a key, even a newer one, by an entry (nullptr: by none).
-  void Restore(uint64_t hash, uint8_t database, std::string_view key,
-               const RecordView* entry);
+  void Restore(uint64_t hash, uint8_t database, std::string_view key, const RecordView* entry);
   // Flushes `database`: its keys with a version below `floor` no longer exist.
   void Flush(uint8_t database, uint64_t floor);
 
   // --- Segment by segment. Each call handles one segment and moves `position`
   // behind it. Begin at 0, end at HashTable::kPositionEnd.
   // Calls visit(cell) for each cell, including expired ones.
-  void VisitSome(uint64_t& position,
-                 absl::FunctionRef<void(const Cell&)> visit) const;
+  void VisitSome(uint64_t& position, absl::FunctionRef<void(const Cell&)> visit) const;
   // Calls expire(cell) for up to `max` expired keys. expire() must apply a
   // delete, or return false to end the visit. `position` stays if the segment
   // may have more of them. Returns whether any key was checked: usually the
@@ -221,15 +211,12 @@ class Shard {
   Ranking RankVictims(size_t keys_max) const;
   // The number of cells that the policy Covers().
   size_t evictable_cells() const {
-    return options_.eviction == Eviction::kCacheEntries
-               ? keys(kCacheDatabase)
-               : cells() - unevictable_;
+    return options_.eviction == Eviction::kCacheEntries ? keys(kCacheDatabase)
+                                                        : cells() - unevictable_;
   }
   // After Victim() returned nullptr: whether to call it again
   // (Evictor::searching).
-  bool searching_victim() const {
-    return evictor_ != nullptr && evictor_->searching();
-  }
+  bool searching_victim() const { return evictor_ != nullptr && evictor_->searching(); }
   // The least memory that evicting `cell` frees, 0 if the policy must keep it;
   // and the sum of that over all cells.
   size_t EvictableBytes(const Cell& cell) const {
@@ -242,9 +229,7 @@ class Shard {
     if (evictor_ != nullptr) evictor_->SetTick(tick);
   }
   // See Evictor::needs_purge() and Purge().
-  bool needs_purge() const {
-    return evictor_ != nullptr && evictor_->needs_purge();
-  }
+  bool needs_purge() const { return evictor_ != nullptr && evictor_->needs_purge(); }
   void Purge() {
     if (evictor_ != nullptr) evictor_->Purge(table_);
   }
@@ -269,9 +254,7 @@ class Shard {
 
  private:
   Database& Of(uint8_t database);
-  bool IsFlushed(const Cell& cell) const {
-    return flushed_ != 0 && IsBelowFloor(cell);
-  }
+  bool IsFlushed(const Cell& cell) const { return flushed_ != 0 && IsBelowFloor(cell); }
   bool IsBelowFloor(const Cell& cell) const {
     return cell.database() < databases_.size() &&
            cell.version() < databases_[cell.database()].floor;
@@ -280,16 +263,12 @@ class Shard {
   // Returns the cell, or nullptr for a stale effect.
   Cell* Store(uint64_t hash, const RecordView& effect, Cell* cell, bool loaded,
               CellDraft* draft = nullptr);
-  Cell* Insert(uint64_t hash, const RecordView& effect, bool loaded,
-               CellDraft* draft);
-  Cell* Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content,
-                  CellDraft* draft);
-  Cell* Relocate(uint64_t hash, Cell& cell, Cell::Content content,
-                 CellDraft* draft);
+  Cell* Insert(uint64_t hash, const RecordView& effect, bool loaded, CellDraft* draft);
+  Cell* Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content, CellDraft* draft);
+  Cell* Relocate(uint64_t hash, Cell& cell, Cell::Content content, CellDraft* draft);
   // Returns the cell, or nullptr if it is not the one that the patch was made for.
   Cell* ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell);
-  Cell* Resize(uint64_t hash, const RecordView& effect, Patch patch,
-               Cell* cell);
+  Cell* Resize(uint64_t hash, const RecordView& effect, Patch patch, Cell* cell);
   bool Erase(uint64_t hash, const RecordView& effect, Cell* cell);
   void Remove(uint64_t hash, Cell& cell, bool evicted);
   void Count(const Cell& cell, bool comes);
@@ -298,8 +277,7 @@ class Shard {
     return evictor_ != nullptr && Covers(options_.eviction, cell.database());
   }
   bool MayEvict(const Cell& cell) const {
-    return PolicyKnows(cell) &&
-           (cell.expires() || !IsVolatile(options_.eviction));
+    return PolicyKnows(cell) && (cell.expires() || !IsVolatile(options_.eviction));
   }
 
   ShardOptions options_;
@@ -311,7 +289,7 @@ class Shard {
   uint64_t moves_ = 0;
   size_t flushed_ = 0;       // flushed cells that are not erased yet
   uint64_t flushed_at_ = 0;  // where to look for them next
-  size_t compacted_ = 0;  // cells of a segment at which Compact() has stopped
+  size_t compacted_ = 0;     // cells of a segment at which Compact() has stopped
   size_t evictable_bytes_ = 0;
   size_t unevictable_ = 0;  // hidden and protected cells
   Orphans orphans_;

@@ -25,8 +25,7 @@ class ShardSet {
     shards_.reserve(shards);
     for (size_t i = 0; i < shards; ++i) shards_.emplace_back(options, pool);
   }
-  ShardSet(uint64_t seed, std::vector<Shard> shards)
-      : seed_(seed), shards_(std::move(shards)) {}
+  ShardSet(uint64_t seed, std::vector<Shard> shards) : seed_(seed), shards_(std::move(shards)) {}
 
   size_t size() const { return shards_.size(); }
   uint64_t seed() const { return seed_; }
@@ -44,8 +43,7 @@ class ShardSet {
       const uint64_t hash = HashKey(effect.database, effect.key, seed_);
       shards_[ShardOf(hash, size())].Apply(hash, effect);
       if (effect.database != kOwnDatabase) return;
-      if (const auto flushed = FlushedBy(effect.key))
-        Flush(*flushed, effect.index);
+      if (const auto flushed = FlushedBy(effect.key)) Flush(*flushed, effect.index);
     });
   }
   // So many keys are going to be loaded into all shards; 0: nobody knows.

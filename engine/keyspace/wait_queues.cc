@@ -4,20 +4,17 @@
 
 namespace vigil::engine {
 
-WaitQueues::Ticket WaitQueues::Join(absl::Span<const KeyName> keys,
-                                    std::string_view queue, MonoTime since,
-                                    Wake wake) {
+WaitQueues::Ticket WaitQueues::Join(absl::Span<const KeyName> keys, std::string_view queue,
+                                    MonoTime since, Wake wake) {
   const Ticket ticket{since, ++numbers_};
-  const uint64_t name =
-      queue.empty() ? ticket.number : std::hash<std::string_view>()(queue);
+  const uint64_t name = queue.empty() ? ticket.number : std::hash<std::string_view>()(queue);
   Waiter& waiter = waiters_[ticket];
   waiter.wake = std::move(wake);
   // If memory runs out, the caller gets no ticket with which to leave.
   absl::Cleanup undo = [&] { Leave(ticket, [](std::string_view) {}); };
   bool is_first = false;
   for (const KeyName& each : keys) {
-    const auto& [key, id] =
-        waiter.places.emplace_back(each.name, QueueId(each.database, name));
+    const auto& [key, id] = waiter.places.emplace_back(each.name, QueueId(each.database, name));
     std::set<Ticket>& tickets = queues_[key][id];
     tickets.insert(ticket);
     is_first |= *tickets.begin() == ticket;
@@ -27,8 +24,7 @@ WaitQueues::Ticket WaitQueues::Join(absl::Span<const KeyName> keys,
   return ticket;
 }
 
-void WaitQueues::Leave(const Ticket& ticket,
-                       absl::FunctionRef<void(std::string_view)> left) {
+void WaitQueues::Leave(const Ticket& ticket, absl::FunctionRef<void(std::string_view)> left) {
   const auto waiter = waiters_.extract(ticket);
   for (const auto& [key, id] : waiter.mapped().places) {
     left(key);

@@ -41,11 +41,9 @@ class WaitQueues {
 
   // `queue`: its name; empty: a queue of its own. Whoever has waited since earlier stands
   // further ahead.
-  Ticket Join(absl::Span<const KeyName> keys, std::string_view queue,
-              MonoTime since, Wake wake);
+  Ticket Join(absl::Span<const KeyName> keys, std::string_view queue, MonoTime since, Wake wake);
   // Calls `left` with each key that was passed to Join().
-  void Leave(const Ticket& ticket,
-             absl::FunctionRef<void(std::string_view)> left);
+  void Leave(const Ticket& ticket, absl::FunctionRef<void(std::string_view)> left);
 
   void OnChange(std::string_view key) const;
   void OnAnyChange() const;
@@ -60,15 +58,12 @@ class WaitQueues {
     std::vector<std::pair<std::string, QueueId>> places;
   };
 
-  void WakeFirst(const std::set<Ticket>& queue) const {
-    waiters_.at(*queue.begin()).wake();
-  }
+  void WakeFirst(const std::set<Ticket>& queue) const { waiters_.at(*queue.begin()).wake(); }
 
   uint64_t numbers_ = 0;
   std::map<Ticket, Waiter> waiters_;
   // By key. No queue is empty.
-  std::map<std::string, std::map<QueueId, std::set<Ticket>>, std::less<>>
-      queues_;
+  std::map<std::string, std::map<QueueId, std::set<Ticket>>, std::less<>> queues_;
 };
 
 }  // namespace vigil::engine

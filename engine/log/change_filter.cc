@@ -24,18 +24,14 @@ std::optional<ChangeView> FlushOf(const RecordView& effect) {
   if (effect.type != RecordType::kSet) return std::nullopt;
   const std::optional<uint8_t> database = FlushedBy(effect.key);
   if (!database || *database == kCacheDatabase) return std::nullopt;
-  return ChangeView{.index = effect.index,
-                    .kind = ChangeKind::kFlushed,
-                    .database = *database};
+  return ChangeView{.index = effect.index, .kind = ChangeKind::kFlushed, .database = *database};
 }
 
 // nullopt when the effect changes no key of the application.
 std::optional<ChangeView> ChangeOf(const RecordView& effect) {
   if (effect.database == kOwnDatabase) return FlushOf(effect);
-  if (IsOfATree(effect) || effect.database == kCacheDatabase)
-    return std::nullopt;
-  ChangeView change{
-      .index = effect.index, .database = effect.database, .key = effect.key};
+  if (IsOfATree(effect) || effect.database == kCacheDatabase) return std::nullopt;
+  ChangeView change{.index = effect.index, .database = effect.database, .key = effect.key};
   switch (effect.type) {
     case RecordType::kElement:
       change.kind = ChangeKind::kElement;
@@ -66,15 +62,14 @@ std::optional<ChangeView> ChangeOf(const RecordView& effect) {
 
 // Takes over a new mapping, and reports each number of the application that has
 // another database now.
-void Swap(const RecordView& effect, const ChangeFilter& filter,
-          DatabaseNumbers& numbers, std::vector<ChangeView>& changes) {
+void Swap(const RecordView& effect, const ChangeFilter& filter, DatabaseNumbers& numbers,
+          std::vector<ChangeView>& changes) {
   const DatabaseNumbers before = numbers;
   numbers.Set(effect.value);
   for (int i = 0; i < kDatabasesMax; ++i) {
     const auto physical = static_cast<uint8_t>(i);
-    const ChangeView change{.index = effect.index,
-                            .kind = ChangeKind::kSwapped,
-                            .database = numbers.Logical(physical)};
+    const ChangeView change{
+        .index = effect.index, .kind = ChangeKind::kSwapped, .database = numbers.Logical(physical)};
     if (change.database != before.Logical(physical) && filter.Passes(change))
       changes.push_back(change);
   }
@@ -85,22 +80,19 @@ void Swap(const RecordView& effect, const ChangeFilter& filter,
 bool ChangeFilter::Passes(const ChangeView& change) const {
   auto wanted_as = static_cast<uint32_t>(change.kind);
   // Or a subscriber would miss writes of large values and of collections.
-  if (change.kind == ChangeKind::kPatched ||
-      change.kind == ChangeKind::kElement)
+  if (change.kind == ChangeKind::kPatched || change.kind == ChangeKind::kElement)
     wanted_as |= static_cast<uint32_t>(ChangeKind::kSet);
   if ((kinds & wanted_as) == 0) return false;
-  const bool in_database = database.has_value()
-                               ? change.database == *database
-                               : change.database != kProtectedDatabase;
+  const bool in_database =
+      database.has_value() ? change.database == *database : change.database != kProtectedDatabase;
   if (!in_database && change.kind != ChangeKind::kPublished) return false;
-  return change.kind == ChangeKind::kFlushed ||
-         change.kind == ChangeKind::kSwapped ||
+  return change.kind == ChangeKind::kFlushed || change.kind == ChangeKind::kSwapped ||
          change.key.starts_with(key_prefix);
 }
 
-absl::StatusOr<std::vector<ChangeView>> FilterChanges(
-    const LogSlice& slice, uint64_t upto, const ChangeFilter& filter,
-    DatabaseNumbers& numbers) {
+absl::StatusOr<std::vector<ChangeView>> FilterChanges(const LogSlice& slice, uint64_t upto,
+                                                      const ChangeFilter& filter,
+                                                      DatabaseNumbers& numbers) {
   std::vector<ChangeView> changes;
   std::string_view rest = slice.records;
   while (!rest.empty()) {

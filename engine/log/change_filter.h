@@ -25,11 +25,11 @@ namespace vigil::engine {
 struct ChangeView {
   uint64_t index = 0;  // of the record: the version of the changed entry
   ChangeKind kind = ChangeKind::kSet;
-  uint8_t database = 0;    // the application's number
-  std::string_view key;    // empty for kFlushed and kSwapped
-  std::string_view value;  // of kSet, kPatched, kPublished and kElement
-  WallTime expires_at;     // of kSet and kPatched; zero: never
-  uint64_t offset = 0;     // of kPatched
+  uint8_t database = 0;                 // the application's number
+  std::string_view key;                 // empty for kFlushed and kSwapped
+  std::string_view value;               // of kSet, kPatched, kPublished and kElement
+  WallTime expires_at;                  // of kSet and kPatched; zero: never
+  uint64_t offset = 0;                  // of kPatched
   ValueType type = ValueType::kString;  // of kElement
 };
 
@@ -46,9 +46,9 @@ struct ChangeFilter {
 // `upto`. `numbers` must be those at the beginning of the slice, and are
 // updated to those at its end, because records can swap databases. kDataLoss:
 // the slice does not hold valid records.
-absl::StatusOr<std::vector<ChangeView>> FilterChanges(
-    const LogSlice& slice, uint64_t upto, const ChangeFilter& filter,
-    DatabaseNumbers& numbers);
+absl::StatusOr<std::vector<ChangeView>> FilterChanges(const LogSlice& slice, uint64_t upto,
+                                                      const ChangeFilter& filter,
+                                                      DatabaseNumbers& numbers);
 
 }  // namespace vigil::engine
 

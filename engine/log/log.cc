@@ -10,9 +10,8 @@
 
 namespace vigil::engine {
 
-Log::Log(LogRing ring, size_t memory_bytes, bool memory_only,
-         bool continue_in_memory, std::shared_ptr<LargeMemory> memory,
-         bool shrinks, Shortage* shortage)
+Log::Log(LogRing ring, size_t memory_bytes, bool memory_only, bool continue_in_memory,
+         std::shared_ptr<LargeMemory> memory, bool shrinks, Shortage* shortage)
     : memory_bytes_(memory_bytes),
       memory_only_(memory_only),
       continue_in_memory_(continue_in_memory),
@@ -21,10 +20,8 @@ Log::Log(LogRing ring, size_t memory_bytes, bool memory_only,
       shortage_(shortage),
       out_of_memory_(WithReason(
           Reason::kOutOfMemory,
-          absl::InternalError(
-              "the node has failed, because its process ran out of memory. Set "
-              "max_memory, or raise the limit of the process, and open it "
-              "again"))),
+          absl::InternalError("the node has failed, because its process ran out of memory. Set "
+                              "max_memory, or raise the limit of the process, and open it again"))),
       ring_(std::move(ring)),
       marks_(ring_.last_index()) {
   ring_.AllocateFrom(memory_);
@@ -34,9 +31,7 @@ absl::Status Log::Admit(MonoTime deadline, bool adds) {
   std::optional<WaitMeter::Wait> wait;
   for (;;) {
     const uint64_t seen = persisted_signal_.Seen();
-    if (!gate_open_)
-      return failed_ && health() == out_of_memory_ ? health()
-                                                   : GateClosedError();
+    if (!gate_open_) return failed_ && health() == out_of_memory_ ? health() : GateClosedError();
     if (ending_) return absl::CancelledError("the node is being destroyed");
     if (!accepts()) return health();
     if (HasCapacity(adds)) return absl::OkStatus();
@@ -48,9 +43,7 @@ absl::Status Log::Admit(MonoTime deadline, bool adds) {
     if (!wait.has_value() && now < deadline) wait.emplace(delays_);
     // No signal moves when a shortage begins or ends.
     const MonoTime until =
-        shortage_ == nullptr
-            ? deadline
-            : std::min(deadline, now + Shortage::kPollInterval);
+        shortage_ == nullptr ? deadline : std::min(deadline, now + Shortage::kPollInterval);
     if (!persisted_signal_.WaitPast(seen, until) && until == deadline) {
       ++refused_;
       return WhyNoCapacity();
@@ -60,17 +53,14 @@ absl::Status Log::Admit(MonoTime deadline, bool adds) {
 
 absl::Status Log::WhyNoCapacity() const {
   if (const absl::Status lack = shortage(); !lack.ok())
-    return BackPressureError(
-        absl::StrCat(lack.message(), "; nothing was applied"));
+    return BackPressureError(absl::StrCat(lack.message(), "; nothing was applied"));
   if (quota_.exhausted()) {
     return BackPressureError(
-        "the disk is behind: the log has reached its limit (log_disk_bytes), "
-        "and a "
-        "checkpoint has not ended yet; nothing was applied");
+        "the disk is behind: the log has reached its limit (log_disk_bytes), and a checkpoint has "
+        "not ended yet; nothing was applied");
   }
-  return BackPressureError(
-      absl::StrCat("the disk is behind: ", unpersisted_bytes_.load(),
-                   " bytes of the log are not written yet"));
+  return BackPressureError(absl::StrCat("the disk is behind: ", unpersisted_bytes_.load(),
+                                        " bytes of the log are not written yet"));
 }
 
 void Log::AwaitQuota(absl::Duration patience) {
@@ -100,9 +90,8 @@ void Log::NotifyAll() {
 }
 
 uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
-  const size_t bytes = draft == nullptr
-                           ? ring_.Append(record)
-                           : ring_.Append(record, std::move(*draft));
+  const size_t bytes =
+      draft == nullptr ? ring_.Append(record) : ring_.Append(record, std::move(*draft));
   const uint64_t index = ring_.last_index();
   marks_.SetLast(index);
   // After that, so that a thread which reads the bytes first never gets more
@@ -111,8 +100,7 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
   if (memory_only_) {
     marks_.SetAllDurable();
   } else {
-    unpersisted_bytes_.store(unpersisted_bytes_ + bytes,
-                             std::memory_order_release);
+    unpersisted_bytes_.store(unpersisted_bytes_ + bytes, std::memory_order_release);
     quota_.Take(bytes);
   }
   return index;
@@ -128,8 +116,7 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
   return LogRing::Draft(bytes, memory_);
 }
 
-[[gnu::noinline]] uint64_t Log::AppendLarge(const RecordView& record,
-                                            uint64_t gate) {
+[[gnu::noinline]] uint64_t Log::AppendLarge(const RecordView& record, uint64_t gate) {
   LogRing::Draft draft = Draft(record.key.size() + record.value.size());
   CopyBytes(record.value, CopyBytes(record.key, draft.data()));
   return Append(record, gate, &draft);
@@ -137,21 +124,17 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
 
 [[gnu::flatten]] uint64_t Log::Append(const RecordView& record, uint64_t gate,
                                       LogRing::Draft* draft) {
-  if (draft == nullptr && LogRing::IsLarge(record))
-    return AppendLarge(record, gate);
-  std::optional<std::vector<LogRing::Keep>>
-      dropped;  // freed after the lock is released
+  if (draft == nullptr && LogRing::IsLarge(record)) return AppendLarge(record, gate);
+  std::optional<std::vector<LogRing::Keep>> dropped;  // freed after the lock is released
   FairLock lock(mu_);
   if (!gate_open_ || (gate != 0 && gate != gate_)) return 0;
   const uint64_t index = AppendLocked(record, draft);
   // Not left to the log writer: the ring would grow while the disk is busy.
-  if (ring_.bytes() > kept_bytes_)
-    dropped = ring_.Trim(droppable_index(), kept_bytes_);
+  if (ring_.bytes() > kept_bytes_) dropped = ring_.Trim(droppable_index(), kept_bytes_);
   return index;
 }
 
-uint64_t Log::AppendAndTell(const RecordView& record, uint64_t gate,
-                            std::atomic<uint64_t>& told) {
+uint64_t Log::AppendAndTell(const RecordView& record, uint64_t gate, std::atomic<uint64_t>& told) {
   FairLock lock(mu_);
   if (!gate_open_ || gate != gate_) return 0;
   return told = AppendLocked(record, nullptr);
@@ -205,8 +188,7 @@ uint64_t Log::CloseGate() {
   return last;
 }
 
-void Log::AppendPersisted(const std::vector<EncodedRecord>& records,
-                          bool durable) {
+void Log::AppendPersisted(const std::vector<EncodedRecord>& records, bool durable) {
   std::vector<LogRing::Keep> dropped;
   {
     FairLock lock(mu_);
@@ -286,8 +268,7 @@ void Log::FitTo(size_t data_bytes) {
   constexpr size_t kKeptBytesMin = 16 << 20;
   if (!shrinks_) return;
   FairLock lock(mu_);
-  kept_bytes_ =
-      std::min(memory_bytes_, std::max(2 * data_bytes, kKeptBytesMin));
+  kept_bytes_ = std::min(memory_bytes_, std::max(2 * data_bytes, kKeptBytesMin));
 }
 
 Log::Mark Log::persisted_mark() const {
@@ -324,8 +305,7 @@ void Log::Fail(const absl::Status& cause) {
     // First, so that a thread which sees failed_ sees this, too.
     storage_failed_ = true;
     if (failed_) return;
-    health_ = absl::InternalError(
-        absl::StrCat("the storage failed: ", cause.ToString()));
+    health_ = absl::InternalError(absl::StrCat("the storage failed: ", cause.ToString()));
     failed_ = true;
   }
   AnnounceFailure();
@@ -353,8 +333,7 @@ absl::Status Log::FailWith(const absl::Status& cause) {
 }
 
 absl::Status Log::AwaitPersisted(uint64_t index, const Limit& limit) {
-  const std::stop_callback wake(limit.stop,
-                                [this] { persisted_signal_.Notify(); });
+  const std::stop_callback wake(limit.stop, [this] { persisted_signal_.Notify(); });
   for (;;) {
     const uint64_t seen = persisted_signal_.Seen();
     // Under the lock, because `index` may be last_index(), which
@@ -388,8 +367,7 @@ absl::Status Log::shortage() const {
 }
 
 BackPressureStatus Log::back_pressure() const {
-  BackPressureStatus status{.backlog_bytes = unpersisted_bytes_,
-                            .refused = {.log_full = refused_}};
+  BackPressureStatus status{.backlog_bytes = unpersisted_bytes_, .refused = {.log_full = refused_}};
   delays_.waits().AddTo(status);
   return status;
 }

@@ -57,8 +57,7 @@ class Log {
   // storage has failed; what they write is then in memory only. `memory`: for
   // the chunks; may be null. `shrinks`: Shrink() and FitTo() have an effect. `shortage` is the
   // storage's, or null.
-  Log(LogRing ring, size_t memory_bytes, bool memory_only,
-      bool continue_in_memory = false,
+  Log(LogRing ring, size_t memory_bytes, bool memory_only, bool continue_in_memory = false,
       std::shared_ptr<LargeMemory> memory = nullptr, bool shrinks = false,
       Shortage* shortage = nullptr);
 
@@ -71,16 +70,13 @@ class Log {
   // is low.
   absl::Status Admit(MonoTime deadline, bool adds = true);
   // Whether Admit() is sure to return OK at once.
-  bool Admits(bool adds) const {
-    return gate_open_ && !ending_ && accepts() && HasCapacity(adds);
-  }
+  bool Admits(bool adds) const { return gate_open_ && !ending_ && accepts() && HasCapacity(adds); }
   // Makes Admit() fail from now on, also for the writers that are
   // waiting in it.
   void EndWaits();
   // Whether Admit() is sure to return without waiting.
   bool HasCapacity(bool adds = false) const {
-    return (unpersisted_bytes_ < memory_bytes_ && !quota_.exhausted() &&
-            !HeldByShortage(adds)) ||
+    return (unpersisted_bytes_ < memory_bytes_ && !quota_.exhausted() && !HeldByShortage(adds)) ||
            failed_;
   }
   // Memory for the key and value of a large record, for Append(). First drops the old
@@ -89,11 +85,9 @@ class Log {
   // Appends `record` and returns its index. Returns 0 if the gate is
   // closed, or if gate() is not `gate`; 0 matches any generation. `draft`: a
   // copy of the record's key and value, if the caller has made one.
-  uint64_t Append(const RecordView& record, uint64_t gate = 0,
-                  LogRing::Draft* draft = nullptr);
+  uint64_t Append(const RecordView& record, uint64_t gate = 0, LogRing::Draft* draft = nullptr);
   // Likewise, and stores the index in `told` before any later record gets one.
-  uint64_t AppendAndTell(const RecordView& record, uint64_t gate,
-                         std::atomic<uint64_t>& told);
+  uint64_t AppendAndTell(const RecordView& record, uint64_t gate, std::atomic<uint64_t>& told);
   // Wakes the threads that wait for new records. Call it after Append(), when
   // no shard is locked any more. `manual_flush`: but not the log writer, because the
   // caller is going to persist them. One locked instruction, unless it wakes a thread.
@@ -106,8 +100,7 @@ class Log {
   // the follower must look at appended() again.
   void ArmFollower() { follower_armed_ = true; }
   void WakeFollower() {
-    if (follower_armed_ && follower_armed_.exchange(false))
-      progress_signal_.Notify();
+    if (follower_armed_ && follower_armed_.exchange(false)) progress_signal_.Notify();
   }
   // progress() moves with persisted_index until that has reached `index`; at once
   // if it has.
@@ -228,9 +221,7 @@ class Log {
   void NotifyAll();
   void AnnounceFailure();
   // Records up to here need not stay in memory for the disk.
-  uint64_t droppable_index() const {
-    return failed_ ? last_index() : persisted_index();
-  }
+  uint64_t droppable_index() const { return failed_ ? last_index() : persisted_index(); }
   bool SetDurable(const Mark& mark);
   uint64_t AppendLarge(const RecordView& record, uint64_t gate);
   uint64_t AppendLocked(const RecordView& record, LogRing::Draft* draft)
@@ -246,8 +237,7 @@ class Log {
 
   mutable FairMutex mu_;
   LogRing ring_ ABSL_GUARDED_BY(mu_);
-  size_t kept_bytes_ ABSL_GUARDED_BY(mu_) =
-      memory_bytes_;  // of persisted records
+  size_t kept_bytes_ ABSL_GUARDED_BY(mu_) = memory_bytes_;  // of persisted records
   absl::Status health_ ABSL_GUARDED_BY(mu_);
 
   // Written under mu_, read without it.

@@ -22,9 +22,8 @@ namespace vigil::engine {
 class LogQuota {
  public:
   void Take(size_t bytes) {
-    taken_.store(
-        taken_.load(std::memory_order_relaxed) + static_cast<int64_t>(bytes),
-        std::memory_order_release);
+    taken_.store(taken_.load(std::memory_order_relaxed) + static_cast<int64_t>(bytes),
+                 std::memory_order_release);
   }
   // Call it some time after Take(), without a lock.
   void Announce() {

@@ -19,8 +19,7 @@ LogSlice LogRing::View::Slice() const {
 }
 
 LogRing::Draft::Draft(size_t capacity, std::shared_ptr<LargeMemory> memory)
-    : chunk_(std::make_shared<Chunk>(kHeadroom + capacity, std::move(memory))) {
-}
+    : chunk_(std::make_shared<Chunk>(kHeadroom + capacity, std::move(memory))) {}
 
 LogRing::Chunk& LogRing::Begin(std::shared_ptr<Chunk> chunk) {
   Chunk* const full = chunks_.empty() ? nullptr : chunks_.back().get();
@@ -60,15 +59,13 @@ size_t LogRing::Appended(Chunk& chunk, size_t offset) {
 }
 
 size_t LogRing::Append(const RecordView& record) {
-  Chunk& chunk =
-      Reserve(EncodedSizeMax(record.key.size(), record.value.size()));
+  Chunk& chunk = Reserve(EncodedSizeMax(record.key.size(), record.value.size()));
   const size_t offset = chunk.bytes.size();
   chunk.bytes.Extend(EncodeRecord(record, last_ + 1, chunk.bytes.end()));
   return Appended(chunk, offset);
 }
 
-[[gnu::noinline]] size_t LogRing::Append(const RecordView& record,
-                                         Draft draft) {
+[[gnu::noinline]] size_t LogRing::Append(const RecordView& record, Draft draft) {
   assert(!draft.empty());
   Chunk& chunk = Begin(std::move(draft.chunk_));
   chunk.bytes.Extend(EncodedSizeMax(record.key.size(), record.value.size()));
@@ -99,13 +96,11 @@ LogRing LogRing::UpTo(uint64_t last) const {
       // Copied, because this chunk may be read, or appended to.
       const size_t records = end + 1 - chunk->first;
       const size_t bytes = chunk->End(records - 1);
-      auto begin =
-          std::make_shared<Chunk>(std::max(bytes, kChunkBytes), memory_);
+      auto begin = std::make_shared<Chunk>(std::max(bytes, kChunkBytes), memory_);
       begin->first = chunk->first;
       begin->bytes.Append(chunk->bytes.view().substr(0, bytes));
-      begin->offsets.assign(
-          chunk->offsets.begin(),
-          chunk->offsets.begin() + static_cast<ptrdiff_t>(records));
+      begin->offsets.assign(chunk->offsets.begin(),
+                            chunk->offsets.begin() + static_cast<ptrdiff_t>(records));
       prefix.chunks_.push_back(std::move(begin));
     }
     prefix.bytes_ += prefix.chunks_.back()->held();
@@ -124,9 +119,9 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
   View view;
   view.first_ = from;
   view.last_ = from - 1;
-  auto it = std::upper_bound(
-      chunks_.begin(), chunks_.end(), from,
-      [](uint64_t index, const auto& chunk) { return index < chunk->first; });
+  auto it =
+      std::upper_bound(chunks_.begin(), chunks_.end(), from,
+                       [](uint64_t index, const auto& chunk) { return index < chunk->first; });
   for (--it; it != chunks_.end(); ++it) {
     const Chunk& chunk = **it;
     const size_t nth = view.last_ + 1 - chunk.first;
@@ -137,9 +132,8 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
     if (bytes_max >= chunk.bytes.size() - begin) {
       taken = chunk.offsets.size();
     } else {
-      const auto limit =
-          std::upper_bound(chunk.offsets.begin() + static_cast<ptrdiff_t>(nth),
-                           chunk.offsets.end(), begin + bytes_max);
+      const auto limit = std::upper_bound(chunk.offsets.begin() + static_cast<ptrdiff_t>(nth),
+                                          chunk.offsets.end(), begin + bytes_max);
       taken = static_cast<size_t>(limit - chunk.offsets.begin()) - 1;
       if (taken == nth && first_part) taken = nth + 1;
     }
@@ -154,14 +148,12 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
   return view;
 }
 
-[[gnu::noinline]] std::vector<LogRing::Keep> LogRing::Trim(uint64_t upto,
-                                                           size_t bytes_max,
+[[gnu::noinline]] std::vector<LogRing::Keep> LogRing::Trim(uint64_t upto, size_t bytes_max,
                                                            size_t coming) {
   std::vector<Keep> dropped;
   const size_t counted_max = bytes_max / 2 + 1;
   const auto uncounted = [&](const Chunk& chunk) {
-    return chunk.large() ? chunk.held() - std::min(chunk.held(), counted_max)
-                         : 0;
+    return chunk.large() ? chunk.held() - std::min(chunk.held(), counted_max) : 0;
   };
   const auto may_drop = [&] {
     return !chunks_.empty() && chunks_.front()->last() <= upto &&
@@ -178,8 +170,7 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
     counted -= oldest.held() - uncounted(oldest);
     assert(oldest.held() <= bytes_);
     bytes_ -= oldest.held();
-    if (trimmed_ != nullptr)
-      trimmed_->push_back(Read(oldest.first, oldest.record_bytes()).Slice());
+    if (trimmed_ != nullptr) trimmed_->push_back(Read(oldest.first, oldest.record_bytes()).Slice());
     chunks_.pop_front();
   }
   return dropped;

@@ -62,9 +62,7 @@ class LogRing {
     // With room for so many bytes of key and value, which the caller writes to data().
     Draft(size_t capacity, std::shared_ptr<LargeMemory> memory);
     bool empty() const { return chunk_ == nullptr; }
-    size_t capacity() const {
-      return empty() ? 0 : chunk_->bytes.capacity() - kHeadroom;
-    }
+    size_t capacity() const { return empty() ? 0 : chunk_->bytes.capacity() - kHeadroom; }
     char* data() { return chunk_->bytes.data() + kHeadroom; }
 
    private:
@@ -73,25 +71,19 @@ class LogRing {
     std::shared_ptr<Chunk> chunk_;
   };
   // Whether a record is worth a Draft: it gets a chunk of its own in any case.
-  static bool IsLarge(const RecordView& record) {
-    return record.value.size() >= kChunkBytes;
-  }
+  static bool IsLarge(const RecordView& record) { return record.value.size() >= kChunkBytes; }
 
   // Empty; the first record will be last_index + 1.
   explicit LogRing(uint64_t last_index) : last_(last_index) {}
 
   // Where new chunks get their memory. Null, as at first: from `new`.
-  void AllocateFrom(std::shared_ptr<LargeMemory> memory) {
-    memory_ = std::move(memory);
-  }
+  void AllocateFrom(std::shared_ptr<LargeMemory> memory) { memory_ = std::move(memory); }
 
   // Trim() appends a copy of what it removes to `trimmed`, unless that is null.
   void CopyTrimmedTo(std::vector<LogSlice>* trimmed) { trimmed_ = trimmed; }
   std::vector<LogSlice>* trimmed() const { return trimmed_; }
 
-  uint64_t first_index() const {
-    return chunks_.empty() ? last_ + 1 : chunks_.front()->first;
-  }
+  uint64_t first_index() const { return chunks_.empty() ? last_ + 1 : chunks_.front()->first; }
   uint64_t last_index() const { return last_; }
   // Memory in use: the records, their offsets, and the unused ends of full
   // chunks.
@@ -124,8 +116,7 @@ class LogRing {
   // it out, before any replica could read them.
   //
   // `coming`: trims as if a large record of this size had been appended.
-  [[nodiscard]] std::vector<Keep> Trim(uint64_t upto, size_t bytes_max,
-                                       size_t coming = 0);
+  [[nodiscard]] std::vector<Keep> Trim(uint64_t upto, size_t bytes_max, size_t coming = 0);
 
  private:
   struct Chunk {
@@ -141,9 +132,7 @@ class LogRing {
     uint64_t last() const { return first + offsets.size() - 1; }
     bool large() const { return bytes.capacity() > kChunkBytes; }
     size_t unused = 0;  // bytes at its end, once the next chunk has begun
-    size_t held() const {
-      return bytes.size() + unused + offsets.size() * sizeof(offsets[0]);
-    }
+    size_t held() const { return bytes.size() + unused + offsets.size() * sizeof(offsets[0]); }
     size_t record_bytes() const { return bytes.size() - offsets[0]; }
     size_t End(size_t nth) const {
       return nth + 1 < offsets.size() ? offsets[nth + 1] : bytes.size();

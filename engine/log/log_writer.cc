@@ -4,16 +4,14 @@
 
 namespace vigil::engine {
 
-LogWriter::LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer,
-                     bool sync_each)
+LogWriter::LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer, bool sync_each)
     : log_(log), blobs_(blobs), syncer_(syncer), sync_each_(sync_each) {
   log_.set_writer(&worker_);
   log_.RearmWriter();
 }
 
 void LogWriter::Tick() {
-  if (std::exchange(ticked_index_, log_.last_index()) > log_.persisted_index())
-    log_.PersistNow();
+  if (std::exchange(ticked_index_, log_.last_index()) > log_.persisted_index()) log_.PersistNow();
   if (worker_.Retry() || !blobs_.WriteAll().ok()) return;
   if (sync_each_) syncer_.Request(log_.persisted_index());
 }
@@ -46,8 +44,7 @@ MonoTime LogWriter::Run() {
     }
     // After a large blob the next one is probably waiting already.
     if (*written < BlobWriter::kBlobBytesMax / 2)
-      log_.persist_requested().WaitPast(requested,
-                                        clock.Mono() + kPollInterval);
+      log_.persist_requested().WaitPast(requested, clock.Mono() + kPollInterval);
   }
 }
 

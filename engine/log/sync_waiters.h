@@ -36,8 +36,7 @@ class SyncWaiters {
   Ticket TicketFor(uint64_t index) const {
     // Read the signals first: from here on the end of either sync is not
     // missed.
-    const std::array<uint64_t, 2> seen = {signals_[0].Seen(),
-                                          signals_[1].Seen()};
+    const std::array<uint64_t, 2> seen = {signals_[0].Seen(), signals_[1].Seen()};
     const uint64_t running = running_;
     Ticket ticket;
     ticket.parity = index <= running >> 1 ? running & 1 : (running & 1) ^ 1;

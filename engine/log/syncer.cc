@@ -58,15 +58,12 @@ void Syncer::Stop() {
 void Syncer::Tick() {
   if (owes_failure_mark()) worker_.Wake();
   if (!log_.healthy()) return;
-  if (const MonoTime now = SystemClock().Mono();
-      every_second_ && now >= second_) {
+  if (const MonoTime now = SystemClock().Mono(); every_second_ && now >= second_) {
     second_ = now + kEverySecond;
-    if (const uint64_t last = log_.last_index(); last > log_.durable_index())
-      Request(last);
+    if (const uint64_t last = log_.last_index(); last > log_.durable_index()) Request(last);
   }
   // The log reports a failure.
-  if (!worker_.Retry() && requested_ > log_.durable_index())
-    SyncNow().IgnoreError();
+  if (!worker_.Retry() && requested_ > log_.durable_index()) SyncNow().IgnoreError();
 }
 
 MonoTime Syncer::Run() {
@@ -75,12 +72,11 @@ MonoTime Syncer::Run() {
     // has replaced. It may have hidden a request for the present log, so sync
     // as if there was one.
     uint64_t requested = requested_;
-    const bool outdated = requested > log_.last_index() &&
-                          requested_.compare_exchange_strong(requested, 0);
+    const bool outdated =
+        requested > log_.last_index() && requested_.compare_exchange_strong(requested, 0);
     const uint64_t durable = log_.durable_index();
     const bool wanted = outdated || requested_ > durable;
-    if (!wanted || log_.last_index() <= durable || !SyncForWaiters().ok())
-      break;
+    if (!wanted || log_.last_index() <= durable || !SyncForWaiters().ok()) break;
   }
   TryFailureMark();
   return Worker::kIdle;

@@ -31,10 +31,7 @@ namespace vigil::engine {
 class Syncer {
  public:
   Syncer(Log& log, BlobWriter& blobs, Storage& storage, Fsync policy)
-      : log_(log),
-        blobs_(blobs),
-        storage_(storage),
-        every_second_(policy == Fsync::kEverySecond) {}
+      : log_(log), blobs_(blobs), storage_(storage), every_second_(policy == Fsync::kEverySecond) {}
 
   ~Syncer() { Stop(); }
 

@@ -37,9 +37,7 @@ class Watermarks {
   uint64_t durable() const { return durable_; }
   Mark persisted_mark() const { return {persisted_, data_set_}; }
 
-  void SetVisible(uint64_t index) {
-    applying_ = std::max<uint64_t>(applying_, index);
-  }
+  void SetVisible(uint64_t index) { applying_ = std::max<uint64_t>(applying_, index); }
   void SetLast(uint64_t index) {
     assert(index >= last_);
     last_.store(index, kRelease);

@@ -57,15 +57,13 @@ size_t BlockHeap::WholePages(size_t bytes) const {
 void BlockHeap::Publish() {
   const auto holes = static_cast<double>(dirty_.bytes() - dirty_.page_bytes());
   idle_bytes_.store(dirty_.page_bytes(), std::memory_order_relaxed);
-  fragmentation_.store(holes / static_cast<double>(used_bytes_ + 1),
-                       std::memory_order_relaxed);
+  fragmentation_.store(holes / static_cast<double>(used_bytes_ + 1), std::memory_order_relaxed);
 }
 
 void* BlockHeap::Allocate(size_t bytes) {
   bool was_clean = false;
   void* block = nullptr;
-  while ((block = TryAllocate(BlockBytes(bytes), was_clean)) == nullptr)
-    Grow(bytes);
+  while ((block = TryAllocate(BlockBytes(bytes), was_clean)) == nullptr) Grow(bytes);
   ASAN_UNPOISON_MEMORY_REGION(block, bytes);
   // This takes less time than the page faults that the caller is about to get.
   for (size_t returned = 0; was_clean && returned < bytes && over_idle_max();)
@@ -77,8 +75,7 @@ void* BlockHeap::TryAllocate(size_t bytes, bool& was_clean) {
   MutexLock lock(mu_);
   Extent block = dirty_.Take(bytes, bytes);
   if (block.empty()) {
-    const Extent run =
-        clean_.Take(bytes, WholePages(std::max(bytes, kRunBytes)));
+    const Extent run = clean_.Take(bytes, WholePages(std::max(bytes, kRunBytes)));
     if (run.empty()) return nullptr;
     // It coalesces with what the last run has left, so blocks lie end to end.
     dirty_.Add(run);
@@ -145,8 +142,8 @@ void BlockHeap::ReturnIdle(size_t bytes_kept) {
 bool BlockHeap::SparseAt(const void* inner, size_t bytes) const {
   const Extent block = ExtentAt(inner, bytes);
   MutexLock lock(mu_);
-  return dirty_.BytesOverlapping({block.begin - kHeaderBytesMax,
-                                  block.end + kHeaderBytesMax}) > bytes / 8;
+  return dirty_.BytesOverlapping({block.begin - kHeaderBytesMax, block.end + kHeaderBytesMax}) >
+         bytes / 8;
 }
 
 size_t BlockHeap::dirty_bytes() const {

@@ -22,9 +22,8 @@ class Buffer {
   Buffer(size_t capacity, std::shared_ptr<LargeMemory> memory)
       : memory_(std::move(memory)),
         capacity_(capacity),
-        data_(static_cast<char*>(memory_ != nullptr
-                                     ? memory_->Allocate(capacity)
-                                     : ::operator new(capacity))) {}
+        data_(static_cast<char*>(memory_ != nullptr ? memory_->Allocate(capacity)
+                                                    : ::operator new(capacity))) {}
   ~Buffer() {
     if (memory_ != nullptr) {
       memory_->Free(data_, capacity_);

@@ -39,8 +39,7 @@ void FreeExtents::Add(Extent extent) {
   Extent before{extent.begin, extent.begin};
   Extent after{extent.end, extent.end};
   const auto next = ends_.lower_bound(extent.end);
-  if (next != ends_.end() && next->first == extent.end)
-    after.end = next->second;
+  if (next != ends_.end() && next->first == extent.end) after.end = next->second;
   if (next != ends_.begin() && std::prev(next)->second == extent.begin)
     before.begin = std::prev(next)->first;
   Erase(before);

@@ -51,12 +51,10 @@ class FreeExtents {
 
   const uintptr_t page_mask_;
   // So that taking and adding an extent does not call malloc.
-  std::pmr::unsynchronized_pool_resource nodes_{
-      std::pmr::new_delete_resource()};
+  std::pmr::unsynchronized_pool_resource nodes_{std::pmr::new_delete_resource()};
   std::pmr::map<uintptr_t, uintptr_t> ends_{&nodes_};             // by begin
   std::pmr::set<std::pair<size_t, uintptr_t>> by_size_{&nodes_};  // size, begin
-  std::pmr::set<uintptr_t> with_pages_{
-      &nodes_};  // begins of those with a whole page
+  std::pmr::set<uintptr_t> with_pages_{&nodes_};  // begins of those with a whole page
   size_t bytes_ = 0;
   size_t page_bytes_ = 0;
 };

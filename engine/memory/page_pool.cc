@@ -87,8 +87,7 @@ void PagePool::BeginLoading() {
 void PagePool::EndLoading() {
   MutexLock lock(mu_);
   loading_ = false;
-  for (const Chunk& region : regions_)
-    madvise(region.begin, region.bytes(), MADV_NOHUGEPAGE);
+  for (const Chunk& region : regions_) madvise(region.begin, region.bytes(), MADV_NOHUGEPAGE);
 }
 
 size_t PagePool::AheadMax() const {
@@ -101,8 +100,7 @@ size_t PagePool::AheadMax() const {
 }
 
 bool PagePool::Low() const {
-  return ready_.size() < AheadMax() &&
-         static_cast<size_t>(back_ - front_) >= kHugePage;
+  return ready_.size() < AheadMax() && static_cast<size_t>(back_ - front_) >= kHugePage;
 }
 
 void PagePool::Prepare() {
@@ -177,9 +175,7 @@ void PagePool::Give(void* page) {
   if (many) wakeup_.Notify();
 }
 
-size_t PagePool::IdleMax() const {
-  return kIdlePagesMin + used_ / kUsedPerIdle;
-}
+size_t PagePool::IdleMax() const { return kIdlePagesMin + used_ / kUsedPerIdle; }
 
 void PagePool::ReturnIdle() {
   for (;;) {
@@ -190,13 +186,11 @@ void PagePool::ReturnIdle() {
       if (ready_.size() > AheadMax() && !cold_.empty()) {
         const Chunk chunk = ready_.back();
         ready_.pop_back();
-        for (char* at = chunk.begin; at < chunk.end; at += kPageBytes)
-          idle_.push_back(at);
+        for (char* at = chunk.begin; at < chunk.end; at += kPageBytes) idle_.push_back(at);
       }
       const size_t surplus = idle_.size() - std::min(idle_.size(), IdleMax());
       if (surplus == 0) return;
-      const auto end = idle_.begin() + static_cast<ptrdiff_t>(
-                                           std::min(surplus, kReturnedAtOnce));
+      const auto end = idle_.begin() + static_cast<ptrdiff_t>(std::min(surplus, kReturnedAtOnce));
       pages.assign(idle_.begin(), end);
       idle_.erase(idle_.begin(), end);
     }

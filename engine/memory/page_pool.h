@@ -94,9 +94,8 @@ class PagePool final : public PageSource {
   std::deque<Chunk> ready_ ABSL_GUARDED_BY(mu_);  // prepared, none taken yet
   Chunk present_ ABSL_GUARDED_BY(mu_);            // pages are taken from here
   std::deque<void*> idle_ ABSL_GUARDED_BY(mu_);   // given back, memory kept
-  std::deque<void*> cold_
-      ABSL_GUARDED_BY(mu_);               // given back to the system, too
-  size_t used_ ABSL_GUARDED_BY(mu_) = 0;  // pages
+  std::deque<void*> cold_ ABSL_GUARDED_BY(mu_);   // given back to the system, too
+  size_t used_ ABSL_GUARDED_BY(mu_) = 0;          // pages
   Signal wakeup_;
 };
 

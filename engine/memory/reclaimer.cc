@@ -97,13 +97,11 @@ absl::Status Reclaimer::AwaitCapacity(MonoTime deadline) {
   for (;;) {
     const uint64_t seen = drained_.Seen();
     if (HasCapacity()) return absl::OkStatus();
-    if (!wait.has_value() && SystemClock().Mono() < deadline)
-      wait.emplace(delays_);
+    if (!wait.has_value() && SystemClock().Mono() < deadline) wait.emplace(delays_);
     if (drained_.WaitPast(seen, deadline)) continue;
     ++refused_;
     return BackPressureError(
-        absl::StrCat(waiting_bytes_.load(),
-                     " bytes of deleted values are still to be freed"));
+        absl::StrCat(waiting_bytes_.load(), " bytes of deleted values are still to be freed"));
   }
 }
 

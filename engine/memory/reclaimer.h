@@ -72,8 +72,7 @@ class Reclaimer final : public LargeMemory {
   // Pages of collections move from size to size as they grow, and the heap takes 3,000
   // instructions for that. So the last block of each of their sizes is kept. Null: not such a size.
   std::atomic<void*>* SpareOf(size_t bytes) {
-    return bytes % 64 == 0 && bytes / 64 < spares_.size() ? &spares_[bytes / 64]
-                                                          : nullptr;
+    return bytes % 64 == 0 && bytes / 64 < spares_.size() ? &spares_[bytes / 64] : nullptr;
   }
   // `values` with `bytes` were given.
   void RequestDrain(uint64_t values, size_t bytes);

@@ -69,12 +69,10 @@ SlabPages::Page* SlabPages::NewPage(size_t size_class, size_t slot_bytes) {
   page->size_class = static_cast<uint16_t>(size_class);
   page->slot_bytes = static_cast<uint16_t>(slot_bytes);
   page->live = 0;
-  page->capacity =
-      static_cast<uint16_t>((PageSource::kPageBytes - kHeadBytes) / slot_bytes);
+  page->capacity = static_cast<uint16_t>((PageSource::kPageBytes - kHeadBytes) / slot_bytes);
   page->fresh = 0;
   page->free_slot = 0;
-  ASAN_POISON_MEMORY_REGION(page->At(kHeadBytes),
-                            PageSource::kPageBytes - kHeadBytes);
+  ASAN_POISON_MEMORY_REGION(page->At(kHeadBytes), PageSource::kPageBytes - kHeadBytes);
   ++pages_;
   Link(page, partial_[size_class]);
   return page;
@@ -100,9 +98,7 @@ void* SlabPages::Allocate(size_t size_class, size_t slot_bytes) {
   return slot;
 }
 
-size_t SlabPages::SlotBytesAt(const void* slot) {
-  return PageOf(slot)->slot_bytes;
-}
+size_t SlabPages::SlotBytesAt(const void* slot) { return PageOf(slot)->slot_bytes; }
 
 void SlabPages::Free(void* slot) {
   Page* const page = PageOf(slot);
@@ -114,13 +110,11 @@ void SlabPages::Free(void* slot) {
   }
   std::memcpy(slot, &page->free_slot, sizeof page->free_slot);
   ASAN_POISON_MEMORY_REGION(slot, slot_bytes);
-  page->free_slot =
-      static_cast<uint32_t>(static_cast<char*>(slot) - page->At(0));
+  page->free_slot = static_cast<uint32_t>(static_cast<char*>(slot) - page->At(0));
   // The last page of a class with a free slot is kept until the next
   // OrderPages(). Otherwise a key that is set and deleted in turn would take a
   // page and give it back each time.
-  if (--page->live == 0 &&
-      (page->next != nullptr || page->previous != nullptr)) {
+  if (--page->live == 0 && (page->next != nullptr || page->previous != nullptr)) {
     Unlink(page);
     GiveBack(page);
   }
@@ -153,8 +147,7 @@ void SlabPages::OrderPages() {
 bool SlabPages::SparseAt(const void* slot, unsigned percent) const {
   const Page* const page = PageOf(slot);
   const Page* const first = partial_[page->size_class];
-  return page->live * 100u < page->capacity * percent && page != first &&
-         first != nullptr;
+  return page->live * 100u < page->capacity * percent && page != first && first != nullptr;
 }
 
 }  // namespace vigil::engine

@@ -82,8 +82,7 @@ class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // partial pages
  public:
   static constexpr size_t kBytesMax = Sizes::kBytesMax;
 
-  explicit Slab(PageSource& pool)
-      : Lists{}, SlabPages(pool, Lists::data(), Sizes::kClasses) {}
+  explicit Slab(PageSource& pool) : Lists{}, SlabPages(pool, Lists::data(), Sizes::kClasses) {}
   Slab(Slab&& other) noexcept : Lists(other), SlabPages(other, Lists::data()) {
     static_cast<Lists&>(other).fill(nullptr);
   }
@@ -91,9 +90,7 @@ class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // partial pages
 
   // The size of the best slot for an object of `bytes`.
   // REQUIRES: 0 < bytes <= kBytesMax.
-  static size_t SlotBytes(size_t bytes) {
-    return Sizes::BytesOf(Sizes::ClassOf(bytes));
-  }
+  static size_t SlotBytes(size_t bytes) { return Sizes::BytesOf(Sizes::ClassOf(bytes)); }
   // Objects of many sizes would take a page for each size, most of it empty. So
   // an object rather takes a free slot that is up to a sixteenth too large than
   // a new page. Not in a large slab: there the pages fill, and the larger slots
@@ -110,8 +107,7 @@ class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // partial pages
     for (size_t i = best; i < Sizes::kClasses; ++i) {
       const size_t slot_bytes = Sizes::BytesOf(i);
       if (i > best && (!small || slot_bytes > bytes + bytes / 16)) break;
-      if (Lists::operator[](i) != nullptr)
-        return SlabPages::Allocate(i, slot_bytes);
+      if (Lists::operator[](i) != nullptr) return SlabPages::Allocate(i, slot_bytes);
     }
     return nullptr;
   }

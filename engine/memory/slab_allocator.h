@@ -35,9 +35,8 @@ class SlabAllocator {
 
   T* allocate(size_t count) {
     const size_t bytes = count * sizeof(T);
-    return static_cast<T*>(bytes == DequeBlockSizes::kBytesMax
-                               ? blocks_->Allocate(bytes)
-                               : ::operator new(bytes));
+    return static_cast<T*>(bytes == DequeBlockSizes::kBytesMax ? blocks_->Allocate(bytes)
+                                                               : ::operator new(bytes));
   }
   void deallocate(T* memory, size_t count) {
     const size_t bytes = count * sizeof(T);

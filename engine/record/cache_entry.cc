@@ -16,8 +16,7 @@ std::optional<std::string_view> CacheEntry::DecodeHeader(const KeyState& cell) {
   if (bytes.size() < kCacheHeaderBytes) return std::nullopt;
   kind = static_cast<Kind>(bytes[0]);
   const size_t end = kCacheHeaderBytes + 8 * static_cast<uint8_t>(bytes[1]);
-  if (kind < Kind::kValue || kind > Kind::kTombstone || bytes.size() < end)
-    return std::nullopt;
+  if (kind < Kind::kValue || kind > Kind::kTombstone || bytes.size() < end) return std::nullopt;
   position = LoadLittleEndian<8>(bytes.data() + 2);
   if (position == kOwnIndex) position = cell.version;
   fresh_until = {static_cast<int64_t>(LoadLittleEndian<8>(bytes.data() + 10))};

@@ -31,9 +31,8 @@ struct CacheEntry {
   // The numbers are stored.
   enum class Kind : uint8_t {
     kValue = 1,
-    kNotFound = 2,  // `value` is the message of the loader's error
-    kTombstone =
-        3,  // it is never served, and only takes the place of a stale value
+    kNotFound = 2,   // `value` is the message of the loader's error
+    kTombstone = 3,  // it is never served, and only takes the place of a stale value
   };
   static constexpr WallTime kNever{INT64_MAX};
 
@@ -43,15 +42,13 @@ struct CacheEntry {
   std::string Encode() const;
   size_t encoded_bytes() const;
   // As a cell has it: zero means never.
-  WallTime cell_expiry() const {
-    return expires_at == kNever ? WallTime{} : expires_at;
-  }
+  WallTime cell_expiry() const { return expires_at == kNever ? WallTime{} : expires_at; }
 
   Kind kind = Kind::kValue;
   // The log index that was noted before the load began. A later mark invalidates the entry.
   uint64_t position = 0;
   WallTime fresh_until;
-  WallTime expires_at;  // the end of the time in which it may be served stale
+  WallTime expires_at;         // the end of the time in which it may be served stale
   std::vector<uint64_t> tags;  // their MarkId::hash; at most 255
   std::string value;
 };

@@ -43,8 +43,7 @@ uint64_t VisitBucket(const KeyState& bucket, Visit visit) {
 
 }  // namespace
 
-std::string CacheKeyOf(std::string_view cache, CacheScope scope,
-                       std::string_view rest) {
+std::string CacheKeyOf(std::string_view cache, CacheScope scope, std::string_view rest) {
   std::string key;
   key.reserve(cache.size() + 1 + rest.size());
   key.append(cache).append(1, static_cast<char>(scope)).append(rest);
@@ -60,9 +59,8 @@ std::string_view CacheNameIn(std::string_view key) {
 
 MarkId MarkId::Of(std::string_view key) {
   const size_t at = CacheNameIn(key).size();
-  return {
-      at < key.size() ? static_cast<CacheScope>(key[at]) : CacheScope::kEntry,
-      HashKey(kCacheDatabase, key, /*seed=*/0)};
+  return {at < key.size() ? static_cast<CacheScope>(key[at]) : CacheScope::kEntry,
+          HashKey(kCacheDatabase, key, /*seed=*/0)};
 }
 
 BucketKey::BucketKey(const MarkId& mark) {

@@ -30,8 +30,7 @@ namespace vigil::engine {
 // characters. Only entries and claims have cells.
 enum class CacheScope : char { kEntry = 0, kTag = 1, kCache = 2, kClaim = 3 };
 
-std::string CacheKeyOf(std::string_view cache, CacheScope scope,
-                       std::string_view rest = {});
+std::string CacheKeyOf(std::string_view cache, CacheScope scope, std::string_view rest = {});
 // Returns the front of `key`, up to its scope.
 std::string_view CacheNameIn(std::string_view key);
 
@@ -58,8 +57,7 @@ class BucketKey {
 inline constexpr std::string_view kMarkPrefix = "mark/";
 // Whether `own_key` is a bucket with the marks of tags or of whole caches.
 inline bool IsBucketOfManyEntries(std::string_view own_key) {
-  return own_key.starts_with(kMarkPrefix) &&
-         own_key.size() > kMarkPrefix.size() &&
+  return own_key.starts_with(kMarkPrefix) && own_key.size() > kMarkPrefix.size() &&
          own_key[kMarkPrefix.size()] != static_cast<char>(CacheScope::kEntry);
 }
 // Of the table for CacheScope::kCache. A mark's bucket is its hash modulo this.

@@ -58,12 +58,8 @@ inline bool IsEvictable(uint8_t physical) {
 // The pages of a database's collections (record/head.h) are in a hidden one, which is
 // flushed with it.
 inline constexpr uint8_t kPageDatabaseBit = 128;
-inline uint8_t PageDatabaseOf(uint8_t physical) {
-  return physical | kPageDatabaseBit;
-}
-inline uint8_t HeadDatabaseOf(uint8_t pages) {
-  return pages ^ kPageDatabaseBit;
-}
+inline uint8_t PageDatabaseOf(uint8_t physical) { return physical | kPageDatabaseBit; }
+inline uint8_t HeadDatabaseOf(uint8_t pages) { return pages ^ kPageDatabaseBit; }
 // Whether its cells are not keys of the application.
 inline bool IsHidden(uint8_t physical) { return physical >= kCacheDatabase; }
 inline bool IsPageDatabase(uint8_t physical) {
@@ -76,20 +72,14 @@ inline constexpr std::string_view kMapKey = "map";
 inline constexpr std::string_view kFlushPrefix = "flush/";
 
 // Whether the data are a copy of another system's. See vigil::ExternalReplicaState.
-enum class ExternalReplicaPhase : uint8_t {
-  kOff = 0,
-  kLoading = 1,
-  kFollowing = 2
-};
+enum class ExternalReplicaPhase : uint8_t { kOff = 0, kLoading = 1, kFollowing = 2 };
 inline constexpr std::string_view kExternalReplicaKey = "mirror";
 // Apart from the phase, because it changes with every record, and so must be cheap to
 // apply and to rewind.
-inline constexpr std::string_view kExternalReplicaPositionKey =
-    "mirror/position";
+inline constexpr std::string_view kExternalReplicaPositionKey = "mirror/position";
 
 inline ExternalReplicaPhase ExternalReplicaPhaseOf(std::string_view value) {
-  return value.empty() ? ExternalReplicaPhase::kOff
-                       : static_cast<ExternalReplicaPhase>(value[0]);
+  return value.empty() ? ExternalReplicaPhase::kOff : static_cast<ExternalReplicaPhase>(value[0]);
 }
 
 inline std::string FlushKey(uint8_t physical) {
@@ -98,8 +88,7 @@ inline std::string FlushKey(uint8_t physical) {
 
 // The physical database that a key of kOwnDatabase flushes, if any.
 inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
-  if (own_key.size() != kFlushPrefix.size() + 1 ||
-      !own_key.starts_with(kFlushPrefix))
+  if (own_key.size() != kFlushPrefix.size() + 1 || !own_key.starts_with(kFlushPrefix))
     return std::nullopt;
   const auto physical = static_cast<uint8_t>(own_key.back());
   // Other databases, above all the engine's own, are never flushed.
@@ -110,8 +99,7 @@ inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
 // Whether a key of kOwnDatabase concerns whole databases, so that it is no
 // dedup entry.
 inline bool ConcernsDatabases(std::string_view own_key) {
-  return own_key == kMapKey || own_key == kExternalReplicaKey ||
-         FlushedBy(own_key).has_value();
+  return own_key == kMapKey || own_key == kExternalReplicaKey || FlushedBy(own_key).has_value();
 }
 
 // Maps physical databases back to the application's numbers.
@@ -122,8 +110,7 @@ class DatabaseNumbers {
   explicit DatabaseNumbers(std::string_view map = {}) { Set(map); }
 
   void Set(std::string_view map) {
-    for (size_t i = 0; i < logical_.size(); ++i)
-      logical_[i] = static_cast<uint8_t>(i);
+    for (size_t i = 0; i < logical_.size(); ++i) logical_[i] = static_cast<uint8_t>(i);
     for (size_t i = 0; i < map.size() && i < kDatabasesMax; ++i)
       logical_[static_cast<uint8_t>(map[i])] = static_cast<uint8_t>(i);
   }

@@ -12,9 +12,7 @@ namespace {
 // More would only slow a scan down.
 constexpr size_t kPrefixesMax = 64;
 
-uint64_t HashBytes(std::string_view bytes, uint64_t seed) {
-  return HashKey(0, bytes, seed);
-}
+uint64_t HashBytes(std::string_view bytes, uint64_t seed) { return HashKey(0, bytes, seed); }
 
 template <typename T>
 std::string Encode(const T& value) {
@@ -45,28 +43,21 @@ uint64_t PositionOf(const RecordView& entry) {
   const auto of_collection = [](std::string_view page, uint8_t database) {
     return HashBytes(page.substr(0, kCollectionIdBytes), database);
   };
-  if (IsPageDatabase(entry.database))
-    return of_collection(entry.key, entry.database);
-  const uint64_t id =
-      entry.value_type == ValueType::kString ? 0 : Head::DecodeId(entry.value);
-  return id == 0
-             ? HashBytes(entry.key, entry.database)
-             : of_collection(PageKey(id, 0), PageDatabaseOf(entry.database));
+  if (IsPageDatabase(entry.database)) return of_collection(entry.key, entry.database);
+  const uint64_t id = entry.value_type == ValueType::kString ? 0 : Head::DecodeId(entry.value);
+  return id == 0 ? HashBytes(entry.key, entry.database)
+                 : of_collection(PageKey(id, 0), PageDatabaseOf(entry.database));
 }
 
 uint64_t DigestOf(const RecordView& entry) {
-  const uint64_t fields[] = {entry.index,
-                             static_cast<uint64_t>(entry.expires_at.ms),
+  const uint64_t fields[] = {entry.index, static_cast<uint64_t>(entry.expires_at.ms),
                              static_cast<uint64_t>(entry.value_type),
                              HashBytes(entry.key, entry.database)};
-  return HashBytes(
-      entry.value,
-      HashBytes({reinterpret_cast<const char*>(fields), sizeof fields}, 0));
+  return HashBytes(entry.value,
+                   HashBytes({reinterpret_cast<const char*>(fields), sizeof fields}, 0));
 }
 
-std::string EncodeDigestRequest(const DigestRequest& request) {
-  return Encode(request);
-}
+std::string EncodeDigestRequest(const DigestRequest& request) { return Encode(request); }
 
 DigestRequest DecodeDigestRequest(std::string_view bytes) {
   internal::TupleReader reader(bytes);

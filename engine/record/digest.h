@@ -67,9 +67,7 @@ struct Digest {
   static constexpr size_t kKeyBytesMax = 128;
 
   struct Bucket {
-    static auto Members(auto& s) {
-      return std::tie(s.prefix, s.sum, s.keys, s.database, s.key);
-    }
+    static auto Members(auto& s) { return std::tie(s.prefix, s.sum, s.keys, s.database, s.key); }
     uint64_t prefix = 0;
     uint64_t sum = 0;
     uint64_t keys = 0;  // of the application

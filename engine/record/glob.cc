@@ -75,8 +75,7 @@ bool Glob::Matches(std::string_view text) {
   states_[0] = BitOf(0);
   for (const char c : text) {
     if ((states_[last] & starred_[last] & BitOf(atoms_)) != 0) return true;
-    const uint64_t* const advancing =
-        &advancing_[static_cast<unsigned char>(c) * words_];
+    const uint64_t* const advancing = &advancing_[static_cast<unsigned char>(c) * words_];
     uint64_t carry = 0;
     uint64_t any = 0;
     for (size_t i = 0; i <= last; ++i) {

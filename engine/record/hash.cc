@@ -13,8 +13,7 @@ uint64_t HashKey(uint8_t database, std::string_view key, uint64_t seed) {
   if (!IsPageDatabase(database) || key.size() < kCollectionIdBytes) return hash;
   constexpr uint64_t kShardBits = ~uint64_t{0} << 48;
   return (hash & ~kShardBits) |
-         (XXH3_64bits_withSeed(key.data(), kCollectionIdBytes, seed) &
-          kShardBits);
+         (XXH3_64bits_withSeed(key.data(), kCollectionIdBytes, seed) & kShardBits);
 }
 
 }  // namespace vigil::engine

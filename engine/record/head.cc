@@ -7,9 +7,7 @@ namespace vigil::engine {
 [[gnu::flatten]] Head Head::Decode(std::string_view bytes) {
   TupleReader in(bytes);
   const uint64_t id = in.Unsigned();
-  const auto root = [&] {
-    return Root{in.Unsigned(), in.Unsigned(), in.String()};
-  };
+  const auto root = [&] { return Root{in.Unsigned(), in.Unsigned(), in.String()}; };
   Head head{id,
             id == 0 ? kFirstPage : in.Unsigned(),
             id == 0 ? 0 : in.Unsigned(),
@@ -20,8 +18,7 @@ namespace vigil::engine {
   if (!in.done()) {
     // The second root is stored only if its tree has elements.
     const Root& second = head.roots[1] = root();
-    head.known =
-        second.count != 0 && (second.page != 0 || !second.leaf.empty());
+    head.known = second.count != 0 && (second.page != 0 || !second.leaf.empty());
   }
   head.known &= in.read_all();
   return head;
@@ -32,8 +29,7 @@ namespace vigil::engine {
   out.Add(id);
   if (id != 0) out.Add(next_page, page_bytes, due.ms);
   out.Add(salt, metadata, roots[0].count, roots[0].page, roots[0].leaf);
-  if (roots[1].count != 0)
-    out.Add(roots[1].count, roots[1].page, roots[1].leaf);
+  if (roots[1].count != 0) out.Add(roots[1].count, roots[1].page, roots[1].leaf);
 }
 
 std::string Head::Orphan() const {

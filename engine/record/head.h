@@ -41,9 +41,7 @@ struct Head {
 
   // Never fails: see `known`.
   static Head Decode(std::string_view bytes);
-  static uint64_t DecodeId(std::string_view bytes) {
-    return TupleReader(bytes).Unsigned();
-  }
+  static uint64_t DecodeId(std::string_view bytes) { return TupleReader(bytes).Unsigned(); }
   void EncodeTo(ByteBuffer& bytes) const;
   // The value of the orphan that this head leaves.
   std::string Orphan() const;
@@ -63,8 +61,7 @@ struct Head {
 class PageKey {
  public:
   PageKey(uint64_t id, uint64_t number)
-      : size_(static_cast<size_t>(
-            StoreVarint(number, bytes_ + kCollectionIdBytes) - bytes_)) {
+      : size_(static_cast<size_t>(StoreVarint(number, bytes_ + kCollectionIdBytes) - bytes_)) {
     StoreLittleEndian<kCollectionIdBytes>(id, bytes_);
   }
   operator std::string_view() const { return {bytes_, size_}; }  // NOLINT

@@ -83,9 +83,7 @@ class LeafReader {
     uint64_t skipped = 0;
     for (; at_ + kKeyBytesMax + 1 < leaf_.size(); ++skipped) {
       const size_t tag = Byte(at_);
-      if ((tag & 0x82) != 0 ||
-          !skips(std::string_view(&leaf_[at_ + 1], tag / 4)))
-        break;
+      if ((tag & 0x82) != 0 || !skips(std::string_view(&leaf_[at_ + 1], tag / 4))) break;
       size_t end = at_ + 1 + tag / 4;
       if (tag % 4 == LeafEntry::kKey) {
         if ((Byte(end) & 0x83) != LeafEntry::kValue) break;
@@ -107,8 +105,7 @@ class LeafReader {
       return 0;
     if (Byte(at_) < 0x80) [[likely]]
       return Byte(at_++);
-    const auto [tag, bytes] =
-        internal::LoadLongVarint({&leaf_[at_], leaf_.size() - at_});
+    const auto [tag, bytes] = internal::LoadLongVarint({&leaf_[at_], leaf_.size() - at_});
     at_ = bytes == 0 ? leaf_.size() : at_ + bytes;
     return tag;
   }
@@ -141,17 +138,12 @@ class InnerPage {
 
   size_t size() const { return size_; }
   // These REQUIRE: i < size().
-  uint64_t page(size_t i) const {
-    return LoadLittleEndian<8>(&bytes_[Slot(i)]);
-  }
-  uint64_t count(size_t i) const {
-    return LoadLittleEndian<kCountBytes>(&bytes_[CountOffset(i)]);
-  }
+  uint64_t page(size_t i) const { return LoadLittleEndian<8>(&bytes_[Slot(i)]); }
+  uint64_t count(size_t i) const { return LoadLittleEndian<kCountBytes>(&bytes_[CountOffset(i)]); }
   std::string_view separator(size_t i) const {
     if (i == 0) return {};
     const size_t begin = SeparatorEnd(i - 1), end = SeparatorEnd(i);
-    return bytes_.substr(std::min(Slot(size_) + begin, bytes_.size()),
-                         end - begin);
+    return bytes_.substr(std::min(Slot(size_) + begin, bytes_.size()), end - begin);
   }
 
   static constexpr size_t kCountBytes = 4;
@@ -162,17 +154,14 @@ class InnerPage {
 
  private:
   static constexpr size_t Slot(size_t i) { return 3 + 16 * i; }
-  size_t SeparatorEnd(size_t i) const {
-    return LoadLittleEndian<4>(&bytes_[Slot(i) + 12]);
-  }
+  size_t SeparatorEnd(size_t i) const { return LoadLittleEndian<4>(&bytes_[Slot(i) + 12]); }
 
   std::string_view bytes_;
   size_t size_ = 0;
 };
 
 // The pages to which a page of any kind refers.
-void ForEachChild(std::string_view page,
-                  absl::FunctionRef<void(uint64_t)> visit);
+void ForEachChild(std::string_view page, absl::FunctionRef<void(uint64_t)> visit);
 
 }  // namespace vigil::engine
 

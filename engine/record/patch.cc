@@ -14,17 +14,14 @@ constexpr size_t kPatchedBytesMax = kRecordBytesMax / 2;
 
 // A difference ends where so many bytes are equal. Compilers compare them without a call.
 constexpr size_t kCompared = 16;
-bool SameBlock(const char* a, const char* b) {
-  return std::memcmp(a, b, kCompared) == 0;
-}
+bool SameBlock(const char* a, const char* b) { return std::memcmp(a, b, kCompared) == 0; }
 
 // How many of `size` bytes are equal: from the front, or back from the end.
 size_t CommonPrefix(const char* a, const char* b, size_t size) {
   size_t i = 0;
   while (i + kCompared <= size && SameBlock(a + i, b + i)) i += kCompared;
   for (; i + 8 <= size; i += 8) {
-    if (const uint64_t bits =
-            LoadLittleEndian<8>(a + i) ^ LoadLittleEndian<8>(b + i))
+    if (const uint64_t bits = LoadLittleEndian<8>(a + i) ^ LoadLittleEndian<8>(b + i))
       return i + static_cast<size_t>(std::countr_zero(bits)) / 8;
   }
   while (i < size && a[i] == b[i]) ++i;
@@ -32,11 +29,9 @@ size_t CommonPrefix(const char* a, const char* b, size_t size) {
 }
 size_t CommonSuffix(const char* a, const char* b, size_t size) {
   size_t i = size;
-  while (i >= kCompared && SameBlock(a + i - kCompared, b + i - kCompared))
-    i -= kCompared;
+  while (i >= kCompared && SameBlock(a + i - kCompared, b + i - kCompared)) i -= kCompared;
   for (; i >= 8; i -= 8) {
-    if (const uint64_t bits =
-            LoadLittleEndian<8>(a + i - 8) ^ LoadLittleEndian<8>(b + i - 8))
+    if (const uint64_t bits = LoadLittleEndian<8>(a + i - 8) ^ LoadLittleEndian<8>(b + i - 8))
       return size - i + static_cast<size_t>(std::countl_zero(bits)) / 8;
   }
   while (i > 0 && a[i - 1] == b[i - 1]) --i;
@@ -45,12 +40,11 @@ size_t CommonSuffix(const char* a, const char* b, size_t size) {
 
 }  // namespace
 
-[[gnu::flatten]] void Patch::ForEachDifference(std::string_view from,
-                                               std::string_view to,
+[[gnu::flatten]] void Patch::ForEachDifference(std::string_view from, std::string_view to,
                                                Visitor visit) {
   const size_t shorter = std::min(from.size(), to.size());
-  const size_t suffix = CommonSuffix(from.data() + from.size() - shorter,
-                                     to.data() + to.size() - shorter, shorter);
+  const size_t suffix =
+      CommonSuffix(from.data() + from.size() - shorter, to.data() + to.size() - shorter, shorter);
   from.remove_suffix(suffix);
   to.remove_suffix(suffix);
   const size_t both = shorter - suffix;
@@ -58,8 +52,7 @@ size_t CommonSuffix(const char* a, const char* b, size_t size) {
   for (;;) {
     at += CommonPrefix(from.data() + at, to.data() + at, both - at);
     size_t end = at;
-    while (end + kCompared <= both && !SameBlock(&from[end], &to[end]))
-      end += kCompared / 4;
+    while (end + kCompared <= both && !SameBlock(&from[end], &to[end])) end += kCompared / 4;
     if (end + kCompared > both) break;
     visit({at, to.substr(at, end - at)});
     at = end;

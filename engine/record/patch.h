@@ -50,9 +50,7 @@ class Patch {
       size -= std::min<size_t>(size, offset);
       return size - std::min<size_t>(size, removed.value_or(bytes.size()));
     }
-    size_t SizeAfter(size_t size) const {
-      return offset + bytes.size() + BytesBehind(size);
-    }
+    size_t SizeAfter(size_t size) const { return offset + bytes.size() + BytesBehind(size); }
     template <typename Bytes>
     void ApplyTo(Bytes& value) const {
       if (offset > value.size()) value.resize(offset);
@@ -69,15 +67,12 @@ class Patch {
   // The edits that turn `from` into `to`: at least one, which may be empty. They are short
   // if some numbers have changed in place, and behind them something was inserted or removed.
   // `visit` may make each in `from`.
-  static void ForEachDifference(std::string_view from, std::string_view to,
-                                Visitor visit);
+  static void ForEachDifference(std::string_view from, std::string_view to, Visitor visit);
   // False also if it would make a value that no record can hold.
   static bool IsValid(std::string_view encoded);
 
   // REQUIRES: IsValid(encoded).
-  explicit Patch(std::string_view encoded) : edits_(encoded) {
-    TakeVarint(edits_, base_);
-  }
+  explicit Patch(std::string_view encoded) : edits_(encoded) { TakeVarint(edits_, base_); }
 
   uint64_t base() const { return base_; }
   // Still encoded. Appended to the patch that made `base`, they merge the two.
@@ -107,8 +102,8 @@ class Patch {
   void TakeOverwrites(char* value, size_t size) {
     Edit edit;
     for (std::string_view rest = edits_;
-         !rest.empty() && Take(rest, edit) && !edit.removed &&
-         edit.offset <= size && edit.bytes.size() <= size - edit.offset;
+         !rest.empty() && Take(rest, edit) && !edit.removed && edit.offset <= size &&
+         edit.bytes.size() <= size - edit.offset;
          edits_ = rest)
       CopyBytes(edit.bytes, value + edit.offset);
   }
@@ -117,8 +112,7 @@ class Patch {
   // Removes the first edit from `in`; false if there is none.
   static bool Take(std::string_view& in, Edit& edit) {
     uint64_t size = 0;
-    if (!TakeVarint(in, edit.offset) || !TakeVarint(in, size) || size == 0)
-      return false;
+    if (!TakeVarint(in, edit.offset) || !TakeVarint(in, size) || size == 0) return false;
     edit.removed.reset();
     if (size % 2 != 0 && !TakeVarint(in, edit.removed.emplace())) return false;
     if (size / 2 > in.size()) return false;

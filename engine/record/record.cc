@@ -22,8 +22,7 @@ constexpr uint8_t kFlagCauseShift = 2;
 constexpr uint8_t kFlagCauseMask = 3 << kFlagCauseShift;
 constexpr uint8_t kFlagTypeShift = 4;
 constexpr uint8_t kFlagTypeMask = 7 << kFlagTypeShift;
-constexpr uint8_t kFlagsKnown =
-    kFlagExpires | kFlagDatabase | kFlagCauseMask | kFlagTypeMask;
+constexpr uint8_t kFlagsKnown = kFlagExpires | kFlagDatabase | kFlagCauseMask | kFlagTypeMask;
 // The most that precedes the key in a record or an effect, without
 // size and checksum.
 constexpr size_t kFieldBytesMax = 2 + 4 * kVarintBytesMax + 1;
@@ -77,12 +76,9 @@ bool TakeOptional(uint8_t flags, std::string_view& in, RecordView& record) {
     record.database = static_cast<uint8_t>(in[0]);
     in.remove_prefix(1);
   }
-  record.cause =
-      static_cast<Cause>((flags & kFlagCauseMask) >> kFlagCauseShift);
-  record.value_type =
-      static_cast<ValueType>((flags & kFlagTypeMask) >> kFlagTypeShift);
-  return record.cause <= Cause::kEvicted &&
-         record.value_type <= ValueType::kStream;
+  record.cause = static_cast<Cause>((flags & kFlagCauseMask) >> kFlagCauseShift);
+  record.value_type = static_cast<ValueType>((flags & kFlagTypeMask) >> kFlagTypeShift);
+  return record.cause <= Cause::kEvicted && record.value_type <= ValueType::kStream;
 }
 
 // Stores what stands between the checksum and the key. Returns its end.
@@ -143,8 +139,7 @@ bool TakeEffect(std::string_view& in, RecordView& effect) {
   }
   // Or it could be taken for an entry of the engine's own database.
   if (effect.type == RecordType::kPublish && effect.database != 0) return false;
-  if (effect.type == RecordType::kElement && IsHidden(effect.database))
-    return false;
+  if (effect.type == RecordType::kElement && IsHidden(effect.database)) return false;
   effect.key = in.substr(0, key_bytes);
   effect.value = in.substr(key_bytes, value_bytes);
   in.remove_prefix(key_bytes + value_bytes);
@@ -180,9 +175,8 @@ absl::StatusOr<RecordView> DecodeBody(std::string_view body) {
   RecordView record;
   record.type = static_cast<RecordType>(type);
   uint64_t key_bytes = 0;
-  if (!TakeVarint(body, record.index) || record.index == 0 ||
-      !TakeOptional(flags, body, record) || !TakeVarint(body, key_bytes) ||
-      key_bytes > body.size()) {
+  if (!TakeVarint(body, record.index) || record.index == 0 || !TakeOptional(flags, body, record) ||
+      !TakeVarint(body, key_bytes) || key_bytes > body.size()) {
     return absl::DataLossError("record with a malformed body");
   }
   record.key = body.substr(0, key_bytes);
@@ -200,8 +194,8 @@ uint64_t ChecksumOf(std::string_view records) {
   uint64_t sum = records.size();
   while (records.size() >= kHeadBytes) {
     sum = XXH3_64bits_withSeed(records.data(), kHeadBytes, sum);
-    records.remove_prefix(std::min<size_t>(
-        kHeadBytes + LoadLittleEndian<4>(records.data()), records.size()));
+    records.remove_prefix(
+        std::min<size_t>(kHeadBytes + LoadLittleEndian<4>(records.data()), records.size()));
   }
   return sum;
 }
@@ -224,10 +218,8 @@ size_t EncodeRecord(const RecordView& record, std::string& out) {
   return out.size() - start;
 }
 
-[[gnu::flatten]] size_t EncodeRecord(const RecordView& record, uint64_t index,
-                                     char* out) {
-  const char* const end =
-      StoreKeyAndValue(record, StoreFields(record, index, out + kHeadBytes));
+[[gnu::flatten]] size_t EncodeRecord(const RecordView& record, uint64_t index, char* out) {
+  const char* const end = StoreKeyAndValue(record, StoreFields(record, index, out + kHeadBytes));
   const auto bytes = static_cast<size_t>(end - out);
   StoreHead(out, bytes);
   return bytes;
@@ -235,27 +227,22 @@ size_t EncodeRecord(const RecordView& record, std::string& out) {
 
 size_t FinishDraft(const RecordView& record, char* draft) {
   char fields[kFieldBytesMax];
-  const auto bytes =
-      static_cast<size_t>(StoreFields(record, record.index, fields) - fields);
+  const auto bytes = static_cast<size_t>(StoreFields(record, record.index, fields) - fields);
   std::memcpy(draft + kHeadroomBytes - bytes, fields, bytes);
   const size_t start = kFieldBytesMax - bytes;
-  StoreHead(draft + start,
-            EncodedSizeMax(record.key.size(), record.value.size()) - start);
+  StoreHead(draft + start, EncodedSizeMax(record.key.size(), record.value.size()) - start);
   return start;
 }
 
-[[gnu::flatten]] void AppendEffect(const RecordView& effect,
-                                   ByteBuffer& batch) {
-  batch.EndAt(StoreEffect(
-      effect,
-      batch.Reserve(EncodedSizeMax(effect.key.size(), effect.value.size()))));
+[[gnu::flatten]] void AppendEffect(const RecordView& effect, ByteBuffer& batch) {
+  batch.EndAt(
+      StoreEffect(effect, batch.Reserve(EncodedSizeMax(effect.key.size(), effect.value.size()))));
 }
 
 void AppendEffect(const RecordView& effect, std::string& batch) {
   const size_t size = batch.size();
   batch.resize(size + EncodedSizeMax(effect.key.size(), effect.value.size()));
-  batch.resize(
-      static_cast<size_t>(StoreEffect(effect, &batch[size]) - batch.data()));
+  batch.resize(static_cast<size_t>(StoreEffect(effect, &batch[size]) - batch.data()));
 }
 
 void AppendEffectHead(const RecordView& effect, ByteBuffer& batch) {
@@ -263,8 +250,7 @@ void AppendEffectHead(const RecordView& effect, ByteBuffer& batch) {
   batch.EndAt(CopyBytes(effect.key, StoreEffectFields(effect, end)));
 }
 
-void ForEachEffect(const RecordView& record,
-                   absl::FunctionRef<void(const RecordView&)> visit) {
+void ForEachEffect(const RecordView& record, absl::FunctionRef<void(const RecordView&)> visit) {
   if (record.type != RecordType::kBatch) return visit(record);
   RecordView effect;
   effect.index = record.index;
@@ -292,32 +278,28 @@ absl::StatusOr<RecordView> DecodeRecord(std::string_view& bytes) {
   return record;
 }
 
-absl::StatusOr<std::vector<EncodedRecord>> DecodeRecords(
-    std::string_view bytes) {
+absl::StatusOr<std::vector<EncodedRecord>> DecodeRecords(std::string_view bytes) {
   std::vector<EncodedRecord> records;
   while (!bytes.empty()) {
     const std::string_view before = bytes;
     absl::StatusOr<RecordView> record = DecodeRecord(bytes);
     if (!record.ok()) {
-      return absl::DataLossError(absl::StrCat(record.status().message(),
-                                              ", after ", records.size(),
-                                              " whole ones"));
+      return absl::DataLossError(
+          absl::StrCat(record.status().message(), ", after ", records.size(), " whole ones"));
     }
-    records.push_back(
-        {*record, before.substr(0, before.size() - bytes.size())});
+    records.push_back({*record, before.substr(0, before.size() - bytes.size())});
   }
   return records;
 }
 
-absl::StatusOr<std::vector<EncodedRecord>> DecodeRun(std::string_view bytes,
-                                                     uint64_t first) {
+absl::StatusOr<std::vector<EncodedRecord>> DecodeRun(std::string_view bytes, uint64_t first) {
   absl::StatusOr<std::vector<EncodedRecord>> records = DecodeRecords(bytes);
   if (!records.ok()) return records;
   uint64_t expected = first;
   for (const EncodedRecord& each : *records) {
     if (each.record.index != expected) {
-      return absl::OutOfRangeError(absl::StrCat(
-          "found record ", each.record.index, " instead of ", expected));
+      return absl::OutOfRangeError(
+          absl::StrCat("found record ", each.record.index, " instead of ", expected));
     }
     ++expected;
   }
@@ -331,22 +313,19 @@ void ForEachOfType(std::string_view bytes, RecordType type,
     if (size < kBodyBytesMin || size > bytes.size() - kHeadBytes) return;
     std::string_view one = bytes.substr(0, kHeadBytes + size);
     bytes.remove_prefix(one.size());
-    if (static_cast<uint8_t>(one[kHeadBytes]) != static_cast<uint8_t>(type))
-      continue;
+    if (static_cast<uint8_t>(one[kHeadBytes]) != static_cast<uint8_t>(type)) continue;
     const absl::StatusOr<RecordView> record = DecodeRecord(one);
     if (!record.ok()) return;
     visit(*record);
   }
 }
 
-absl::StatusOr<std::string_view> PrefixUpTo(std::string_view records,
-                                            uint64_t last) {
+absl::StatusOr<std::string_view> PrefixUpTo(std::string_view records, uint64_t last) {
   std::string_view rest = records;
   while (!rest.empty()) {
     std::string_view after = rest;
     const absl::StatusOr<RecordView> record = DecodeRecord(after);
-    if (absl::IsOutOfRange(record.status()))
-      return absl::DataLossError(record.status().message());
+    if (absl::IsOutOfRange(record.status())) return absl::DataLossError(record.status().message());
     if (!record.ok()) return record.status();
     if (record->index > last) break;
     rest = after;

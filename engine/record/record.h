@@ -72,15 +72,14 @@ struct RecordView {
 
 // Markers, messages and kElement do not, whatever they name.
 inline bool ChangesKey(const RecordView& effect) {
-  return effect.type == RecordType::kSet ||
-         effect.type == RecordType::kDelete ||
+  return effect.type == RecordType::kSet || effect.type == RecordType::kDelete ||
          effect.type == RecordType::kPatch;
 }
 
 // Whether it writes the bytes of a head or a page, for which kElement effects speak.
 inline bool IsOfATree(const RecordView& effect) {
-  return ChangesKey(effect) && (IsPageDatabase(effect.database) ||
-                                effect.value_type != ValueType::kString);
+  return ChangesKey(effect) &&
+         (IsPageDatabase(effect.database) || effect.value_type != ValueType::kString);
 }
 
 // Appends the encoding of `record` to `out`. Returns the bytes added.
@@ -108,8 +107,7 @@ void AppendEffectHead(const RecordView& effect, ByteBuffer& batch);
 
 // Calls visit(effect) for each effect of a decoded record, in order. The
 // effects of a batch have its index. Any other record is its own single effect.
-void ForEachEffect(const RecordView& record,
-                   absl::FunctionRef<void(const RecordView&)> visit);
+void ForEachEffect(const RecordView& record, absl::FunctionRef<void(const RecordView&)> visit);
 
 // The checksum of a run of records that is sent as a whole. Unlike the
 // checksums of the records themselves, it reveals a missing record. It covers
@@ -132,12 +130,10 @@ struct EncodedRecord {
 };
 
 // Decodes all of `bytes`. kDataLoss: they are not a run of whole records.
-absl::StatusOr<std::vector<EncodedRecord>> DecodeRecords(
-    std::string_view bytes);
+absl::StatusOr<std::vector<EncodedRecord>> DecodeRecords(std::string_view bytes);
 
 // Likewise, and the indexes must be first, first + 1, ... kOutOfRange if not.
-absl::StatusOr<std::vector<EncodedRecord>> DecodeRun(std::string_view bytes,
-                                                     uint64_t first);
+absl::StatusOr<std::vector<EncodedRecord>> DecodeRun(std::string_view bytes, uint64_t first);
 
 // Calls visit(record) for each record of `type`, and reads only the head of the
 // others. Stops where the bytes are not a whole record.
@@ -145,8 +141,7 @@ void ForEachOfType(std::string_view bytes, RecordType type,
                    absl::FunctionRef<void(const RecordView&)> visit);
 
 // The part of `records` up to index `last`. kDataLoss: they are not records.
-absl::StatusOr<std::string_view> PrefixUpTo(std::string_view records,
-                                            uint64_t last);
+absl::StatusOr<std::string_view> PrefixUpTo(std::string_view records, uint64_t last);
 
 }  // namespace vigil::engine
 

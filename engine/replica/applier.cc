@@ -26,8 +26,7 @@ bool Applier::ApplyVisibly(absl::Span<const EncodedRecord> records) {
   bool found_bases = true;
   for (;;) {
     const auto swap = std::ranges::find_if(records, IsSwapOrNote);
-    const auto plain =
-        records.first(static_cast<size_t>(swap - records.begin()));
+    const auto plain = records.first(static_cast<size_t>(swap - records.begin()));
     if (!plain.empty()) log_.MarkVisible(plain.back().record.index);
     found_bases &= data_.ApplyAll(plain);
     if (swap == records.end()) return found_bases;
@@ -40,8 +39,7 @@ bool Applier::ApplyVisibly(absl::Span<const EncodedRecord> records) {
     }
     found_bases &= data_.ReadMany(data_.AllShards(), [&](auto at) {
       log_.MarkVisible(record.index);
-      return DataSet::Commit(data_, at).Apply(data_.EffectsOf(record),
-                                              record.index);
+      return DataSet::Commit(data_, at).Apply(data_.EffectsOf(record), record.index);
     });
   }
 }
@@ -59,8 +57,7 @@ absl::Status Applier::Apply(std::string_view records) {
   // longer, because this thread has other messages to answer, too; the master
   // does not wait for the memory of its replicas.
   if (!reclaimer_.HasCapacity())
-    reclaimer_.AwaitCapacity(clock_.Mono() + absl::Milliseconds(100))
-        .IgnoreError();
+    reclaimer_.AwaitCapacity(clock_.Mono() + absl::Milliseconds(100)).IgnoreError();
   // Likewise if the log on disk is at its limit.
   log_.AwaitQuota(absl::Milliseconds(100));
 
@@ -76,11 +73,10 @@ absl::Status Applier::Apply(std::string_view records) {
   log_.AppendPersisted(*decoded, sync);
   if (found_bases) return absl::OkStatus();
   // To go on would hide that this node has other data than its master.
-  return log_.FailWith(absl::DataLossError(
-      absl::StrCat("a patch in the records ", first, " to ", last,
-                   " is for another value than this node has. Empty its "
-                   "data_dir, and let it "
-                   "copy the data of its group")));
+  return log_.FailWith(
+      absl::DataLossError(absl::StrCat("a patch in the records ", first, " to ", last,
+                                       " is for another value than this node has. Empty its "
+                                       "data_dir, and let it copy the data of its group")));
 }
 
 }  // namespace vigil::engine

@@ -21,8 +21,8 @@ namespace vigil::engine {
 
 class Applier {
  public:
-  Applier(DataSet& data, Log& log, Persistence& persistence,
-          Reclaimer& reclaimer, Digester& digester, const Clock& clock)
+  Applier(DataSet& data, Log& log, Persistence& persistence, Reclaimer& reclaimer,
+          Digester& digester, const Clock& clock)
       : data_(data),
         log_(log),
         persistence_(persistence),

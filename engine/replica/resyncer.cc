@@ -17,14 +17,11 @@ namespace {
 // of it.
 constexpr size_t kTailReadBytes = 1 << 20;
 
-absl::Status NothingIsStaged() {
-  return absl::FailedPreconditionError("nothing is staged");
-}
+absl::Status NothingIsStaged() { return absl::FailedPreconditionError("nothing is staged"); }
 
 }  // namespace
 
-absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
-                                     uint64_t keys_estimate,
+absl::Status Resyncer::BeginFullSync(uint64_t begin_index, uint64_t keys_estimate,
                                      uint64_t hash_seed) {
   if (hash_seed == 0) hash_seed = data_.seed();
   CancelLoad();
@@ -39,9 +36,8 @@ absl::Status Resyncer::BeginFullSync(uint64_t begin_index,
   task_.emplace(tasks_, "full_sync", keys_estimate, 0);
   full_sync_ = true;
   pool_.BeginLoading();
-  auto staging =
-      std::make_unique<Staging>(storage, data_.NewShardSet(pool_), begin_index,
-                                options_.log_memory_bytes);
+  auto staging = std::make_unique<Staging>(storage, data_.NewShardSet(pool_), begin_index,
+                                           options_.log_memory_bytes);
   staging->Expect(keys_estimate);
   resync_ = std::move(staging);
   suspension_ = std::move(suspension);
@@ -61,26 +57,22 @@ size_t Resyncer::RewindBytesMax() const {
   constexpr size_t kMost = 1 << 30;
   size_t present = 0;
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
-    present += data_.Read(
-        shard_id, [](const Shard& shard) { return shard.bytes().used(); });
+    present += data_.Read(shard_id, [](const Shard& shard) { return shard.bytes().used(); });
   }
   return std::max(options_.log_memory_bytes, std::min(present / 3, kMost));
 }
 
-absl::StatusOr<std::vector<std::string>> Resyncer::BeginRewind(
-    uint64_t common, size_t bytes_max) {
+absl::StatusOr<std::vector<std::string>> Resyncer::BeginRewind(uint64_t common, size_t bytes_max) {
   Drop();
   if (absl::Status s = data_.CheckLoaded(); !s.ok()) return s;
   Checkpointer::Suspension suspension = persistence_.SuspendCheckpoints();
   Storage* const storage = persistence_.storage();
   if (storage != nullptr && storage->snapshot().end_index > common)
-    return absl::OutOfRangeError(
-        "the snapshot on disk may have writes that are to be dropped");
+    return absl::OutOfRangeError("the snapshot on disk may have writes that are to be dropped");
   // What this node wrote as a master may still be on its way to the disk, where
   // the new records will follow the common ones.
   if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
-  Rewind rewind(log_.RingUpTo(common), options_.log_memory_bytes,
-                RewindBytesMax());
+  Rewind rewind(log_.RingUpTo(common), options_.log_memory_bytes, RewindBytesMax());
   for (uint64_t next = common + 1; next <= log_.last_index();) {
     const auto tail = persistence_.ReadLog(next, kTailReadBytes);
     if (!tail.ok()) return tail.status();
@@ -88,8 +80,7 @@ absl::StatusOr<std::vector<std::string>> Resyncer::BeginRewind(
     next = tail->last + 1;
   }
   if (storage != nullptr) {
-    if (absl::Status s = storage->BeginTail(common); !s.ok())
-      return log_.FailWith(s);
+    if (absl::Status s = storage->BeginTail(common); !s.ok()) return log_.FailWith(s);
   }
   std::vector<std::string> keys = rewind.Keys(bytes_max);
   task_.emplace(tasks_, "rewind", rewind.key_count(), 0);
@@ -130,8 +121,7 @@ absl::Status Resyncer::AfterAdding(const absl::Status& added) {
 absl::Status Resyncer::Commit(const MetaMap& values, MetaTable& meta) {
   if (resync_ == nullptr) return NothingIsStaged();
   if (!persistence_.Persist().ok() || !log_.healthy()) return log_.health();
-  if (absl::Status s = resync_->CommitToStorage(values); !s.ok())
-    return log_.FailWith(s);
+  if (absl::Status s = resync_->CommitToStorage(values); !s.ok()) return log_.FailWith(s);
   meta.Adopt(values);
   persistence_.OnLogReplaced();
   snapshots_.BeginDataSet();
@@ -193,10 +183,8 @@ void Resyncer::Unhide() {
 void Resyncer::Reload(Storage& storage) {
   if (!data_.unloaded()) return;
   stop_load_ = std::stop_source();
-  const auto load = [this, &storage,
-                     limit = Limit{.stop = stop_load_.get_token()}] {
-    const absl::Status loaded =
-        CatchOutOfMemory([&] { return Load(storage, limit); });
+  const auto load = [this, &storage, limit = Limit{.stop = stop_load_.get_token()}] {
+    const absl::Status loaded = CatchOutOfMemory([&] { return Load(storage, limit); });
     // Cancelled: by the next full sync, or because the engine ends.
     if (!loaded.ok() && !absl::IsCancelled(loaded)) log_.Fail(loaded);
   };
@@ -210,8 +198,7 @@ void Resyncer::Reload(Storage& storage) {
 absl::Status Resyncer::Load(Storage& storage, const Limit& limit) {
   pool_.BeginLoading();
   absl::StatusOr<Recovered> loaded =
-      Recover(storage, data_.NewShardSet(pool_), options_.log_memory_bytes,
-              tasks_, limit);
+      Recover(storage, data_.NewShardSet(pool_), options_.log_memory_bytes, tasks_, limit);
   pool_.EndLoading();
   if (!loaded.ok()) return loaded.status();
   if (loaded->ring.last_index() != log_.last_index())

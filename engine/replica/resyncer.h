@@ -48,9 +48,8 @@ namespace vigil::engine {
 
 class Resyncer {
  public:
-  Resyncer(const EngineOptions& options, DataSet& data, Log& log,
-           Persistence& persistence, PagePool& pool, SnapshotCache& snapshots,
-           TaskRegistry& tasks, const MemoryLimit& memory)
+  Resyncer(const EngineOptions& options, DataSet& data, Log& log, Persistence& persistence,
+           PagePool& pool, SnapshotCache& snapshots, TaskRegistry& tasks, const MemoryLimit& memory)
       : options_(options),
         data_(data),
         log_(log),
@@ -65,8 +64,7 @@ class Resyncer {
   // `begin_index`. `keys_estimate`: about how many entries will come; 0:
   // unknown. `hash_seed`: that of the SnapshotIterator; 0: unknown, which costs
   // time.
-  absl::Status BeginFullSync(uint64_t begin_index, uint64_t keys_estimate,
-                             uint64_t hash_seed);
+  absl::Status BeginFullSync(uint64_t begin_index, uint64_t keys_estimate, uint64_t hash_seed);
   // Call it after that if the present data set is damaged. The data set is unloaded, and its
   // files are kept (Storage::KeepAsDamaged). The sync may go on after an error.
   absl::Status SetDamagedAside();
@@ -78,8 +76,7 @@ class Resyncer {
   //   kResourceExhausted   the tail is too long (rewind.h)
   //   kOutOfRange          the snapshot on disk was taken during the tail or after it
   //   kFailedPrecondition  the data set is unloaded
-  absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common,
-                                                       size_t bytes_max);
+  absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common, size_t bytes_max);
   // See Resync. kFailedPrecondition: nothing was begun.
   absl::Status AddEntries(std::string records, uint64_t floor);
   absl::Status AddLog(std::string_view records);

@@ -32,9 +32,8 @@ absl::Status Refused(const std::string& dir, const std::string& why) {
 }
 
 absl::Status DamagedBackup(const std::string& dir, const std::string& why) {
-  return absl::DataLossError(absl::StrCat("the backup in '", dir,
-                                          "' is damaged: ", why,
-                                          "; restore another backup"));
+  return absl::DataLossError(
+      absl::StrCat("the backup in '", dir, "' is damaged: ", why, "; restore another backup"));
 }
 
 // Removes slashes at the end, so that a suffix can be added to the name.
@@ -54,8 +53,7 @@ absl::Status RequireAbsent(const std::string& dir) {
   if (std::filesystem::is_symlink(dir, error))
     return Refused(dir, "is a symbolic link: name the directory itself");
   if (!std::filesystem::exists(dir, error) && !error) return absl::OkStatus();
-  if (!std::filesystem::is_directory(dir, error))
-    return Refused(dir, "is not a directory");
+  if (!std::filesystem::is_directory(dir, error)) return Refused(dir, "is not a directory");
   if (!std::filesystem::is_empty(dir, error) || error)
     return Refused(dir, "is not empty: choose a new or an empty directory");
   std::filesystem::remove(dir, error);
@@ -64,8 +62,7 @@ absl::Status RequireAbsent(const std::string& dir) {
 
 // Reads the checkpoint and the last index of the data in `dir`. Returns the
 // generation of its snapshot.
-absl::StatusOr<uint64_t> ReadPosition(const std::string& dir,
-                                      BackupManifest& manifest) {
+absl::StatusOr<uint64_t> ReadPosition(const std::string& dir, BackupManifest& manifest) {
   const auto db = OpenRocksDbReadOnly(dir);
   if (!db.ok()) return db.status();
   const auto superblock = ReadSuperblock(**db);
@@ -80,13 +77,13 @@ absl::StatusOr<uint64_t> ReadPosition(const std::string& dir,
 // A checksum of ours would only confirm damage that a table has already.
 absl::Status CheckIfTable(const std::string& path) {
   if (!path.ends_with(".sst")) return absl::OkStatus();
-  return schema::ToStatus(rocksdb::VerifySstFileChecksum(
-      rocksdb::Options(), rocksdb::EnvOptions(), path));
+  return schema::ToStatus(
+      rocksdb::VerifySstFileChecksum(rocksdb::Options(), rocksdb::EnvOptions(), path));
 }
 
 // Adds the files of `dir` to the manifest, and makes them durable.
-absl::Status MeasureFiles(const std::string& dir, TaskRegistry& tasks,
-                          const Limit& limit, BackupManifest& manifest) {
+absl::Status MeasureFiles(const std::string& dir, TaskRegistry& tasks, const Limit& limit,
+                          BackupManifest& manifest) {
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
   uint64_t total = 0;
@@ -112,8 +109,7 @@ absl::StatusOr<BackupManifest> ReadManifest(const std::string& dir) {
   if (absl::IsDataLoss(manifest.status()))
     return DamagedBackup(dir, std::string(manifest.status().message()));
   if (!manifest.ok())
-    return Refused(
-        dir, absl::StrCat("is not usable: ", manifest.status().message()));
+    return Refused(dir, absl::StrCat("is not usable: ", manifest.status().message()));
   return manifest;
 }
 
@@ -124,19 +120,16 @@ absl::Status CheckFile(const std::string& dir, const BackupFile& written,
     return DamagedBackup(dir, absl::StrCat("'", written.name, "' is missing"));
   if (!read.ok()) return read.status();
   if (*read == written) return absl::OkStatus();
-  return DamagedBackup(
-      dir, absl::StrCat("'", written.name, "' has changed since the backup"));
+  return DamagedBackup(dir, absl::StrCat("'", written.name, "' has changed since the backup"));
 }
 
-absl::Status CheckLabels(const std::string& dir, const MetaMap& labels,
-                         const MetaMap& expected) {
+absl::Status CheckLabels(const std::string& dir, const MetaMap& labels, const MetaMap& expected) {
   for (const auto& [name, value] : expected) {
     const auto label = labels.find(name);
-    if (label == labels.end())
-      return Refused(dir, absl::StrCat("is a backup without a ", name));
+    if (label == labels.end()) return Refused(dir, absl::StrCat("is a backup without a ", name));
     if (!label->second.empty() && label->second != value) {
-      return Refused(dir, absl::StrCat("is a backup of ", name, " '",
-                                       label->second, "', not '", value, "'"));
+      return Refused(
+          dir, absl::StrCat("is a backup of ", name, " '", label->second, "', not '", value, "'"));
     }
   }
   return absl::OkStatus();
@@ -144,8 +137,7 @@ absl::Status CheckLabels(const std::string& dir, const MetaMap& labels,
 
 // Opens the copy, which shows that it can be opened, and deletes the values
 // that identify the old node.
-absl::Status DropMeta(const std::string& dir,
-                      const std::vector<std::string>& names) {
+absl::Status DropMeta(const std::string& dir, const std::vector<std::string>& names) {
   const auto db = OpenRocksDb(dir, RocksDbOptions());
   if (!db.ok()) return db.status();
   auto superblock = ReadSuperblock(**db);
@@ -157,16 +149,12 @@ absl::Status DropMeta(const std::string& dir,
   return schema::ToStatus((*db)->WriteDurably(batch));
 }
 
-absl::Status CopyAll(const BackupManifest& manifest,
-                     const RestoreRequest& request, const std::string& to,
-                     TaskRegistry& tasks, const Limit& limit) {
-  TaskRegistry::Task task(tasks, "restore", KeysIn(manifest.labels),
-                          manifest.bytes());
+absl::Status CopyAll(const BackupManifest& manifest, const RestoreRequest& request,
+                     const std::string& to, TaskRegistry& tasks, const Limit& limit) {
+  TaskRegistry::Task task(tasks, "restore", KeysIn(manifest.labels), manifest.bytes());
   for (const BackupFile& file : manifest.files) {
-    const auto copied =
-        CopyFile(request.backup_dir, to, file.name, limit, task);
-    if (absl::Status s = CheckFile(request.backup_dir, file, copied); !s.ok())
-      return s;
+    const auto copied = CopyFile(request.backup_dir, to, file.name, limit, task);
+    if (absl::Status s = CheckFile(request.backup_dir, file, copied); !s.ok()) return s;
   }
   // The log of a backup that was made during writes may have a torn end.
   if (absl::Status s = SyncedMark::Create(to); !s.ok()) return s;
@@ -184,8 +172,7 @@ absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
     return Refused(folder, "is needed for the backup, and exists: remove it");
   if (absl::Status s = RequireAbsent(dir); !s.ok()) return s;
   if (mkdir(folder.c_str(), S_IRWXU) != 0)
-    return Refused(folder,
-                   absl::StrCat("cannot be created: ", std::strerror(errno)));
+    return Refused(folder, absl::StrCat("cannot be created: ", std::strerror(errno)));
   const absl::Cleanup remove = [&] { RemoveTree(folder).IgnoreError(); };
 
   rocksdb::Checkpoint* made = nullptr;
@@ -201,10 +188,8 @@ absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
   return error ? Refused(dir, error.message()) : absl::OkStatus();
 }
 
-absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
-                                            const std::string& backup_dir,
-                                            const MetaMap& labels,
-                                            TaskRegistry& tasks,
+absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db, const std::string& backup_dir,
+                                            const MetaMap& labels, TaskRegistry& tasks,
                                             const Limit& limit) {
   const std::string dir = WithoutSlash(backup_dir);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
@@ -223,8 +208,7 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
     std::move(remove).Invoke();
     return CreateBackup(db, backup_dir, labels, tasks, limit);
   }
-  if (absl::Status s = MeasureFiles(dir, tasks, limit, manifest); !s.ok())
-    return s;
+  if (absl::Status s = MeasureFiles(dir, tasks, limit, manifest); !s.ok()) return s;
   absl::Status s = limit.Check();
   if (!s.ok()) return s;
   s = ReplaceFile(dir + "/" + kBackupFile, EncodeBackupManifest(manifest));
@@ -234,14 +218,12 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
   return manifest;
 }
 
-absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir,
-                                            TaskRegistry& tasks,
+absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir, TaskRegistry& tasks,
                                             const Limit& limit) {
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   auto manifest = ReadManifest(dir);
   if (!manifest.ok()) return manifest;
-  TaskRegistry::Task task(tasks, "verify", KeysIn(manifest->labels),
-                          manifest->bytes());
+  TaskRegistry::Task task(tasks, "verify", KeysIn(manifest->labels), manifest->bytes());
   for (const BackupFile& file : manifest->files) {
     const auto read = MeasureFile(dir, file.name, /*sync=*/false, limit, task);
     if (absl::Status s = CheckFile(dir, file, read); !s.ok()) return s;
@@ -249,14 +231,12 @@ absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir,
   return manifest;
 }
 
-absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request,
-                                             TaskRegistry& tasks,
+absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request, TaskRegistry& tasks,
                                              const Limit& limit) {
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   auto manifest = ReadManifest(request.backup_dir);
   if (!manifest.ok()) return manifest;
-  absl::Status s = CheckLabels(request.backup_dir, manifest->labels,
-                               request.expected_labels);
+  absl::Status s = CheckLabels(request.backup_dir, manifest->labels, request.expected_labels);
   if (!s.ok()) return s;
   const std::string dir = WithoutSlash(request.data_dir);
   if (s = RequireAbsent(dir); !s.ok()) return s;

@@ -34,17 +34,14 @@ class RocksDb;
 // empty, or not exist. The backup holds everything that was written before the
 // call. After an error nothing is left in `dir`.
 //   kFailedPrecondition  `dir` is not empty, or its parent does not exist
-absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db,
-                                            const std::string& dir,
-                                            const MetaMap& labels,
-                                            TaskRegistry& tasks,
+absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db, const std::string& dir,
+                                            const MetaMap& labels, TaskRegistry& tasks,
                                             const Limit& limit);
 
 // Reads every byte of the backup in `dir`.
 //   kFailedPrecondition  it is no backup, or unfinished, or of another format
 //   kDataLoss            it is damaged; the message names the file
-absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir,
-                                            TaskRegistry& tasks,
+absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir, TaskRegistry& tasks,
                                             const Limit& limit);
 
 struct RestoreRequest {
@@ -64,8 +61,7 @@ struct RestoreRequest {
 // Errors as VerifyBackup's, and
 //   kFailedPrecondition  the data_dir is not empty; a label differs
 //   kPermissionDenied    the data_dir cannot be written
-absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request,
-                                             TaskRegistry& tasks,
+absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request, TaskRegistry& tasks,
                                              const Limit& limit);
 
 // The first step of a backup: makes the new `dir` a checkpoint of `db` that only its owner can

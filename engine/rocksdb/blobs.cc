@@ -17,8 +17,7 @@ using schema::kLastPart;
 using schema::PartKey;
 
 absl::Status TableWasSkipped(uint64_t near) {
-  return absl::DataLossError(
-      absl::StrCat("a table of the log cannot be read, near record ", near));
+  return absl::DataLossError(absl::StrCat("a table of the log cannot be read, near record ", near));
 }
 
 }  // namespace
@@ -27,14 +26,11 @@ void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch) {
   const std::string key = EncodeBlobKey(blob);
   const std::string head = EncodeBlobHead(blob);
   const Slice key_part(key);
-  const Slice value_parts[] = {
-      head, blob.size_in_parts ? Slice() : Slice(blob.records)};
-  batch.Put(db.log(), rocksdb::SliceParts(&key_part, 1),
-            rocksdb::SliceParts(value_parts, 2));
+  const Slice value_parts[] = {head, blob.size_in_parts ? Slice() : Slice(blob.records)};
+  batch.Put(db.log(), rocksdb::SliceParts(&key_part, 1), rocksdb::SliceParts(value_parts, 2));
 }
 
-BlobCursor::BlobCursor(std::unique_ptr<rocksdb::Iterator> rows,
-                       std::string begin, uint64_t newest)
+BlobCursor::BlobCursor(std::unique_ptr<rocksdb::Iterator> rows, std::string begin, uint64_t newest)
     : newest_(newest),
       begin_(std::move(begin)),
       end_(EncodeU64(newest + 1)),
@@ -69,8 +65,7 @@ void BlobCursor::SeekToHolder(uint64_t index) {
 // and goes on without the rest of that level (facebook/rocksdb#11782). The log
 // then seems to end, or shows a tail that a rewind has replaced. So a seek must
 // confirm where the steps have led.
-absl::Status BlobCursor::VisitFrom(uint64_t index,
-                                   absl::FunctionRef<bool(const Blob&)> visit) {
+absl::Status BlobCursor::VisitFrom(uint64_t index, absl::FunctionRef<bool(const Blob&)> visit) {
   uint64_t last = index - 1;
   std::optional<uint64_t> generation;  // of the blob that ends with `last`
   for (SeekToHolder(index); valid_; Next()) {
@@ -95,14 +90,11 @@ void BlobCursor::Next() {
 bool BlobCursor::ReadParts() {
   if (!blob_.size_in_parts) return true;
   const uint64_t size = *blob_.size_in_parts;
-  const auto key = [&](uint64_t part) {
-    return PartKey(blob_.generation, blob_.first, part);
-  };
+  const auto key = [&](uint64_t part) { return PartKey(blob_.generation, blob_.first, part); };
   std::string records;
   // The size is not believed before the part is found that it needs last.
   it_->Seek(key((size - 1) / kPartBytes));
-  if (it_->Valid() && it_->key() == key((size - 1) / kPartBytes))
-    records.reserve(size);
+  if (it_->Valid() && it_->key() == key((size - 1) / kPartBytes)) records.reserve(size);
   for (uint64_t part = 0; records.size() < size; ++part) {
     it_->Seek(key(part));
     if (!it_->Valid() || it_->key() != key(part)) {
@@ -136,16 +128,15 @@ void BlobCursor::Settle(bool forward) {
   if (valid_) blob_ = *blob;
 }
 
-absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db,
-                                     const Superblock& superblock) {
+absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db, const Superblock& superblock) {
   BlobCursor newest(db, superblock);
   newest.SeekToLast();
   if (!newest.status().ok()) return newest.status();
   return newest.Valid() ? newest.blob().last : superblock.snapshot.begin_index;
 }
 
-absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint,
-                                      uint64_t bytes, uint64_t bytes_kept) {
+absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint, uint64_t bytes,
+                                      uint64_t bytes_kept) {
   if (bytes <= bytes_kept) return 0;
   const uint64_t oldest_byte = bytes - bytes_kept;  // to be kept
   cursor.SeekToFirst();

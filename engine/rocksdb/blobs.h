@@ -32,12 +32,10 @@ void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch);
 // generation `newest`.
 class BlobCursor {
  public:
-  BlobCursor(std::unique_ptr<rocksdb::Iterator> rows, std::string begin,
-             uint64_t newest);
+  BlobCursor(std::unique_ptr<rocksdb::Iterator> rows, std::string begin, uint64_t newest);
   // For a database that nobody writes to.
   BlobCursor(const RocksDb& db, const Superblock& superblock)
-      : BlobCursor(db.Iterate(db.log()), superblock.log_begin,
-                   superblock.log_generation) {}
+      : BlobCursor(db.Iterate(db.log()), superblock.log_begin, superblock.log_generation) {}
 
   // They move to: the oldest blob; the newest; the newest that begins at or
   // before `index`; the one that holds `index` or, if none does, the next one.
@@ -48,8 +46,7 @@ class BlobCursor {
 
   // Calls visit(blob), with its records, from where SeekToHolder(index) leads, until it returns
   // false or the log ends. What it saw may be believed only if the result is OK.
-  absl::Status VisitFrom(uint64_t index,
-                         absl::FunctionRef<bool(const Blob&)> visit);
+  absl::Status VisitFrom(uint64_t index, absl::FunctionRef<bool(const Blob&)> visit);
 
   // False at the end, and after an error.
   bool Valid() const { return valid_; }
@@ -76,14 +73,13 @@ class BlobCursor {
 };
 
 // Where the log ends. For a database that nobody writes to.
-absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db,
-                                     const Superblock& superblock);
+absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db, const Superblock& superblock);
 
 // Returns the first index of the oldest blob that must be kept, and moves the
 // cursor to it; 0: all blobs must. The newest `bytes_kept` of the log's `bytes`
 // are kept, and every record after `checkpoint`.
-absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint,
-                                      uint64_t bytes, uint64_t bytes_kept);
+absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint, uint64_t bytes,
+                                      uint64_t bytes_kept);
 
 }  // namespace vigil::engine
 

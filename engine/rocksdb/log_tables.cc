@@ -12,8 +12,7 @@ rocksdb::Status FlushLogBefore(const RocksDb& db, const std::string& end) {
   rocksdb::ColumnFamilyMetaData log;
   db->GetColumnFamilyMetaData(db.log(), &log);
   for (const rocksdb::LevelMetaData& level : log.levels) {
-    if (level.level > 0 && !level.files.empty() &&
-        level.files.back().largestkey >= end)
+    if (level.level > 0 && !level.files.empty() && level.files.back().largestkey >= end)
       return rocksdb::Status::OK();
   }
   rocksdb::CompactRangeOptions options;
@@ -26,8 +25,7 @@ void MergeSmallLogTables(const RocksDb& db) {
   // So many small tables in a row are merged. A table is small if all of them together make no
   // more than a usual one.
   constexpr size_t kSmallTables = 16;
-  const uint64_t small_bytes =
-      db->GetOptions(db.main()).write_buffer_size / kSmallTables;
+  const uint64_t small_bytes = db->GetOptions(db.main()).write_buffer_size / kSmallTables;
   rocksdb::ColumnFamilyMetaData tables;
   db->GetColumnFamilyMetaData(db.log(), &tables);
   rocksdb::CompactionOptions options;
@@ -39,8 +37,7 @@ void MergeSmallLogTables(const RocksDb& db) {
       if (table.size >= small_bytes) run.clear();
       if (run.size() < kSmallTables) continue;
       // Refused if RocksDB is compacting one of them itself.
-      db->CompactFiles(options, db.log(), run, level.level)
-          .PermitUncheckedError();
+      db->CompactFiles(options, db.log(), run, level.level).PermitUncheckedError();
       run.clear();
     }
   }

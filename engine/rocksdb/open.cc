@@ -70,8 +70,7 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   return options;
 }
 
-rocksdb::ColumnFamilyOptions LogFamily(rocksdb::ColumnFamilyOptions log,
-                                       int pieces_max) {
+rocksdb::ColumnFamilyOptions LogFamily(rocksdb::ColumnFamilyOptions log, int pieces_max) {
   // The same memory in more and smaller memtables. With two, appending to the log
   // stops when one flush is late, and with it a replica's stream. A short flush
   // also takes the core from other threads for less time.
@@ -94,8 +93,8 @@ rocksdb::ColumnFamilyOptions StateFamily(rocksdb::ColumnFamilyOptions state) {
   return state;
 }
 
-std::vector<rocksdb::ColumnFamilyDescriptor> Families(
-    const RocksDbOptions& options, uint64_t unit) {
+std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbOptions& options,
+                                                      uint64_t unit) {
   rocksdb::ColumnFamilyOptions all = PinnedFamilyOptions();
   all.write_buffer_size = std::min<uint64_t>(options.write_buffer_bytes, unit);
   // A compaction has its input and its output on disk at once.
@@ -106,10 +105,8 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(
           {schema::kStateFamily, StateFamily(all)}};
 }
 
-std::shared_ptr<rocksdb::FileSystem> FileSystemOf(
-    const RocksDbOptions& options) {
-  return options.file_system != nullptr ? options.file_system
-                                        : rocksdb::FileSystem::Default();
+std::shared_ptr<rocksdb::FileSystem> FileSystemOf(const RocksDbOptions& options) {
+  return options.file_system != nullptr ? options.file_system : rocksdb::FileSystem::Default();
 }
 
 // Notes whether the size of a file that exists could not be read. RocksDB reports that I/O error
@@ -119,10 +116,8 @@ class SizeErrors final : public rocksdb::FileSystemWrapper {
   using FileSystemWrapper::FileSystemWrapper;
 
   const char* Name() const override { return "VigilSizeErrors"; }
-  rocksdb::IOStatus GetFileSize(const std::string& path,
-                                const rocksdb::IOOptions& options,
-                                uint64_t* size,
-                                rocksdb::IODebugContext* debug) override {
+  rocksdb::IOStatus GetFileSize(const std::string& path, const rocksdb::IOOptions& options,
+                                uint64_t* size, rocksdb::IODebugContext* debug) override {
     rocksdb::IOStatus got = target()->GetFileSize(path, options, size, debug);
     if (!got.ok() && !got.IsPathNotFound()) seen_ = true;
     return got;
@@ -140,11 +135,10 @@ struct Opened {
 };
 
 // `main_only` leaves out the log and the snapshot. REQUIRES: then `read_only`.
-Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
-                WALRecoveryMode mode, bool read_only, bool main_only = false) {
+Opened OpenWith(const std::string& dir, const RocksDbOptions& options, WALRecoveryMode mode,
+                bool read_only, bool main_only = false) {
   const auto size_errors = std::make_shared<SizeErrors>(FileSystemOf(options));
-  std::shared_ptr<rocksdb::FileSystem> below =
-      std::make_shared<PrivateFiles>(size_errors);
+  std::shared_ptr<rocksdb::FileSystem> below = std::make_shared<PrivateFiles>(size_errors);
   if (options.shortage) below = NewRetryingFiles(below, dir, options.shortage);
   const auto tables = std::make_shared<DirectTables>(below);
   auto files = std::make_shared<WalFiles>(tables, dir);
@@ -167,14 +161,13 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
   DbPointer db = nullptr;
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   const rocksdb::Status status =
-      read_only
-          ? rocksdb::DB::OpenForReadOnly(how, dir, families, &handles, &db)
-          : rocksdb::DB::Open(how, dir, families, &handles, &db);
+      read_only ? rocksdb::DB::OpenForReadOnly(how, dir, families, &handles, &db)
+                : rocksdb::DB::Open(how, dir, families, &handles, &db);
   if (status.IsCorruption() && size_errors->seen())
     return {rocksdb::Status::IOError(status.getState())};
   if (!status.ok()) return {status};
-  auto opened = std::make_unique<RocksDb>(std::move(files), std::move(env),
-                                          std::move(db), std::move(handles));
+  auto opened = std::make_unique<RocksDb>(std::move(files), std::move(env), std::move(db),
+                                          std::move(handles));
   // WalFiles hides a failed write of the log from RocksDB.
   if (const absl::Status failure = opened->wal_files().failure(); !failure.ok())
     return {rocksdb::Status::IOError(std::string(failure.message()))};
@@ -185,15 +178,13 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options,
 // makes a node give up its directory.
 absl::Status CannotOpen(const std::string& dir, const rocksdb::Status& s) {
   if (IsShortage(s)) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        "data_dir '", dir, "' cannot be opened now: ", s.ToString(),
-        "; its data are intact: free some, and try again"));
+    return absl::ResourceExhaustedError(
+        absl::StrCat("data_dir '", dir, "' cannot be opened now: ", s.ToString(),
+                     "; its data are intact: free some, and try again"));
   }
-  if (s.IsCorruption() || s.IsPathNotFound())
-    return DirectoryDamaged(dir, s.ToString());
+  if (s.IsCorruption() || s.IsPathNotFound()) return DirectoryDamaged(dir, s.ToString());
   return absl::Status(
-      s.IsNotSupported() ? absl::StatusCode::kFailedPrecondition
-                         : absl::StatusCode::kInternal,
+      s.IsNotSupported() ? absl::StatusCode::kFailedPrecondition : absl::StatusCode::kInternal,
       absl::StrCat("data_dir '", dir, "' cannot be opened: ", s.ToString()));
 }
 
@@ -206,10 +197,9 @@ absl::Status CheckTableFormats(const std::string& dir) {
     if (!name.ends_with(".sst")) continue;
     if (const auto format = UnsupportedFormatOf(dir + "/" + name)) {
       return absl::FailedPreconditionError(absl::StrCat(
-          "'", dir, "' has the table ", name, " of RocksDB's format ", *format,
-          ", which RocksDB ", ROCKSDB_MAJOR, ".", ROCKSDB_MINOR,
-          " cannot read. The data are not damaged: use a build of Vigil with a "
-          "newer RocksDB"));
+          "'", dir, "' has the table ", name, " of RocksDB's format ", *format, ", which RocksDB ",
+          ROCKSDB_MAJOR, ".", ROCKSDB_MINOR,
+          " cannot read. The data are not damaged: use a build of Vigil with a newer RocksDB"));
     }
   }
   return absl::OkStatus();
@@ -220,27 +210,21 @@ absl::Status Foreign(const std::string& dir, const std::string& why) {
       absl::StrCat("data_dir '", dir, "' does not belong to a node: ", why));
 }
 
-absl::Status OfUnknownFormat(const std::string& dir,
-                             const std::string& format) {
+absl::Status OfUnknownFormat(const std::string& dir, const std::string& format) {
   return absl::FailedPreconditionError(absl::StrCat(
-      "data_dir '", dir, "' is of ", format, ", but this version reads format ",
-      schema::kFormatNow,
-      " only. The directory is not damaged: start the version of Vigil that "
-      "wrote it. A node cannot be rolled back after the upgrade of its group "
-      "was finished"));
+      "data_dir '", dir, "' is of ", format, ", but this version reads format ", schema::kFormatNow,
+      " only. The directory is not damaged: start the version of Vigil that wrote it. A node "
+      "cannot be rolled back after the upgrade of its group was finished"));
 }
 
-absl::Status CheckFormatName(const std::string& dir,
-                             const std::string& format) {
+absl::Status CheckFormatName(const std::string& dir, const std::string& format) {
   if (format == schema::kFormatNow) return absl::OkStatus();
-  if (format != schema::kFormatBefore04)
-    return OfUnknownFormat(dir, "format " + format);
-  return absl::FailedPreconditionError(absl::StrCat(
-      "data_dir '", dir, "' is of format ", format,
-      ", which Vigil wrote before version 0.4. It is not damaged, and nothing "
-      "was changed. Finish the upgrade with 0.4 first: start 0.4 on all nodes, "
-      "and run `vigil-cli upgrade finish`. If this is a backup, restore it "
-      "with 0.4"));
+  if (format != schema::kFormatBefore04) return OfUnknownFormat(dir, "format " + format);
+  return absl::FailedPreconditionError(
+      absl::StrCat("data_dir '", dir, "' is of format ", format,
+                   ", which Vigil wrote before version 0.4. It is not damaged, and nothing was "
+                   "changed. Finish the upgrade with 0.4 first: start 0.4 on all nodes, and run "
+                   "`vigil-cli upgrade finish`. If this is a backup, restore it with 0.4"));
 }
 
 // By one of RocksDB's tools, or from another machine. RocksDB reports its held
@@ -258,8 +242,7 @@ bool IsInUse(const std::string& dir) {
 // Whether a file system has that name in its root by itself: ext4, and those with
 // snapshots.
 bool IsOfVolume(const std::string& name) {
-  return name == "lost+found" || name == ".snapshot" || name == ".snapshots" ||
-         name == ".zfs";
+  return name == "lost+found" || name == ".snapshot" || name == ".snapshots" || name == ".zfs";
 }
 
 // For files that were copied here, and LOCK, which RocksDB creates in its own way.
@@ -273,8 +256,7 @@ absl::Status MakeOurFilesPrivate(const std::string& dir) {
 }
 
 bool IsEmpty(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
-  const std::unique_ptr<rocksdb::Iterator> it(
-      db->NewIterator(rocksdb::ReadOptions(), family));
+  const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(rocksdb::ReadOptions(), family));
   it->SeekToFirst();
   return !it->Valid() && it->status().ok();
 }
@@ -285,9 +267,7 @@ bool IsEmpty(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
 absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
-  const auto has = [&](const char* name) {
-    return std::ranges::binary_search(*names, name);
-  };
+  const auto has = [&](const char* name) { return std::ranges::binary_search(*names, name); };
   if (has(schema::kBackupFile)) {
     return absl::FailedPreconditionError(
         absl::StrCat("data_dir '", dir, "' is a backup: restore it elsewhere"));
@@ -297,43 +277,36 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
     // Only our own files were set aside.
     const bool was_ours = std::ranges::any_of(*names, IsDamagedFolder);
     for (const std::string& name : *names) {
-      if (IsOfVolume(name) || name == kOwnerLockFile ||
-          name == kOwnerSocketFile || name == kJournalFolder ||
-          name.starts_with(kHostLogFile))
+      if (IsOfVolume(name) || name == kOwnerLockFile || name == kOwnerSocketFile ||
+          name == kJournalFolder || name.starts_with(kHostLogFile))
         continue;
-      if (!IsOurFile(name) && !was_ours)
-        return Foreign(dir, "there is a file " + name);
+      if (!IsOurFile(name) && !was_ours) return Foreign(dir, "there is a file " + name);
       // These exist only after CURRENT does.
       has_data = has_data || name.ends_with(".log") || name.ends_with(".sst") ||
                  name == SyncedMark::kFileName;
     }
     // RocksDB would begin a new database and delete the old one's files.
-    return has_data ? DirectoryDamaged(dir, "the file CURRENT is missing")
-                    : absl::OkStatus();
+    return has_data ? DirectoryDamaged(dir, "the file CURRENT is missing") : absl::OkStatus();
   }
   std::vector<std::string> families;
-  const std::unique_ptr<rocksdb::Env> env =
-      rocksdb::NewCompositeEnv(FileSystemOf(given));
+  const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(FileSystemOf(given));
   const rocksdb::DBOptions options =
       DatabaseOptions(WALRecoveryMode::kPointInTimeRecovery, env.get());
   if (!rocksdb::DB::ListColumnFamilies(options, dir, &families).ok()) {
     return absl::OkStatus();  // opening it will say what is wrong
   }
   for (const std::string& family : families) {
-    if (family != rocksdb::kDefaultColumnFamilyName &&
-        family != schema::kLogFamily && family != schema::kStateFamily) {
+    if (family != rocksdb::kDefaultColumnFamilyName && family != schema::kLogFamily &&
+        family != schema::kStateFamily) {
       return has(SyncedMark::kFileName)
-                 ? OfUnknownFormat(dir,
-                                   "a format with a column family " + family)
-                 : Foreign(dir,
-                           "a RocksDB database with a column family " + family);
+                 ? OfUnknownFormat(dir, "a format with a column family " + family)
+                 : Foreign(dir, "a RocksDB database with a column family " + family);
     }
   }
   if (families.size() == 3) return absl::OkStatus();
   DbPointer opened = nullptr;
   rocksdb::Options plain(options, PinnedFamilyOptions());
-  if (!rocksdb::DB::OpenForReadOnly(plain, dir, &opened).ok())
-    return absl::OkStatus();
+  if (!rocksdb::DB::OpenForReadOnly(plain, dir, &opened).ok()) return absl::OkStatus();
   const std::unique_ptr<rocksdb::DB> db(std::move(opened));
   if (IsEmpty(db.get(), db->DefaultColumnFamily())) return absl::OkStatus();
   return Foreign(dir, "another RocksDB database");
@@ -342,49 +315,43 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
 // Refuses a directory of an unknown format before anything in it is changed, and before the
 // checks for damage, which hold only for the known formats. If the format cannot be read here,
 // the opening that follows says why.
-absl::Status CheckFormatIsKnown(const std::string& dir,
-                                const RocksDbOptions& options) {
-  const Opened opened =
-      OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
-               /*read_only=*/true, /*main_only=*/true);
+absl::Status CheckFormatIsKnown(const std::string& dir, const RocksDbOptions& options) {
+  const Opened opened = OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
+                                 /*read_only=*/true, /*main_only=*/true);
   std::string format;
   if (!opened.status.ok() ||
       !(*opened.db)->Get({}, opened.db->main(), schema::kFormat, &format).ok())
     return absl::OkStatus();
   if (absl::Status s = CheckFormatName(dir, format); !s.ok()) return s;
   const absl::StatusOr<Superblock> superblock = ReadSuperblock(*opened.db);
-  if (!superblock.ok() || options.check_meta == nullptr)
-    return absl::OkStatus();
+  if (!superblock.ok() || options.check_meta == nullptr) return absl::OkStatus();
   return options.check_meta(superblock->meta);
 }
 
 // Checks that everything that was synced is readable: up to the mark, and up to
 // `stamped`.
-absl::Status CheckSynced(const std::string& dir, const RocksDb& db,
-                         uint64_t stamped = 0) {
+absl::Status CheckSynced(const std::string& dir, const RocksDb& db, uint64_t stamped = 0) {
   const uint64_t there = db->GetLatestSequenceNumber();
-  const uint64_t synced = std::max(
-      SyncedMark::Read(dir).value_or(SyncedMark::Value{}).sequence, stamped);
+  const uint64_t synced =
+      std::max(SyncedMark::Read(dir).value_or(SyncedMark::Value{}).sequence, stamped);
   if (there >= synced) return absl::OkStatus();
-  return DirectoryDamaged(dir, absl::StrCat("only ", there, " of ", synced,
-                                            " synced changes are readable"));
+  return DirectoryDamaged(
+      dir, absl::StrCat("only ", there, " of ", synced, " synced changes are readable"));
 }
 
 // Checks that a cut of the write-ahead log at its break loses only what
 // was never synced.
 absl::Status CheckBreak(const std::string& dir, const RocksDbOptions& options) {
-  const Opened cut =
-      OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
-               /*read_only=*/true);
+  const Opened cut = OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
+                              /*read_only=*/true);
   if (!cut.status.ok()) return CannotOpen(dir, cut.status);
   if (const auto mark = ReadWholeFile(dir, SyncedMark::kFileName);
       !mark.ok() && !absl::IsNotFound(mark.status()))
     return mark.status();
   if (!SyncedMark::Read(dir).has_value()) {
-    return DirectoryDamaged(
-        dir,
-        "the log is broken, and the file SYNCED, which says how much of it was "
-        "synced, is missing or damaged");
+    return DirectoryDamaged(dir,
+                            "the log is broken, and the file SYNCED, which says how much of it was "
+                            "synced, is missing or damaged");
   }
   const auto stamped = WalStamps(*cut.db->get()).HighestIn(dir);
   if (!stamped.ok()) return stamped.status();
@@ -394,22 +361,18 @@ absl::Status CheckBreak(const std::string& dir, const RocksDbOptions& options) {
 // Writes the format into a new database, or checks that of an old one.
 absl::Status CheckFormat(const std::string& dir, RocksDb& db) {
   std::string format;
-  const rocksdb::Status got =
-      db->Get(rocksdb::ReadOptions(), db.main(), schema::kFormat, &format);
+  const rocksdb::Status got = db->Get(rocksdb::ReadOptions(), db.main(), schema::kFormat, &format);
   if (got.ok()) return CheckFormatName(dir, format);
   if (!got.IsNotFound()) return CannotOpen(dir, got);
   // A new database has never been synced, and has no rows.
-  if (SyncedMark::Read(dir) != SyncedMark::Value{} ||
-      !IsEmpty(db.get(), db.log()) || ReadSuperblock(db).ok())
+  if (SyncedMark::Read(dir) != SyncedMark::Value{} || !IsEmpty(db.get(), db.log()) ||
+      ReadSuperblock(db).ok())
     return DirectoryDamaged(dir, "the row that names its format is missing");
-  if (!IsEmpty(db.get(), db.main()))
-    return Foreign(dir, "another RocksDB database");
+  if (!IsEmpty(db.get(), db.main())) return Foreign(dir, "another RocksDB database");
   rocksdb::WriteBatch batch;
   batch.Put(db.main(), schema::kFormat, schema::kFormatNow);
-  PutSuperblock(
-      db,
-      {.snapshot = {.hash_seed = RandomFromSystem(), .stored_at = absl::Now()}},
-      batch);
+  PutSuperblock(db, {.snapshot = {.hash_seed = RandomFromSystem(), .stored_at = absl::Now()}},
+                batch);
   return schema::ToStatus(db.WriteDurably(batch));
 }
 
@@ -421,24 +384,22 @@ rocksdb::Status RocksDb::WriteDurably(rocksdb::WriteBatch& batch) {
   jobs().Begin();
   const rocksdb::Status written = db_->Write(durable, &batch);
   const absl::Status hidden = wal_files().failure();
-  return hidden.ok() ? written
-                     : rocksdb::Status::IOError(std::string(hidden.message()));
+  return hidden.ok() ? written : rocksdb::Status::IOError(std::string(hidden.message()));
 }
 
-rocksdb::Status RocksDb::DeleteTables(rocksdb::ColumnFamilyHandle* family,
-                                      const std::string& begin,
+rocksdb::Status RocksDb::DeleteTables(rocksdb::ColumnFamilyHandle* family, const std::string& begin,
                                       const std::string& end) {
   const rocksdb::Slice from(begin), to(end);
-  const rocksdb::Status deleted = rocksdb::DeleteFilesInRange(
-      get(), family, &from, &to, /*include_end=*/false);
+  const rocksdb::Status deleted =
+      rocksdb::DeleteFilesInRange(get(), family, &from, &to, /*include_end=*/false);
   // RocksDB does this after every other failure of its manifest, and asserts it
   // when it recovers from a full disk.
   if (!deleted.ok()) db_->DisableFileDeletions().PermitUncheckedError();
   return deleted;
 }
 
-absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
-    const std::string& dir, const RocksDbOptions& options) {
+absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(const std::string& dir,
+                                                     const RocksDbOptions& options) {
   if (absl::Status s = CheckTableFormats(dir); !s.ok()) return s;
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   if (absl::Status s = CheckOwner(dir, options); !s.ok()) return s;
@@ -452,12 +413,11 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
     opened = OpenWith(dir, options, WALRecoveryMode::kPointInTimeRecovery,
                       /*read_only=*/false);
     if (opened.status.ok()) {
-      vigil::LogMessage(
-          options.logger, LogSeverity::kWarning,
-          absl::StrCat("data_dir '", dir,
-                       "': the end of the log was torn by a crash, and is cut "
-                       "off; as far as is known, it was never synced (",
-                       torn, ")"));
+      vigil::LogMessage(options.logger, LogSeverity::kWarning,
+                        absl::StrCat("data_dir '", dir,
+                                     "': the end of the log was torn by a crash, and is cut off; "
+                                     "as far as is known, it was never synced (",
+                                     torn, ")"));
     }
   }
   if (!opened.status.ok()) {
@@ -474,8 +434,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
   return std::move(opened.db);
 }
 
-absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
-    const std::string& dir) {
+absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(const std::string& dir) {
   if (absl::Status s = CheckTableFormats(dir); !s.ok()) return s;
   if (absl::Status s = CheckManifest(dir); !s.ok()) return s;
   Opened opened = OpenWith(dir, {}, WALRecoveryMode::kPointInTimeRecovery,

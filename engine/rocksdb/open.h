@@ -45,8 +45,8 @@ struct RocksDbOptions {
 // An open database with its column families.
 class RocksDb {
  public:
-  RocksDb(std::shared_ptr<WalFiles> wal_files, std::unique_ptr<RocksDbJobs> env,
-          DbPointer db, std::vector<rocksdb::ColumnFamilyHandle*> families)
+  RocksDb(std::shared_ptr<WalFiles> wal_files, std::unique_ptr<RocksDbJobs> env, DbPointer db,
+          std::vector<rocksdb::ColumnFamilyHandle*> families)
       : wal_files_(std::move(wal_files)),
         env_(std::move(env)),
         db_(std::move(db)),
@@ -69,15 +69,13 @@ class RocksDb {
       rocksdb::ColumnFamilyHandle* family,
       rocksdb::ReadOptions options = rocksdb::ReadOptions()) const {
     options.fill_cache = false;  // everything is read once
-    return std::unique_ptr<rocksdb::Iterator>(
-        db_->NewIterator(options, family));
+    return std::unique_ptr<rocksdb::Iterator>(db_->NewIterator(options, family));
   }
 
   // For a database that has no RocksDbWriter yet.
   rocksdb::Status WriteDurably(rocksdb::WriteBatch& batch);
   // Deletes the tables that lie wholly in a range of keys, unless they are in level 0.
-  rocksdb::Status DeleteTables(rocksdb::ColumnFamilyHandle* family,
-                               const std::string& begin,
+  rocksdb::Status DeleteTables(rocksdb::ColumnFamilyHandle* family, const std::string& begin,
                                const std::string& end);
 
  private:
@@ -90,13 +88,12 @@ class RocksDb {
 // Errors as OpenRocksDbStorage(). Writes the format into a new database. It never
 // converts a database.
 // REQUIRES: the caller holds the DirectoryLock of `dir`.
-absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(
-    const std::string& dir, const RocksDbOptions& options);
+absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(const std::string& dir,
+                                                     const RocksDbOptions& options);
 
 // Opens a database without changing anything; a torn end of the log is ignored.
 // For a directory that no node has open.
-absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(
-    const std::string& dir);
+absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(const std::string& dir);
 
 }  // namespace vigil::engine
 

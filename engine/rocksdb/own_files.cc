@@ -30,8 +30,7 @@ bool IsPresent(const std::string& path) {
 // Gives `folder` the first free name of damaged.1, damaged.2 and so on.
 absl::Status NumberFolder(const std::string& dir, const std::string& folder) {
   for (int number = 1;; ++number) {
-    const std::string path =
-        absl::StrCat(dir, "/", schema::kDamagedFolder, ".", number);
+    const std::string path = absl::StrCat(dir, "/", schema::kDamagedFolder, ".", number);
     if (!IsPresent(path)) return RenameDurably(folder, path);
   }
 }
@@ -41,14 +40,12 @@ absl::Status NumberFolder(const std::string& dir, const std::string& folder) {
 bool IsOurFile(const std::string& name) {
   return name == "LOCK" || name == "IDENTITY" || name == Ballast::kFileName ||
          name == SyncedMark::kFileName || name == schema::kFailureMarkFile ||
-         name.starts_with("LOG") || name.starts_with("MANIFEST-") ||
-         name.starts_with("OPTIONS-") || name.ends_with(".log") ||
-         name.ends_with(".sst") || name.ends_with(".dbtmp");
+         name.starts_with("LOG") || name.starts_with("MANIFEST-") || name.starts_with("OPTIONS-") ||
+         name.ends_with(".log") || name.ends_with(".sst") || name.ends_with(".dbtmp");
 }
 
 bool IsDamagedFolder(const std::string& name) {
-  if (name == schema::kDamagedFolder || name == schema::kDamagedFolderTmp)
-    return true;
+  if (name == schema::kDamagedFolder || name == schema::kDamagedFolderTmp) return true;
   const std::string prefix = absl::StrCat(schema::kDamagedFolder, ".");
   return name.starts_with(prefix) && name != prefix &&
          std::ranges::all_of(name.substr(prefix.size()), absl::ascii_isdigit);
@@ -59,9 +56,8 @@ absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
   if (!lock.ok()) return lock.status();
   absl::StatusOr<std::vector<std::string>> names = ListDirectory(dir);
   if (!names.ok()) return names.status();
-  std::erase_if(*names, [&](const std::string& name) {
-    return !IsOurFile(name) && name != "CURRENT";
-  });
+  std::erase_if(*names,
+                [&](const std::string& name) { return !IsOurFile(name) && name != "CURRENT"; });
   std::ranges::stable_sort(*names, {}, RankOf);
 
   const std::string folder = dir + "/" + schema::kDamagedFolder;
@@ -76,8 +72,7 @@ absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
   std::error_code error;  // a rename fails, with its own
   std::filesystem::create_directory(filling, dir, error);
   for (const std::string& name : *names) {
-    if (moved.ok())
-      moved = RenameDurably(dir + "/" + name, filling + "/" + name);
+    if (moved.ok()) moved = RenameDurably(dir + "/" + name, filling + "/" + name);
     if (moved.ok()) moved = SyncDirectory(dir);
   }
   if (moved.ok()) moved = RenameDurably(filling, folder);
@@ -92,9 +87,7 @@ bool DamagedFolders::Remove(const std::string& reason) {
     removed = true;
     LogMessage(logger_, LogSeverity::kWarning,
                absl::StrCat("the folder '", path,
-                            "' with the files from before a repair was "
-                            "removed, because ",
-                            reason));
+                            "' with the files from before a repair was removed, because ", reason));
   }
   return removed;
 }

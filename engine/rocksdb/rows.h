@@ -30,9 +30,8 @@ struct Blob {
 };
 
 inline std::string EncodeBlobKey(const Blob& blob) {
-  return blob.size_in_parts
-             ? schema::PartKey(blob.generation, blob.first, schema::kLastPart)
-             : schema::LogKey(blob.generation, blob.first);
+  return blob.size_in_parts ? schema::PartKey(blob.generation, blob.first, schema::kLastPart)
+                            : schema::LogKey(blob.generation, blob.first);
 }
 
 // The part of a blob's value that precedes the records.
@@ -47,16 +46,14 @@ inline bool IsPart(rocksdb::Slice key) {
 }
 
 // Does not check the records. kDataLoss: not a blob.
-inline absl::StatusOr<Blob> DecodeBlob(rocksdb::Slice key,
-                                       rocksdb::Slice value) {
+inline absl::StatusOr<Blob> DecodeBlob(rocksdb::Slice key, rocksdb::Slice value) {
   const auto generation = schema::TakeU64(key);
   const auto first = schema::TakeU64(key);
   const auto part = schema::TakeU64(key);
   const auto last = schema::TakeU64(value);
   const auto offset = schema::TakeU64(value);
   const auto size = part ? schema::TakeU64(value) : std::nullopt;
-  if (!generation || !first || !last || !offset || !key.empty() ||
-      *last < *first ||
+  if (!generation || !first || !last || !offset || !key.empty() || *last < *first ||
       (part && (part != schema::kLastPart || !size || !value.empty()))) {
     return absl::DataLossError("the log holds a row that is not a blob");
   }

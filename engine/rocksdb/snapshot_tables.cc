@@ -41,37 +41,28 @@ std::vector<rocksdb::SstFileMetaData> TablesOfState(const RocksDb& db) {
   return tables;
 }
 
-rocksdb::Status DeleteSnapshotRows(RocksDb& db, const std::string& begin,
-                                   const std::string& end) {
+rocksdb::Status DeleteSnapshotRows(RocksDb& db, const std::string& begin, const std::string& end) {
   const auto has_any = [&] {
     return std::ranges::any_of(TablesOfState(db), [&](const auto& table) {
       return table.smallestkey < end && table.largestkey > begin;
     });
   };
   if (!has_any()) return rocksdb::Status::OK();
-  if (rocksdb::Status s = db.DeleteTables(db.state(), begin, end);
-      !s.ok() || !has_any())
-    return s;
+  if (rocksdb::Status s = db.DeleteTables(db.state(), begin, end); !s.ok() || !has_any()) return s;
   // A directory that version 0.4 has converted may still have its former rows. They may be in
   // level 0, or share a table with live rows.
   db.jobs().Begin();
-  if (rocksdb::Status s = db->DeleteRange({}, db.state(), begin, end); !s.ok())
-    return s;
+  if (rocksdb::Status s = db->DeleteRange({}, db.state(), begin, end); !s.ok()) return s;
   rocksdb::CompactRangeOptions options;
-  options.bottommost_level_compaction =
-      rocksdb::BottommostLevelCompaction::kForce;
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
   const rocksdb::Slice from(begin), to(end);
   return db->CompactRange(options, db.state(), &from, &to);
 }
 
 }  // namespace
 
-SnapshotWriter::SnapshotWriter(const std::string& dir, const RocksDb& db,
-                               uint64_t generation)
-    : dir_(dir),
-      db_(db),
-      generation_(generation),
-      options_(SnapshotTableOptions(db)) {}
+SnapshotWriter::SnapshotWriter(const std::string& dir, const RocksDb& db, uint64_t generation)
+    : dir_(dir), db_(db), generation_(generation), options_(SnapshotTableOptions(db)) {}
 
 SnapshotWriter::~SnapshotWriter() {
   table_.reset();
@@ -84,21 +75,18 @@ rocksdb::Status SnapshotWriter::Add(std::string_view blob) {
     writing.use_direct_writes = true;  // it is not read before a restart
     table_.emplace(writing, options_, /*column_family=*/nullptr,
                    /*invalidate_page_cache=*/false);
-    paths_.push_back(absl::StrCat(dir_, "/", schema::kStagedPrefix, generation_,
-                                  "-", paths_.size(), ".sst"));
+    paths_.push_back(
+        absl::StrCat(dir_, "/", schema::kStagedPrefix, generation_, "-", paths_.size(), ".sst"));
     if (rocksdb::Status s = table_->Open(paths_.back()); !s.ok()) return s;
   }
-  const rocksdb::Status put =
-      table_->Put(schema::SnapshotKey(generation_, sums_.blobs), blob);
+  const rocksdb::Status put = table_->Put(schema::SnapshotKey(generation_, sums_.blobs), blob);
   if (!put.ok()) return put;
   sums_.Add(blob);
-  return table_->FileSize() < options_.target_file_size_base ? put
-                                                             : FinishTable();
+  return table_->FileSize() < options_.target_file_size_base ? put : FinishTable();
 }
 
 rocksdb::Status SnapshotWriter::FinishTable() {
-  const rocksdb::Status finished =
-      table_ ? table_->Finish() : rocksdb::Status::OK();
+  const rocksdb::Status finished = table_ ? table_->Finish() : rocksdb::Status::OK();
   table_.reset();
   return finished;
 }
@@ -114,9 +102,8 @@ rocksdb::Status SnapshotWriter::Ingest() {
   return db_->IngestExternalFile(db_.state(), paths_, how);
 }
 
-absl::Status ReadSnapshot(
-    const RocksDb& db, uint64_t generation, uint64_t begin, uint64_t end,
-    absl::FunctionRef<absl::Status(std::string_view)> visit) {
+absl::Status ReadSnapshot(const RocksDb& db, uint64_t generation, uint64_t begin, uint64_t end,
+                          absl::FunctionRef<absl::Status(std::string_view)> visit) {
   rocksdb::ReadOptions options;
   options.readahead_size = kReadaheadBytes;
   const auto it = db.Iterate(db.state(), options);
@@ -129,8 +116,7 @@ absl::Status ReadSnapshot(
     }
     if (!it->status().ok()) return schema::ToStatus(it->status());
     if (!it->Valid() || it->key() != key)
-      return absl::DataLossError(
-          absl::StrCat("blob ", number, " of the snapshot is missing"));
+      return absl::DataLossError(absl::StrCat("blob ", number, " of the snapshot is missing"));
     if (absl::Status s = visit(it->value().ToStringView()); !s.ok()) return s;
   }
   return absl::OkStatus();
@@ -138,15 +124,11 @@ absl::Status ReadSnapshot(
 
 rocksdb::Status DeleteOtherSnapshots(const std::string& dir, RocksDb& db,
                                      const Superblock& superblock) {
-  for (const std::string& name :
-       ListDirectory(dir).value_or(std::vector<std::string>{})) {
-    if (name.starts_with(schema::kStagedPrefix))
-      RemoveUnfinished(dir + "/" + name);
+  for (const std::string& name : ListDirectory(dir).value_or(std::vector<std::string>{})) {
+    if (name.starts_with(schema::kStagedPrefix)) RemoveUnfinished(dir + "/" + name);
   }
   const uint64_t kept = superblock.snapshot_generation;
-  if (rocksdb::Status s = DeleteSnapshotRows(db, "", schema::EncodeU64(kept));
-      !s.ok())
-    return s;
+  if (rocksdb::Status s = DeleteSnapshotRows(db, "", schema::EncodeU64(kept)); !s.ok()) return s;
   return DeleteSnapshotRows(db, schema::EncodeU64(kept + 1),
                             schema::EncodeU64(superblock.next_generation));
 }

@@ -31,8 +31,7 @@ namespace vigil::engine {
 class SnapshotWriter {
  public:
   // REQUIRES: no snapshot has ever had `generation`.
-  SnapshotWriter(const std::string& dir, const RocksDb& db,
-                 uint64_t generation);
+  SnapshotWriter(const std::string& dir, const RocksDb& db, uint64_t generation);
   // Deletes the files that were not ingested.
   ~SnapshotWriter();
   SnapshotWriter(const SnapshotWriter&) = delete;
@@ -53,15 +52,13 @@ class SnapshotWriter {
   const rocksdb::Options options_;
   SnapshotSums sums_;
   std::vector<std::string> paths_;
-  std::optional<rocksdb::SstFileWriter>
-      table_;  // of the last path, until it is finished
+  std::optional<rocksdb::SstFileWriter> table_;  // of the last path, until it is finished
 };
 
 // Calls visit(blob) for the blobs from number `begin` to before `end`, until it fails.
 // kDataLoss: one is damaged or missing.
-absl::Status ReadSnapshot(
-    const RocksDb& db, uint64_t generation, uint64_t begin, uint64_t end,
-    absl::FunctionRef<absl::Status(std::string_view)> visit);
+absl::Status ReadSnapshot(const RocksDb& db, uint64_t generation, uint64_t begin, uint64_t end,
+                          absl::FunctionRef<absl::Status(std::string_view)> visit);
 
 // Frees the space of all snapshots but the one that `superblock` names, also of unfinished ones.
 // REQUIRES: `superblock` is durable, and no SnapshotWriter exists.

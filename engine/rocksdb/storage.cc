@@ -31,10 +31,8 @@ namespace {
 // Adds the directory to an error and, if data are damaged, what the operator can do.
 absl::Status Explain(const std::string& dir, const absl::Status& s) {
   if (s.ok()) return s;
-  if (absl::IsDataLoss(s))
-    return DirectoryDamaged(dir, std::string(s.message()));
-  return absl::Status(s.code(),
-                      absl::StrCat("data_dir '", dir, "': ", s.message()));
+  if (absl::IsDataLoss(s)) return DirectoryDamaged(dir, std::string(s.message()));
+  return absl::Status(s.code(), absl::StrCat("data_dir '", dir, "': ", s.message()));
 }
 
 void SetMeta(const MetaMap& values, Superblock& superblock) {
@@ -47,10 +45,9 @@ void SetMeta(const MetaMap& values, Superblock& superblock) {
 // reason.) The tables of a snapshot do not; they are durable before a superblock names them.
 class RocksDbStorage final : public Storage {
  public:
-  RocksDbStorage(const std::string& dir, DirectoryLock lock,
-                 std::unique_ptr<RocksDb> db,
-                 std::shared_ptr<Shortage> shortage, Superblock superblock,
-                 uint64_t last_index, Logger logger)
+  RocksDbStorage(const std::string& dir, DirectoryLock lock, std::unique_ptr<RocksDb> db,
+                 std::shared_ptr<Shortage> shortage, Superblock superblock, uint64_t last_index,
+                 Logger logger)
       : dir_(dir),
         lock_(std::move(lock)),
         db_(std::move(db)),
@@ -61,25 +58,17 @@ class RocksDbStorage final : public Storage {
   // Drops what was staged or replaced when the last process ended.
   absl::Status Init();
 
-  absl::StatusOr<MetaMap> ReadMeta() override {
-    return writer_.superblock()->meta;
+  absl::StatusOr<MetaMap> ReadMeta() override { return writer_.superblock()->meta; }
+  absl::Status WriteMeta(std::string_view name, std::string_view value) override {
+    return writer_.Commit([&](Superblock& next) { next.meta[std::string(name)] = value; });
   }
-  absl::Status WriteMeta(std::string_view name,
-                         std::string_view value) override {
-    return writer_.Commit(
-        [&](Superblock& next) { next.meta[std::string(name)] = value; });
-  }
-  StoredSnapshot snapshot() const override {
-    return writer_.superblock()->snapshot;
-  }
+  StoredSnapshot snapshot() const override { return writer_.superblock()->snapshot; }
   StorageSize size() const override;
-  absl::Status LoadSnapshot(
-      uint64_t begin, uint64_t end,
-      absl::FunctionRef<absl::Status(std::string_view)> on_blob) override;
-  absl::Status LoadLog(
-      absl::FunctionRef<absl::Status(const LogSlice&)> on_log) override;
-  absl::Status AppendLog(uint64_t first, uint64_t last,
-                         std::string_view records, bool sync) override {
+  absl::Status LoadSnapshot(uint64_t begin, uint64_t end,
+                            absl::FunctionRef<absl::Status(std::string_view)> on_blob) override;
+  absl::Status LoadLog(absl::FunctionRef<absl::Status(const LogSlice&)> on_log) override;
+  absl::Status AppendLog(uint64_t first, uint64_t last, std::string_view records,
+                         bool sync) override {
     volume_.AwaitRoom(records.size(), *shortage_);
     const absl::Status written = log_.Append(first, last, records);
     return written.ok() && sync ? SyncLog() : written;
@@ -89,28 +78,23 @@ class RocksDbStorage final : public Storage {
     absl::StatusOr<LogSlice> read = log_.Read(from, bytes_max);
     if (read.ok() || absl::IsOutOfRange(read.status())) return read;
     // A damaged record needs no advice, because a full sync replaces it.
-    return absl::Status(
-        read.status().code(),
-        absl::StrCat("data_dir '", dir_, "': ", read.status().message()));
+    return absl::Status(read.status().code(),
+                        absl::StrCat("data_dir '", dir_, "': ", read.status().message()));
   }
-  absl::Status TrimLog(uint64_t bytes_kept) override {
-    return log_.Trim(bytes_kept);
-  }
+  absl::Status TrimLog(uint64_t bytes_kept) override { return log_.Trim(bytes_kept); }
   StorageRoom MeasureRoom() override;
   bool IsLow() const override {
     // A write may begin a file. The others are for what the process opens meanwhile.
     constexpr size_t kDescriptorsMin = 8;
-    return volume_.FreeBytes() < 0 ||
-           FreeDescriptors(kDescriptorsMin) < kDescriptorsMin;
+    return volume_.FreeBytes() < 0 || FreeDescriptors(kDescriptorsMin) < kDescriptorsMin;
   }
   Shortage* shortage() override { return shortage_.get(); }
-  absl::Status Backup(const std::string& dir, const MetaMap& labels,
-                      TaskRegistry& tasks, const Limit& limit) override;
+  absl::Status Backup(const std::string& dir, const MetaMap& labels, TaskRegistry& tasks,
+                      const Limit& limit) override;
   absl::Status KeepAsDamaged() override;
   bool RemoveDamaged() override {
     // The superblock may be ahead of the disk, so it is synced after it was judged.
-    return !damaged_.empty() &&
-           damaged_.AreReplaced(writer_.superblock()->meta) &&
+    return !damaged_.empty() && damaged_.AreReplaced(writer_.superblock()->meta) &&
            writer_.Sync().ok() && damaged_.Remove("space is short");
   }
   void JudgeRepairsBy(RepairJudge judge) override { damaged_.set_judge(judge); }
@@ -118,9 +102,7 @@ class RocksDbStorage final : public Storage {
     return set ? lock_.CreateEmptyFile(schema::kFailureMarkFile)
                : lock_.RemoveFile(schema::kFailureMarkFile);
   }
-  bool HasFailureMark() const override {
-    return lock_.MayHaveFile(schema::kFailureMarkFile);
-  }
+  bool HasFailureMark() const override { return lock_.MayHaveFile(schema::kFailureMarkFile); }
   void Halt() override {
     db_->jobs().Begin();  // a job that is held back would be waited for
     rocksdb::CancelAllBackgroundWork(db_->get(), /*wait=*/true);
@@ -129,8 +111,7 @@ class RocksDbStorage final : public Storage {
   }
   absl::Status BeginStaging(uint64_t begin_index, uint64_t hash_seed) override;
   absl::Status StageEntries(std::string_view blob) override;
-  absl::Status StageLog(uint64_t first, uint64_t last,
-                        std::string_view records) override {
+  absl::Status StageLog(uint64_t first, uint64_t last, std::string_view records) override {
     const absl::Status room = CheckRoomToStage(records.size());
     return room.ok() ? log_.Stage(first, last, records) : room;
   }
@@ -184,9 +165,7 @@ class RocksDbStorage final : public Storage {
 
 absl::Status RocksDbStorage::Init() {
   if (absl::Status s = log_.Init(); !s.ok()) return s;
-  if (rocksdb::Status s =
-          DeleteOtherSnapshots(dir_, *db_, *writer_.superblock());
-      !s.ok())
+  if (rocksdb::Status s = DeleteOtherSnapshots(dir_, *db_, *writer_.superblock()); !s.ok())
     return schema::ToStatus(s);
   if (volume_.FreeBytes() >= 0) MergeSmallLogTables(*db_);
   return absl::OkStatus();
@@ -194,16 +173,14 @@ absl::Status RocksDbStorage::Init() {
 
 StorageRoom RocksDbStorage::MeasureRoom() {
   uint64_t table_bytes = 0;
-  (*db_)->GetIntProperty(db_->log(), rocksdb::DB::Properties::kLiveSstFilesSize,
-                         &table_bytes);
-  return {
-      .free_bytes = volume_.FreeBytes() + static_cast<int64_t>(staged_bytes_),
-      .reserve_bytes = volume_.reserve_above_floor(),
-      .unit_bytes = volume_.unit_bytes(),
-      .snapshot_bytes = static_cast<int64_t>(snapshot().sums.bytes),
-      .log_bytes = static_cast<int64_t>(log_.bytes()),
-      .replay_bytes = static_cast<int64_t>(log_.replay_bytes()),
-      .log_file_bytes = static_cast<int64_t>(table_bytes)};
+  (*db_)->GetIntProperty(db_->log(), rocksdb::DB::Properties::kLiveSstFilesSize, &table_bytes);
+  return {.free_bytes = volume_.FreeBytes() + static_cast<int64_t>(staged_bytes_),
+          .reserve_bytes = volume_.reserve_above_floor(),
+          .unit_bytes = volume_.unit_bytes(),
+          .snapshot_bytes = static_cast<int64_t>(snapshot().sums.bytes),
+          .log_bytes = static_cast<int64_t>(log_.bytes()),
+          .replay_bytes = static_cast<int64_t>(log_.replay_bytes()),
+          .log_file_bytes = static_cast<int64_t>(table_bytes)};
 }
 
 StorageSize RocksDbStorage::size() const {
@@ -212,38 +189,32 @@ StorageSize RocksDbStorage::size() const {
   using Properties = rocksdb::DB::Properties;
   uint64_t memtables = 0, readers = 0, cache = 0;
   (*db_)->GetAggregatedIntProperty(Properties::kSizeAllMemTables, &memtables);
-  (*db_)->GetAggregatedIntProperty(Properties::kEstimateTableReadersMem,
-                                   &readers);
+  (*db_)->GetAggregatedIntProperty(Properties::kEstimateTableReadersMem, &readers);
   // All families share one cache of blocks.
   (*db_)->GetIntProperty(Properties::kBlockCacheUsage, &cache);
-  return {.log_bytes = log_.bytes(),
-          .memory_bytes = memtables + readers + cache};
+  return {.log_bytes = log_.bytes(), .memory_bytes = memtables + readers + cache};
 }
 
 absl::Status RocksDbStorage::LoadSnapshot(
-    uint64_t begin, uint64_t end,
-    absl::FunctionRef<absl::Status(std::string_view)> on_blob) {
-  absl::Status taken;
-  const absl::Status read = ReadSnapshot(
-      *db_, writer_.superblock()->snapshot_generation, begin, end,
-      [&](std::string_view blob) { return taken = on_blob(blob); });
-  return taken.ok() ? Explain(dir_, read) : taken;
-}
-
-absl::Status RocksDbStorage::LoadLog(
-    absl::FunctionRef<absl::Status(const LogSlice&)> on_log) {
+    uint64_t begin, uint64_t end, absl::FunctionRef<absl::Status(std::string_view)> on_blob) {
   absl::Status taken;
   const absl::Status read =
-      log_.Blobs().VisitFrom(checkpoint() + 1, [&](const Blob& blob) {
-        taken = on_log({blob.first, blob.last, std::string(blob.records)});
-        return taken.ok();
-      });
+      ReadSnapshot(*db_, writer_.superblock()->snapshot_generation, begin, end,
+                   [&](std::string_view blob) { return taken = on_blob(blob); });
   return taken.ok() ? Explain(dir_, read) : taken;
 }
 
-absl::Status RocksDbStorage::Backup(const std::string& dir,
-                                    const MetaMap& labels, TaskRegistry& tasks,
-                                    const Limit& limit) {
+absl::Status RocksDbStorage::LoadLog(absl::FunctionRef<absl::Status(const LogSlice&)> on_log) {
+  absl::Status taken;
+  const absl::Status read = log_.Blobs().VisitFrom(checkpoint() + 1, [&](const Blob& blob) {
+    taken = on_log({blob.first, blob.last, std::string(blob.records)});
+    return taken.ok();
+  });
+  return taken.ok() ? Explain(dir_, read) : taken;
+}
+
+absl::Status RocksDbStorage::Backup(const std::string& dir, const MetaMap& labels,
+                                    TaskRegistry& tasks, const Limit& limit) {
   if (absl::Status failed = writer_.failure(); !failed.ok()) return failed;
   // It begins by writing tables, and would wait for that beyond its limit.
   if (shortage_->blocked()) {
@@ -258,14 +229,12 @@ absl::Status RocksDbStorage::KeepAsDamaged() {
   // BeginStaging has synced the superblock.
   if (!damaged_.empty() && !damaged_.AreReplaced(writer_.superblock()->meta)) {
     return absl::FailedPreconditionError(
-        "the files of an earlier repair are kept instead, because that repair "
-        "is not complete");
+        "the files of an earlier repair are kept instead, because that repair is not complete");
   }
   // If that fails, the copy fails with its own error.
   damaged_.Remove("another repair begins");
   // For the full sync, and for the checkpoint after it.
-  if (volume_.FreeBytes() <
-      2 * static_cast<int64_t>(snapshot().sums.bytes + log_.replay_bytes()))
+  if (volume_.FreeBytes() < 2 * static_cast<int64_t>(snapshot().sums.bytes + log_.replay_bytes()))
     return absl::ResourceExhaustedError("its volume is too full");
   damaged_.set_replacement_is_staged(true);
   const absl::Status copied = CopyDatabase(*db_, folder);
@@ -277,20 +246,18 @@ absl::Status RocksDbStorage::KeepAsDamaged() {
 absl::StatusOr<uint64_t> RocksDbStorage::BeginGeneration() {
   if (absl::Status s = DropStaging(); !s.ok()) return s;
   uint64_t generation = 0;
-  const absl::Status s = writer_.Commit(
-      [&](Superblock& next) { generation = next.next_generation++; });
+  const absl::Status s =
+      writer_.Commit([&](Superblock& next) { generation = next.next_generation++; });
   if (!s.ok()) return s;
   return generation;
 }
 
-absl::Status RocksDbStorage::BeginStaging(uint64_t begin_index,
-                                          uint64_t hash_seed) {
+absl::Status RocksDbStorage::BeginStaging(uint64_t begin_index, uint64_t hash_seed) {
   const absl::StatusOr<uint64_t> generation = BeginGeneration();
   if (!generation.ok()) return generation.status();
   tables_.emplace(dir_, *db_, *generation);
   staged_generation_ = *generation;
-  staged_ = {
-      .begin_index = begin_index, .hash_seed = hash_seed, .stored_at = {}};
+  staged_ = {.begin_index = begin_index, .hash_seed = hash_seed, .stored_at = {}};
   log_.BeginLog(*generation, begin_index);
   return absl::OkStatus();
 }
@@ -321,8 +288,7 @@ absl::Status RocksDbStorage::IngestSnapshot(uint64_t end_index) {
 void RocksDbStorage::DeleteOldSnapshot() {
   DropStaging().IgnoreError();  // nothing is left to write
   // The next write reports a failure.
-  writer_.Keep(DeleteOtherSnapshots(dir_, *db_, *writer_.superblock()))
-      .IgnoreError();
+  writer_.Keep(DeleteOtherSnapshots(dir_, *db_, *writer_.superblock())).IgnoreError();
 }
 
 absl::Status RocksDbStorage::CommitCheckpoint(uint64_t end_index) {
@@ -334,8 +300,7 @@ absl::Status RocksDbStorage::CommitCheckpoint(uint64_t end_index) {
 }
 
 absl::Status RocksDbStorage::CommitStaging(const MetaMap& meta) {
-  if (absl::Status s = IngestSnapshot(log_.staged_last_index()); !s.ok())
-    return s;
+  if (absl::Status s = IngestSnapshot(log_.staged_last_index()); !s.ok()) return s;
   const absl::Status committed = log_.CommitLog([&](Superblock& next) {
     NameSnapshot(next);
     SetMeta(meta, next);
@@ -346,40 +311,35 @@ absl::Status RocksDbStorage::CommitStaging(const MetaMap& meta) {
 
 // Checks what RocksDB cannot: it opens without its oldest write-ahead log, or with a manifest that
 // is cut short. Recovery finds gaps in the snapshot and in the log after it.
-absl::Status CheckAgainstMark(const std::string& dir,
-                              const SyncedMark::Content& found) {
-  const SyncedMark::Content synced =
-      SyncedMark::Read(dir).value_or(SyncedMark::Value{}).content;
+absl::Status CheckAgainstMark(const std::string& dir, const SyncedMark::Content& found) {
+  const SyncedMark::Content synced = SyncedMark::Read(dir).value_or(SyncedMark::Value{}).content;
   if (found >= synced) return absl::OkStatus();
-  return absl::DataLossError(
-      found.serial < synced.serial
-          ? "its newest superblock is missing"
-          : absl::StrCat("its log ends at record ", found.last_index,
-                         ", but was synced up to ", synced.last_index));
+  return absl::DataLossError(found.serial < synced.serial
+                                 ? "its newest superblock is missing"
+                                 : absl::StrCat("its log ends at record ", found.last_index,
+                                                ", but was synced up to ", synced.last_index));
 }
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
-    const std::string& dir, const Logger& logger, size_t max_memory,
-    MetaCheck check_meta) {
+absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(const std::string& dir,
+                                                            const Logger& logger, size_t max_memory,
+                                                            MetaCheck check_meta) {
   RocksDbOptions options{.logger = logger, .check_meta = check_meta};
   if (max_memory != 0) {
     // The log has up to two write buffers. Below the minimum, RocksDB
     // would spend its time on small tables.
     constexpr size_t kWriteBufferBytesMin = 4 << 20;
     options.write_buffer_bytes =
-        std::min(options.write_buffer_bytes,
-                 std::max(max_memory / 64, kWriteBufferBytesMin));
+        std::min(options.write_buffer_bytes, std::max(max_memory / 64, kWriteBufferBytesMin));
     // A piece holds at least one record, however large.
-    if (options.write_buffer_bytes == kWriteBufferBytesMin)
-      options.log_pieces_max = 3;
+    if (options.write_buffer_bytes == kWriteBufferBytesMin) options.log_pieces_max = 3;
   }
   return OpenRocksDbStorage(dir, options);
 }
 
-absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
-    const std::string& dir, const RocksDbOptions& options) {
+absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(const std::string& dir,
+                                                            const RocksDbOptions& options) {
   absl::StatusOr<DirectoryLock> lock = DirectoryLock::Acquire(dir);
   if (!lock.ok()) return lock.status();
   RocksDbOptions waiting = options;
@@ -390,12 +350,11 @@ absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
   if (!superblock.ok()) return Explain(dir, superblock.status());
   const absl::StatusOr<uint64_t> last_index = LastIndexOf(**db, *superblock);
   if (!last_index.ok()) return Explain(dir, last_index.status());
-  if (absl::Status s = CheckAgainstMark(dir, {superblock->serial, *last_index});
-      !s.ok())
+  if (absl::Status s = CheckAgainstMark(dir, {superblock->serial, *last_index}); !s.ok())
     return Explain(dir, s);
-  auto storage = std::make_unique<RocksDbStorage>(
-      dir, *std::move(lock), *std::move(db), waiting.shortage,
-      *std::move(superblock), *last_index, options.logger);
+  auto storage =
+      std::make_unique<RocksDbStorage>(dir, *std::move(lock), *std::move(db), waiting.shortage,
+                                       *std::move(superblock), *last_index, options.logger);
   if (absl::Status s = storage->Init(); !s.ok()) return Explain(dir, s);
   return storage;
 }

@@ -23,14 +23,15 @@ namespace vigil::engine {
 //   kPermissionDenied    it cannot be created or written
 //   kResourceExhausted   there is no space or no descriptor for it now
 //   kDataLoss            it is damaged: data that were durable are unreadable
-absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
-    const std::string& dir, const Logger& logger = {}, size_t max_memory = 0,
-    MetaCheck check_meta = nullptr);
+absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(const std::string& dir,
+                                                            const Logger& logger = {},
+                                                            size_t max_memory = 0,
+                                                            MetaCheck check_meta = nullptr);
 
 // For tests, which can choose more options (open.h).
 struct RocksDbOptions;
-absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(
-    const std::string& dir, const RocksDbOptions& options);
+absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(const std::string& dir,
+                                                            const RocksDbOptions& options);
 
 }  // namespace vigil::engine
 

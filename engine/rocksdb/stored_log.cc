@@ -25,8 +25,7 @@ absl::Status StoredLog::Init() {
     rows->Seek(staged);
     if (!rows->status().ok()) return schema::ToStatus(rows->status());
     if (rows->Valid())
-      batch.DeleteRange(db_.log(), staged,
-                        schema::EncodeU64(superblock->next_generation));
+      batch.DeleteRange(db_.log(), staged, schema::EncodeU64(superblock->next_generation));
   }
   if (batch.Count() > 0) {
     if (absl::Status s = writer_.Write(batch); !s.ok()) return s;
@@ -45,13 +44,12 @@ absl::Status StoredLog::Init() {
 // If the file is lost that had the deletion of a tail, that tail is back, perhaps without a gap.
 absl::Status StoredLog::CheckRewinds(const Superblock& superblock) const {
   for (const auto& [generation, common] : superblock.rewinds) {
-    BlobCursor older(db_.Iterate(db_.log()), superblock.log_begin,
-                     generation - 1);
+    BlobCursor older(db_.Iterate(db_.log()), superblock.log_begin, generation - 1);
     older.SeekToLast();
     if (!older.status().ok()) return older.status();
     if (older.Valid() && older.blob().last > common)
-      return absl::DataLossError(absl::StrCat("its log has records after ",
-                                              common, " that were dropped"));
+      return absl::DataLossError(
+          absl::StrCat("its log has records after ", common, " that were dropped"));
   }
   return absl::OkStatus();
 }
@@ -67,13 +65,11 @@ absl::Status StoredLog::FindCheckpoint() {
 }
 
 absl::Status StoredLog::Write(Blob blob, std::optional<uint64_t> last_index) {
-  if (blob.records.size() > kPartBytes)
-    blob.size_in_parts = blob.records.size();
+  if (blob.records.size() > kPartBytes) blob.size_in_parts = blob.records.size();
   for (uint64_t part = 0; blob.size_in_parts && !blob.records.empty(); ++part) {
     const std::string_view bytes = blob.records.substr(0, kPartBytes);
     rocksdb::WriteBatch batch(bytes.size() + kBlobHeadroom);
-    batch.Put(db_.log(), schema::PartKey(blob.generation, blob.first, part),
-              bytes);
+    batch.Put(db_.log(), schema::PartKey(blob.generation, blob.first, part), bytes);
     if (absl::Status s = writer_.Write(batch); !s.ok()) return s;
     blob.records.remove_prefix(bytes.size());
   }
@@ -82,10 +78,9 @@ absl::Status StoredLog::Write(Blob blob, std::optional<uint64_t> last_index) {
   return writer_.Write(batch, last_index);
 }
 
-absl::Status StoredLog::Append(uint64_t first, uint64_t last,
-                               std::string_view records) {
-  const absl::Status written = Write(
-      {writer_.superblock()->log_generation, first, last, end_, records}, last);
+absl::Status StoredLog::Append(uint64_t first, uint64_t last, std::string_view records) {
+  const absl::Status written =
+      Write({writer_.superblock()->log_generation, first, last, end_, records}, last);
   if (written.ok()) end_ += records.size();
   return written;
 }
@@ -98,8 +93,7 @@ BlobCursor StoredLog::Blobs() const {
   return BlobCursor(std::move(rows), writer_.superblock()->log_begin, newest);
 }
 
-absl::StatusOr<LogSlice> StoredLog::Read(uint64_t from,
-                                         size_t bytes_max) const {
+absl::StatusOr<LogSlice> StoredLog::Read(uint64_t from, size_t bytes_max) const {
   LogCollector collector(from, bytes_max);
   absl::Status added;
   const absl::Status read = Blobs().VisitFrom(from, [&](const Blob& blob) {
@@ -116,8 +110,7 @@ absl::StatusOr<LogSlice> StoredLog::Read(uint64_t from,
 absl::Status StoredLog::Trim(uint64_t bytes_kept) {
   Blob oldest;  // that is kept
   {
-    BlobCursor cursor =
-        Blobs();  // it keeps the tables that it sees on the disk
+    BlobCursor cursor = Blobs();  // it keeps the tables that it sees on the disk
     const uint64_t checkpoint = writer_.superblock()->snapshot.begin_index;
     const auto first = OldestToKeep(cursor, checkpoint, end_, bytes_kept);
     if (absl::IsDataLoss(first.status())) {
@@ -134,16 +127,13 @@ absl::Status StoredLog::Trim(uint64_t bytes_kept) {
   const std::string begin = schema::LogKey(oldest.generation, oldest.first);
   const absl::Status committed = writer_.Commit([&](Superblock& next) {
     next.log_begin = begin;
-    std::erase_if(next.rewinds, [&](const auto& each) {
-      return each.first <= oldest.generation;
-    });
+    std::erase_if(next.rewinds, [&](const auto& each) { return each.first <= oldest.generation; });
   });
   if (!committed.ok()) return committed;
   unflushed_dead_bytes_ += oldest.offset - begin_.exchange(oldest.offset);
   if (unflushed_dead_bytes_ >= db_->GetOptions(db_.log()).write_buffer_size) {
     unflushed_dead_bytes_ = 0;
-    if (absl::Status s = writer_.Keep(FlushLogBefore(db_, begin)); !s.ok())
-      return s;
+    if (absl::Status s = writer_.Keep(FlushLogBefore(db_, begin)); !s.ok()) return s;
   }
   DeleteTables("", begin);
   return absl::OkStatus();
@@ -168,22 +158,19 @@ absl::Status StoredLog::BeginTail(uint64_t generation, uint64_t after) {
   return offset.status();
 }
 
-absl::Status StoredLog::Stage(uint64_t first, uint64_t last,
-                              std::string_view records) {
+absl::Status StoredLog::Stage(uint64_t first, uint64_t last, std::string_view records) {
   const Blob blob{staged_.generation, first, last, staged_.end, records};
   staged_.last = last;
   staged_.end = blob.end();
   return Write(blob, /*last_index=*/std::nullopt);
 }
 
-absl::StatusOr<uint64_t> StoredLog::Cut(uint64_t common,
-                                        rocksdb::WriteBatch& batch) const {
+absl::StatusOr<uint64_t> StoredLog::Cut(uint64_t common, rocksdb::WriteBatch& batch) const {
   BlobCursor cursor = Blobs();
   cursor.SeekToHolder(common);
   if (!cursor.Valid()) {
     if (!cursor.status().ok()) return cursor.status();
-    return absl::InternalError(
-        absl::StrCat("the log has no records from ", common, " on"));
+    return absl::InternalError(absl::StrCat("the log has no records from ", common, " on"));
   }
   Blob blob = cursor.blob();
   batch.DeleteRange(db_.log(), schema::LogKey(blob.generation, common + 1),
@@ -208,9 +195,7 @@ absl::Status StoredLog::CommitLog(absl::FunctionRef<void(Superblock&)> also) {
     next.rewinds.clear();
     also(next);
   };
-  if (absl::Status s =
-          writer_.Commit(change, rocksdb::WriteBatch(), staged_.last);
-      !s.ok())
+  if (absl::Status s = writer_.Commit(change, rocksdb::WriteBatch(), staged_.last); !s.ok())
     return s;
   begin_ = replay_begin_ = 0;
   end_ = std::exchange(staged_, {}).end;
@@ -220,16 +205,13 @@ absl::Status StoredLog::CommitLog(absl::FunctionRef<void(Superblock&)> also) {
 
 absl::Status StoredLog::CommitTail(absl::FunctionRef<void(Superblock&)> also) {
   rocksdb::WriteBatch batch;
-  if (const auto cut = Cut(staged_.after, batch); !cut.ok())
-    return cut.status();
+  if (const auto cut = Cut(staged_.after, batch); !cut.ok()) return cut.status();
   const auto change = [&](Superblock& next) {
     next.log_generation = staged_.generation;
     next.rewinds.emplace_back(staged_.generation, staged_.after);
     also(next);
   };
-  if (absl::Status s = writer_.Commit(change, std::move(batch), staged_.last);
-      !s.ok())
-    return s;
+  if (absl::Status s = writer_.Commit(change, std::move(batch), staged_.last); !s.ok()) return s;
   end_ = std::exchange(staged_, {}).end;
   return absl::OkStatus();
 }

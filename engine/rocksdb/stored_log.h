@@ -68,8 +68,7 @@ class StoredLog {
   absl::Status CheckRewinds(const Superblock& superblock) const;
   // Deletes the log above `common`, and cuts the blob that reaches beyond it.
   // Returns the offset of the next blob.
-  absl::StatusOr<uint64_t> Cut(uint64_t common,
-                               rocksdb::WriteBatch& batch) const;
+  absl::StatusOr<uint64_t> Cut(uint64_t common, rocksdb::WriteBatch& batch) const;
   // Of rows that are dead. The next write reports a failure.
   void DeleteTables(const std::string& begin, const std::string& end);
 

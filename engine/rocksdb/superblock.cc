@@ -12,11 +12,10 @@ namespace {
 // All but `meta`, in the order of docs/directory.md.
 auto StoredMembers(auto& s) {
   auto& snapshot = s.snapshot;
-  return std::tie(
-      s.serial, s.next_generation, s.snapshot_generation, snapshot.begin_index,
-      snapshot.end_index, snapshot.hash_seed, snapshot.stored_at,
-      snapshot.sums.blobs, snapshot.sums.entries, snapshot.sums.bytes,
-      snapshot.sums.checksum, s.log_generation, s.log_begin, s.rewinds);
+  return std::tie(s.serial, s.next_generation, s.snapshot_generation, snapshot.begin_index,
+                  snapshot.end_index, snapshot.hash_seed, snapshot.stored_at, snapshot.sums.blobs,
+                  snapshot.sums.entries, snapshot.sums.bytes, snapshot.sums.checksum,
+                  s.log_generation, s.log_begin, s.rewinds);
 }
 
 }  // namespace
@@ -32,8 +31,7 @@ absl::StatusOr<Superblock> DecodeSuperblock(std::string_view bytes) {
   internal::TupleReader in(bytes);
   auto members = StoredMembers(superblock);
   in.Read(members);
-  while (in.More())
-    superblock.meta.insert(in.Read<std::pair<std::string, std::string>>());
+  while (in.More()) superblock.meta.insert(in.Read<std::pair<std::string, std::string>>());
   // Any bytes are some tuple.
   if (EncodeSuperblock(superblock) != bytes)
     return absl::DataLossError("the superblock is missing or damaged");
@@ -48,8 +46,7 @@ absl::StatusOr<Superblock> ReadSuperblock(const RocksDb& db) {
   return DecodeSuperblock(bytes);
 }
 
-void PutSuperblock(const RocksDb& db, const Superblock& superblock,
-                   rocksdb::WriteBatch& batch) {
+void PutSuperblock(const RocksDb& db, const Superblock& superblock, rocksdb::WriteBatch& batch) {
   batch.Put(db.main(), schema::kSuperblock, EncodeSuperblock(superblock));
 }
 

@@ -37,8 +37,7 @@ std::string EncodeSuperblock(const Superblock& superblock);
 absl::StatusOr<Superblock> DecodeSuperblock(std::string_view bytes);
 
 absl::StatusOr<Superblock> ReadSuperblock(const RocksDb& db);
-void PutSuperblock(const RocksDb& db, const Superblock& superblock,
-                   rocksdb::WriteBatch& batch);
+void PutSuperblock(const RocksDb& db, const Superblock& superblock, rocksdb::WriteBatch& batch);
 
 }  // namespace vigil::engine
 

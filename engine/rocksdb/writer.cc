@@ -6,8 +6,8 @@
 
 namespace vigil::engine {
 
-RocksDbWriter::RocksDbWriter(const std::string& dir, RocksDb& db,
-                             Superblock superblock, uint64_t last_index)
+RocksDbWriter::RocksDbWriter(const std::string& dir, RocksDb& db, Superblock superblock,
+                             uint64_t last_index)
     : db_(db),
       ballast_(dir),
       synced_(dir),
@@ -24,8 +24,7 @@ absl::Status RocksDbWriter::Keep(const rocksdb::Status& s) {
   absl::Status hidden = db_.wal_files().failure();
   if (s.ok() && hidden.ok()) return absl::OkStatus();
   MutexLock lock(mu_);
-  if (failure_.ok())
-    failure_ = s.ok() ? std::move(hidden) : absl::InternalError(s.ToString());
+  if (failure_.ok()) failure_ = s.ok() ? std::move(hidden) : absl::InternalError(s.ToString());
   return failure_;
 }
 
@@ -34,8 +33,7 @@ absl::Status RocksDbWriter::failure() const {
   return failure_;
 }
 
-absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch,
-                                  std::optional<uint64_t> last_index) {
+absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch, std::optional<uint64_t> last_index) {
   if (absl::Status failed = failure(); !failed.ok()) return failed;
   db_.jobs().Begin();
   ballast_.Cover(batch.GetDataSize());
@@ -54,8 +52,7 @@ absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch,
 }
 
 absl::Status RocksDbWriter::Commit(absl::FunctionRef<void(Superblock&)> change,
-                                   rocksdb::WriteBatch batch,
-                                   std::optional<uint64_t> last_index) {
+                                   rocksdb::WriteBatch batch, std::optional<uint64_t> last_index) {
   {
     MutexLock turn(commit_mu_);
     auto next = std::make_shared<Superblock>(*superblock());

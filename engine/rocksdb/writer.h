@@ -30,15 +30,13 @@ namespace vigil::engine {
 class RocksDbWriter {
  public:
   // `db` has this superblock, and its log ends at `last_index`.
-  RocksDbWriter(const std::string& dir, RocksDb& db, Superblock superblock,
-                uint64_t last_index);
+  RocksDbWriter(const std::string& dir, RocksDb& db, Superblock superblock, uint64_t last_index);
 
   // Does not wait for the disk, even if that hangs.
   std::shared_ptr<const Superblock> superblock() const;
 
   // Does not sync. `last_index`: where the log ends afterwards, if `batch` changes that.
-  absl::Status Write(rocksdb::WriteBatch& batch,
-                     std::optional<uint64_t> last_index = {});
+  absl::Status Write(rocksdb::WriteBatch& batch, std::optional<uint64_t> last_index = {});
   // Writes a changed superblock in one step with `batch`, and syncs.
   absl::Status Commit(absl::FunctionRef<void(Superblock&)> change,
                       rocksdb::WriteBatch batch = rocksdb::WriteBatch(),

@@ -30,8 +30,7 @@ void Checkpointer::Stop() {
 }
 
 void Checkpointer::Tick() {
-  const bool due =
-      SystemClock().Mono() >= next_look_.load() && CheckMayWrite().ok();
+  const bool due = SystemClock().Mono() >= next_look_.load() && CheckMayWrite().ok();
   if (due) {
     worker_.Wake();
   } else {
@@ -56,8 +55,7 @@ MonoTime Checkpointer::Run() {
 absl::Status Checkpointer::RunOnce() { return Look(/*demanded=*/true); }
 
 void Checkpointer::ScheduleLook() {
-  const absl::Duration pause =
-      budget_.plan().missing > 0 ? kLookPeriodWhileLow : kLookPeriod;
+  const absl::Duration pause = budget_.plan().missing > 0 ? kLookPeriodWhileLow : kLookPeriod;
   next_look_ = SystemClock().Mono() + std::min(period_, pause);
 }
 
@@ -66,8 +64,7 @@ absl::Status Checkpointer::CheckMayWrite() const {
   if (stopping_) return absl::CancelledError("the engine is closing");
   if (suspensions_ == 0 && !data_.unloaded()) return absl::OkStatus();
   return absl::UnavailableError(
-      "this node is replacing its data by its master's; no checkpoint was "
-      "written");
+      "this node is replacing its data by its master's; no checkpoint was written");
 }
 
 absl::Status Checkpointer::Look(bool demanded) {
@@ -77,19 +74,16 @@ absl::Status Checkpointer::Look(bool demanded) {
   ScheduleLook();
   const StoredSnapshot present = storage_.snapshot();
   // The clock may have been set back.
-  const bool is_old =
-      absl::AbsDuration(absl::Now() - present.stored_at) >= period_;
-  if (log_.last_index() == present.begin_index ||
-      !(demanded || is_old || budget_.plan().due))
+  const bool is_old = absl::AbsDuration(absl::Now() - present.stored_at) >= period_;
+  if (log_.last_index() == present.begin_index || !(demanded || is_old || budget_.plan().due))
     return absl::OkStatus();
   if (!budget_.plan().fits) {
     return absl::ResourceExhaustedError(
-        "the volume of data_dir is too full for a checkpoint; free some space, "
-        "or delete keys");
+        "the volume of data_dir is too full for a checkpoint; free some space, or delete keys");
   }
   budget_.BeginSnapshot();
-  absl::Status written = CatchOutOfMemory(
-      [this]() ABSL_NO_THREAD_SAFETY_ANALYSIS { return WriteSnapshot(); });
+  absl::Status written =
+      CatchOutOfMemory([this]() ABSL_NO_THREAD_SAFETY_ANALYSIS { return WriteSnapshot(); });
   budget_.EndSnapshot();
   if (!written.ok()) Stored(storage_.DropStaging()).IgnoreError();
   written.Update(Stored(budget_.Renew()));
@@ -101,8 +95,7 @@ absl::Status Checkpointer::WriteSnapshot() {
   // Not that of the full syncs: a feeder's chunks must fit into its messages.
   SnapshotCache unshared;
   SnapshotIterator entries(data_, log_, unshared, /*resume=*/std::nullopt);
-  absl::Status s =
-      Stored(storage_.BeginStaging(entries.begin_index(), entries.hash_seed()));
+  absl::Status s = Stored(storage_.BeginStaging(entries.begin_index(), entries.hash_seed()));
   while (s.ok() && !entries.done()) {
     const std::string blob = entries.Next(kSnapshotBlobBytes);
     s = CheckMayWrite();

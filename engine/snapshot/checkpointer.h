@@ -33,14 +33,12 @@ namespace vigil::engine {
 class Checkpointer {
  public:
   struct Resume {
-    void operator()(Checkpointer* suspended) const {
-      --suspended->suspensions_;
-    }
+    void operator()(Checkpointer* suspended) const { --suspended->suspensions_; }
   };
   using Suspension = std::unique_ptr<Checkpointer, Resume>;
 
-  Checkpointer(const DataSet& data, Log& log, Storage& storage,
-               absl::Duration period, uint64_t log_disk_bytes)
+  Checkpointer(const DataSet& data, Log& log, Storage& storage, absl::Duration period,
+               uint64_t log_disk_bytes)
       : data_(data),
         log_(log),
         storage_(storage),

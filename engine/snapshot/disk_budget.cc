@@ -21,18 +21,14 @@ constexpr double kGrantedAtOnce = 0.125;
 // The records that files of `bytes` hold. The files of a short log are mostly dropped records,
 // and say nothing about the ratio.
 int64_t RecordsInFiles(int64_t bytes, const StorageRoom& room) {
-  if (room.log_file_bytes <= room.log_bytes ||
-      room.log_bytes <= 4 * room.unit_bytes)
-    return bytes;
-  return static_cast<int64_t>(static_cast<double>(bytes) *
-                              static_cast<double>(room.log_bytes) /
+  if (room.log_file_bytes <= room.log_bytes || room.log_bytes <= 4 * room.unit_bytes) return bytes;
+  return static_cast<int64_t>(static_cast<double>(bytes) * static_cast<double>(room.log_bytes) /
                               static_cast<double>(room.log_file_bytes));
 }
 
 }  // namespace
 
-DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes,
-                      const StorageRoom& room) {
+DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes, const StorageRoom& room) {
   const int64_t unit = room.unit_bytes;
   // What the log may take beside the present snapshot and the next one. With less than
   // `spare_min` the node would do little but write snapshots.
@@ -42,11 +38,10 @@ DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes,
   const int64_t half = std::max(spare, spare_min) / 2;
 
   const int64_t for_replicas =
-      unit + RecordsInFiles(static_cast<int64_t>(std::min(
-                                log_disk_bytes, static_cast<uint64_t>(half))),
-                            room);
-  const int64_t rare = std::max(RecordsInFiles(data_bytes, room),
-                                std::min(kSnapshotAtMin, for_replicas / 2));
+      unit + RecordsInFiles(
+                 static_cast<int64_t>(std::min(log_disk_bytes, static_cast<uint64_t>(half))), room);
+  const int64_t rare =
+      std::max(RecordsInFiles(data_bytes, room), std::min(kSnapshotAtMin, for_replicas / 2));
   DiskPlan plan{.kept = for_replicas - std::max(unit, for_replicas / 4),
                 .snapshot_at = std::min(rare, half)};
   plan.limit = std::max(for_replicas, plan.snapshot_at + plan.snapshot_at / 2);
@@ -56,16 +51,14 @@ DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes,
   plan.room_min = unit / 2;
 
   const int64_t shrunk = room.snapshot_bytes - data_bytes;
-  plan.due =
-      room.replay_bytes + std::max<int64_t>(shrunk, 0) >= plan.snapshot_at;
+  plan.due = room.replay_bytes + std::max<int64_t>(shrunk, 0) >= plan.snapshot_at;
   // A unit for the tables' own bytes.
-  const int64_t beyond_floor =
-      data_bytes + unit - (room.free_bytes + room.reserve_bytes);
+  const int64_t beyond_floor = data_bytes + unit - (room.free_bytes + room.reserve_bytes);
   plan.fits = beyond_floor <= 0;
   if (!plan.fits) plan.kept = 0;
   // If the data have grown, so will the present snapshot.
-  plan.missing = std::max({spare_min - spare - std::min<int64_t>(shrunk, 0),
-                           beyond_floor, int64_t{0}});
+  plan.missing =
+      std::max({spare_min - spare - std::min<int64_t>(shrunk, 0), beyond_floor, int64_t{0}});
   return plan;
 }
 
@@ -78,13 +71,9 @@ void DiskBudget::Enforce() {
 absl::Status DiskBudget::Renew() {
   StorageRoom room = Measure();
   if (plan_.missing > 0 && storage_.RemoveDamaged()) room = Measure();
-  const bool is_new = std::exchange(checkpoint_, storage_.checkpoint()) !=
-                      storage_.checkpoint();
-  if (is_new || room.log_bytes > std::max(plan_.kept, room.replay_bytes) +
-                                     room.unit_bytes / 4) {
-    if (absl::Status s = storage_.TrimLog(static_cast<uint64_t>(plan_.kept));
-        !s.ok())
-      return s;
+  const bool is_new = std::exchange(checkpoint_, storage_.checkpoint()) != storage_.checkpoint();
+  if (is_new || room.log_bytes > std::max(plan_.kept, room.replay_bytes) + room.unit_bytes / 4) {
+    if (absl::Status s = storage_.TrimLog(static_cast<uint64_t>(plan_.kept)); !s.ok()) return s;
     Measure();
   }
   Grant();
@@ -95,11 +84,8 @@ void DiskBudget::BeginSnapshot() {
   const int64_t now = log_.quota().taken();
   // No more than half, or the log would be at its limit when the next one is due.
   const int64_t room =
-      std::max(std::min(checkpoint_at_ + plan_.limit - now, plan_.limit / 2),
-               plan_.room_min);
-  snapshot_ = {.begun_at = now,
-               .room = room,
-               .expected_bytes = std::max<int64_t>(data_bytes_, 1)};
+      std::max(std::min(checkpoint_at_ + plan_.limit - now, plan_.limit / 2), plan_.room_min);
+  snapshot_ = {.begun_at = now, .room = room, .expected_bytes = std::max<int64_t>(data_bytes_, 1)};
   Grant();
 }
 
@@ -113,8 +99,7 @@ absl::Status DiskBudget::OnSnapshotGrew(size_t bytes) {
 StorageRoom DiskBudget::Measure() {
   data_bytes_ = DataBytes();
   measured_at_ = log_.quota().taken();
-  const auto unpersisted =
-      static_cast<int64_t>(log_.back_pressure().backlog_bytes);
+  const auto unpersisted = static_cast<int64_t>(log_.back_pressure().backlog_bytes);
   StorageRoom room = storage_.MeasureRoom();
   room.replay_bytes += unpersisted;
   checkpoint_at_ = measured_at_ - room.replay_bytes;
@@ -128,21 +113,18 @@ void DiskBudget::Grant() {
     shortage->SetLow(
         plan_.missing == 0
             ? ""
-            : absl::StrCat("the volume of data_dir is full: its log and its "
-                           "next snapshot need ",
+            : absl::StrCat("the volume of data_dir is full: its log and its next snapshot need ",
                            (plan_.missing >> 10) + 1,
                            " KiB more; free some space, or delete keys"));
   }
   int64_t warning = measured_at_ + plan_.trim_step;
   int64_t end = measured_at_ + plan_.headroom;
   if (snapshot_) {
-    const double progress =
-        std::min(1.0, static_cast<double>(snapshot_->bytes) /
-                          static_cast<double>(snapshot_->expected_bytes));
+    const double progress = std::min(1.0, static_cast<double>(snapshot_->bytes) /
+                                              static_cast<double>(snapshot_->expected_bytes));
     const double share = kGrantedAtOnce + (1 - kGrantedAtOnce) * progress;
     end = std::min(end, snapshot_->begun_at +
-                            static_cast<int64_t>(
-                                share * static_cast<double>(snapshot_->room)));
+                            static_cast<int64_t>(share * static_cast<double>(snapshot_->room)));
   } else if (plan_.fits) {
     warning = std::min(warning, checkpoint_at_ + plan_.snapshot_at);
     end = std::min(end, checkpoint_at_ + plan_.limit);

@@ -32,8 +32,7 @@ namespace vigil::engine {
 // In bytes of records. Pure.
 struct DiskPlan {
   // `data_bytes`: what the next snapshot will take.
-  static DiskPlan Of(uint64_t log_disk_bytes, int64_t data_bytes,
-                     const StorageRoom& room);
+  static DiskPlan Of(uint64_t log_disk_bytes, int64_t data_bytes, const StorageRoom& room);
 
   int64_t kept = 0;         // of the log, after a trim
   int64_t snapshot_at = 0;  // these two of the log since the snapshot
@@ -48,12 +47,8 @@ struct DiskPlan {
 
 class DiskBudget {
  public:
-  DiskBudget(const DataSet& data, Log& log, Storage& storage,
-             uint64_t log_disk_bytes)
-      : data_(data),
-        log_(log),
-        storage_(storage),
-        log_disk_bytes_(log_disk_bytes) {}
+  DiskBudget(const DataSet& data, Log& log, Storage& storage, uint64_t log_disk_bytes)
+      : data_(data), log_(log), storage_(storage), log_disk_bytes_(log_disk_bytes) {}
 
   // From now on writers are held to the budget. REQUIRES: a thread follows
   // LogQuota::OnWanted(), and calls Renew().

@@ -28,8 +28,7 @@ class LogReplayer::Group {
 
   // Applies them in the order in which they were added.
   void Apply() {
-    for (size_t i = 0; i < size_; ++i)
-      effects_[i].shard->PrefetchCell(effects_[i].hash);
+    for (size_t i = 0; i < size_; ++i) effects_[i].shard->PrefetchCell(effects_[i].hash);
     for (size_t i = 0; i < size_; ++i)
       effects_[i].shard->Apply(effects_[i].hash, effects_[i].record);
     size_ = 0;
@@ -40,8 +39,7 @@ class LogReplayer::Group {
   size_t size_ = 0;
 };
 
-LogReplayer::LogReplayer(ShardSet& shard_set, size_t threads)
-    : shard_set_(shard_set) {
+LogReplayer::LogReplayer(ShardSet& shard_set, size_t threads) : shard_set_(shard_set) {
   const size_t shards = shard_set.size();
   for (size_t i = 0; i < threads; ++i) {
     parts_.push_back(std::make_unique<Part>());
@@ -51,8 +49,7 @@ LogReplayer::LogReplayer(ShardSet& shard_set, size_t threads)
   }
   // Last: if this constructor threw, nobody would end them.
   for (const auto& part : parts_) {
-    part->has_thread = part->thread.TryStart(
-        "vigil-load", [this, &each = *part] { Work(each); });
+    part->has_thread = part->thread.TryStart("vigil-load", [this, &each = *part] { Work(each); });
   }
 }
 
@@ -106,8 +103,7 @@ void LogReplayer::Apply(const Run& run, const Part& part) {
   Group group;
   for (const EncodedRecord& each : run.records) {
     ForEachEffect(each.record, [&](const RecordView& effect) {
-      const uint64_t hash =
-          HashKey(effect.database, effect.key, shard_set_.seed());
+      const uint64_t hash = HashKey(effect.database, effect.key, shard_set_.seed());
       const size_t shard_id = ShardOf(hash, shard_set_.size());
       if (part.begin <= shard_id && shard_id < part.end)
         group.Add({hash, &shard_set_[shard_id], effect});
@@ -115,8 +111,7 @@ void LogReplayer::Apply(const Run& run, const Part& part) {
       const auto flushed = FlushedBy(effect.key);
       if (!flushed) return;
       group.Apply();
-      for (size_t i = part.begin; i < part.end; ++i)
-        shard_set_[i].Flush(*flushed, effect.index);
+      for (size_t i = part.begin; i < part.end; ++i) shard_set_[i].Flush(*flushed, effect.index);
     });
   }
   // The effects that are left point into the run.

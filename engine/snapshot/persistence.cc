@@ -6,8 +6,8 @@
 
 namespace vigil::engine {
 
-Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log,
-                         Storage* storage, Logger logger)
+Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log, Storage* storage,
+                         Logger logger)
     : log_(log),
       storage_(storage),
       logger_(std::move(logger)),
@@ -16,8 +16,7 @@ Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log,
   if (storage == nullptr) return;
   blobs_.emplace(log, *storage);
   syncer_.emplace(log, *blobs_, *storage, options.fsync);
-  checkpointer_.emplace(data, log, *storage, options.checkpoint_period,
-                        options.log_disk_bytes);
+  checkpointer_.emplace(data, log, *storage, options.checkpoint_period, options.log_disk_bytes);
 }
 
 void Persistence::SetFsync(Fsync policy) {
@@ -94,8 +93,8 @@ bool Persistence::MayRunShort() {
 absl::Status Persistence::AwaitLogWriter(uint64_t index, const Limit& limit) {
   for (;;) {
     // No signal moves when a shortage begins.
-    const absl::Status persisted = log_.AwaitPersisted(
-        index, {.deadline = SystemClock().Mono() + Shortage::kPollInterval});
+    const absl::Status persisted =
+        log_.AwaitPersisted(index, {.deadline = SystemClock().Mono() + Shortage::kPollInterval});
     if (!absl::IsDeadlineExceeded(persisted)) return persisted;
     if (absl::Status s = limit.Check(); !s.ok()) return s;
     if (!storage_->shortage()->blocked()) continue;
@@ -123,25 +122,20 @@ absl::StatusOr<LogSlice> Persistence::ReadLog(uint64_t from, size_t bytes_max) {
   if (from > log_.last_index()) return LogSlice{};
   LogSlice slice = log_.Read(from, bytes_max);
   if (slice.first != 0) return slice;
-  if (storage_ != nullptr && from > unreadable_)
-    return ReadStoredLog(from, bytes_max);
-  return absl::OutOfRangeError(
-      absl::StrCat("the log no longer has record ", from));
+  if (storage_ != nullptr && from > unreadable_) return ReadStoredLog(from, bytes_max);
+  return absl::OutOfRangeError(absl::StrCat("the log no longer has record ", from));
 }
 
-absl::StatusOr<LogSlice> Persistence::ReadStoredLog(uint64_t from,
-                                                    size_t bytes_max) {
+absl::StatusOr<LogSlice> Persistence::ReadStoredLog(uint64_t from, size_t bytes_max) {
   absl::StatusOr<LogSlice> read = storage_->ReadLog(from, bytes_max);
   if (read.ok() || absl::IsOutOfRange(read.status())) return read;
-  if (bytes_max > 1)
-    return ReadStoredLog(from, 1);  // this record may be intact
+  if (bytes_max > 1) return ReadStoredLog(from, 1);  // this record may be intact
   if (!warned_of_log_.exchange(true)) {
-    LogMessage(
-        logger_, LogSeverity::kWarning,
-        absl::StrCat("record ", from,
-                     " of the log on disk cannot be read. A replica that "
-                     "needs it gets a full sync. Check the disk: ",
-                     read.status().message()));
+    LogMessage(logger_, LogSeverity::kWarning,
+               absl::StrCat("record ", from,
+                            " of the log on disk cannot be read. A replica that needs it gets a "
+                            "full sync. Check the disk: ",
+                            read.status().message()));
   }
   if (!absl::IsDataLoss(read.status())) return read;  // it may pass
   uint64_t before = unreadable_;

@@ -36,8 +36,8 @@ namespace vigil::engine {
 class Persistence {
  public:
   // `storage` may be null.
-  Persistence(const EngineOptions& options, DataSet& data, Log& log,
-              Storage* storage, Logger logger);
+  Persistence(const EngineOptions& options, DataSet& data, Log& log, Storage* storage,
+              Logger logger);
 
   // If it was made with Fsync::kAlways, it goes on syncing each record: the member state
   // on disk promises that.
@@ -64,9 +64,7 @@ class Persistence {
   // Has the log up to `index` synced as soon as the disk can. Does not wait.
   void RequestSync(uint64_t index);
   // These two as in Syncer.
-  bool owes_failure_mark() const {
-    return syncer_ && syncer_->owes_failure_mark();
-  }
+  bool owes_failure_mark() const { return syncer_ && syncer_->owes_failure_mark(); }
   void TryFailureMark() {
     if (syncer_) syncer_->TryFailureMark();
   }

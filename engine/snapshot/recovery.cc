@@ -23,8 +23,7 @@ constexpr size_t kLoadersMax = 8;
 
 // The number of threads that load: a power of two, so that they share the shards evenly.
 size_t LoadersFor(const ShardSet& shard_set) {
-  return std::bit_floor(
-      std::min({shard_set.size(), kLoadersMax, Thread::Cores()}));
+  return std::bit_floor(std::min({shard_set.size(), kLoadersMax, Thread::Cores()}));
 }
 
 // A part of the snapshot, and the thread that loads it.
@@ -48,18 +47,17 @@ class Loader {
     TaskRegistry::Task task(tasks, "load", stored.entries, stored.bytes);
     SnapshotLoader loader(shard_set_, snapshot_.end_index);
     shard_set_.Expect(stored.entries);
-    std::vector<SnapshotPart> parts(
-        std::min<uint64_t>(LoadersFor(shard_set_), stored.blobs));
+    std::vector<SnapshotPart> parts(std::min<uint64_t>(LoadersFor(shard_set_), stored.blobs));
     const auto load = [&](size_t nth) {
-      return storage_.LoadSnapshot(
-          stored.blobs * nth / parts.size(),
-          stored.blobs * (nth + 1) / parts.size(), [&](std::string_view blob) {
-            const absl::StatusOr<size_t> entries = loader.Add(blob);
-            if (!entries.ok()) return entries.status();
-            parts[nth].sums.Add(blob);
-            task.Add(*entries, blob.size());
-            return limit.Check();
-          });
+      return storage_.LoadSnapshot(stored.blobs * nth / parts.size(),
+                                   stored.blobs * (nth + 1) / parts.size(),
+                                   [&](std::string_view blob) {
+                                     const absl::StatusOr<size_t> entries = loader.Add(blob);
+                                     if (!entries.ok()) return entries.status();
+                                     parts[nth].sums.Add(blob);
+                                     task.Add(*entries, blob.size());
+                                     return limit.Check();
+                                   });
     };
     for (size_t nth = 0; nth < parts.size(); ++nth) {
       const auto work = [&, nth] {
@@ -81,9 +79,8 @@ class Loader {
   }
 
   absl::Status LoadLog(TaskRegistry& tasks, const Limit& limit) {
-    TaskRegistry::Task task(
-        tasks, "replay", 0,
-        static_cast<uint64_t>(storage_.MeasureRoom().replay_bytes));
+    TaskRegistry::Task task(tasks, "replay", 0,
+                            static_cast<uint64_t>(storage_.MeasureRoom().replay_bytes));
     LogReplayer replayer(shard_set_, LoadersFor(shard_set_));
     absl::Status read = storage_.LoadLog([&](const LogSlice& slice) {
       task.Add(slice.last - slice.first + 1, slice.records.size());
@@ -97,9 +94,9 @@ class Loader {
   absl::StatusOr<Recovered> Finish() {
     if (!ring_.has_value()) ring_.emplace(checkpoint_);
     if (snapshot_.end_index > ring_->last_index()) {
-      return WithRecoveryHint(absl::DataLossError(
-          absl::StrCat("the snapshot knows of record ", snapshot_.end_index,
-                       ", but the log ends at ", ring_->last_index())));
+      return WithRecoveryHint(
+          absl::DataLossError(absl::StrCat("the snapshot knows of record ", snapshot_.end_index,
+                                           ", but the log ends at ", ring_->last_index())));
     }
     return Recovered{std::move(shard_set_), *std::move(ring_)};
   }
@@ -108,9 +105,8 @@ class Loader {
   absl::Status AddLog(const LogSlice& slice, LogReplayer& replayer) {
     if (!ring_.has_value()) {
       if (slice.first > checkpoint_ + 1) {
-        return absl::DataLossError(
-            absl::StrCat("the snapshot is complete up to ", checkpoint_,
-                         ", but the log begins at ", slice.first));
+        return absl::DataLossError(absl::StrCat("the snapshot is complete up to ", checkpoint_,
+                                                ", but the log begins at ", slice.first));
       }
       ring_.emplace(slice.first - 1);
       ring_->AllocateFrom(shard_set_[0].options().large_memory);
@@ -119,17 +115,15 @@ class Loader {
     run->bytes = slice.records;
     auto decoded = DecodeRun(run->bytes, ring_->last_index() + 1);
     if (!decoded.ok()) {
-      return absl::DataLossError(absl::StrCat("the log after ",
-                                              ring_->last_index(), ": ",
-                                              decoded.status().message()));
+      return absl::DataLossError(
+          absl::StrCat("the log after ", ring_->last_index(), ": ", decoded.status().message()));
     }
     for (const EncodedRecord& each : *decoded) ring_->AppendEncoded(each.bytes);
     run->records = *std::move(decoded);
     replayer.Add(std::move(run));
     if (ring_->last_index() != slice.last) {
-      return absl::DataLossError(
-          absl::StrCat("the log ends at ", ring_->last_index(),
-                       ", but should end at ", slice.last));
+      return absl::DataLossError(absl::StrCat("the log ends at ", ring_->last_index(),
+                                              ", but should end at ", slice.last));
     }
     ring_->Trim(ring_->last_index(), log_memory_bytes_).clear();
     return absl::OkStatus();
@@ -147,15 +141,13 @@ class Loader {
 
 absl::Status WithRecoveryHint(const absl::Status& s) {
   if (!absl::IsDataLoss(s) || HasAdvice(s)) return s;
-  return DataLossWithAdvice(
-      absl::StrCat(s.message(),
-                   ". Restore a backup, or move the "
-                   "directory away and let the node join its group anew"));
+  return DataLossWithAdvice(absl::StrCat(
+      s.message(),
+      ". Restore a backup, or move the directory away and let the node join its group anew"));
 }
 
-absl::StatusOr<Recovered> Recover(Storage& storage, ShardSet shard_set,
-                                  size_t log_memory_bytes, TaskRegistry& tasks,
-                                  const Limit& limit) {
+absl::StatusOr<Recovered> Recover(Storage& storage, ShardSet shard_set, size_t log_memory_bytes,
+                                  TaskRegistry& tasks, const Limit& limit) {
   Loader loader(storage, std::move(shard_set), log_memory_bytes);
   absl::Status loaded = loader.LoadSnapshot(tasks, limit);
   if (loaded.ok()) loaded = loader.LoadLog(tasks, limit);

@@ -30,9 +30,8 @@ struct Recovered {
 // kDataLoss: the storage is damaged, or its parts contradict each other.
 // kInternal: it cannot be synced.
 // kDeadlineExceeded, kCancelled: as `limit` says.
-absl::StatusOr<Recovered> Recover(Storage& storage, ShardSet shard_set,
-                                  size_t log_memory_bytes, TaskRegistry& tasks,
-                                  const Limit& limit = {});
+absl::StatusOr<Recovered> Recover(Storage& storage, ShardSet shard_set, size_t log_memory_bytes,
+                                  TaskRegistry& tasks, const Limit& limit = {});
 
 // Adds to a kDataLoss error what an operator can do, unless it says so already.
 absl::Status WithRecoveryHint(const absl::Status& s);

@@ -25,8 +25,7 @@ class Resync {
   // Adds entries, and returns their number. `floor`: the entries that are still
   // to come were read when the log had reached this index; UINT64_MAX: none
   // will come. kDataLoss: not records, or not entries.
-  virtual absl::StatusOr<size_t> AddEntries(std::string records,
-                                            uint64_t floor) = 0;
+  virtual absl::StatusOr<size_t> AddEntries(std::string records, uint64_t floor) = 0;
   // Adds the next records of the log. kDataLoss: not records. kOutOfRange: a
   // gap.
   virtual absl::Status AddLog(std::string_view records) = 0;

@@ -18,8 +18,8 @@ size_t Rewind::CostOf(size_t key_bytes, size_t value_bytes) {
 
 absl::Status Rewind::Resize(size_t before, size_t after) {
   if (after > before && after - before > bytes_max_ - bytes_) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        "the rewind needs more than its limit of ", bytes_max_, " bytes"));
+    return absl::ResourceExhaustedError(
+        absl::StrCat("the rewind needs more than its limit of ", bytes_max_, " bytes"));
   }
   bytes_ = bytes_ - before + after;
   return absl::OkStatus();
@@ -42,8 +42,7 @@ absl::Status Rewind::AddTailKey(const RecordView& effect) {
   if (!ChangesKey(effect)) return absl::OkStatus();
   if (effect.database == kOwnDatabase && ConcernsDatabases(effect.key)) {
     return absl::UnimplementedError(
-        absl::StrCat("record ", effect.index,
-                     " empties or swaps databases: it cannot be undone"));
+        absl::StrCat("record ", effect.index, " empties or swaps databases: it cannot be undone"));
   }
   Key key(effect.database, std::string(effect.key));
   if (effects_.contains(key)) return absl::OkStatus();
@@ -71,17 +70,13 @@ std::vector<std::string> Rewind::Keys(size_t bytes_max) const {
 absl::Status Rewind::Put(const RecordView& effect) {
   Key key(effect.database, std::string(effect.key));
   const auto known = effects_.find(key);
-  if (known != effects_.end() && known->second.index >= effect.index)
-    return absl::OkStatus();
+  if (known != effects_.end() && known->second.index >= effect.index) return absl::OkStatus();
   if (known != effects_.end() && effect.type == RecordType::kPatch)
     return Fold(effect, known->second);
   const bool of_tail = known != effects_.end() && known->second.of_tail;
   const size_t before =
-      known == effects_.end()
-          ? 0
-          : CostOf(key.second.size(), known->second.value.size());
-  absl::Status s =
-      Resize(before, CostOf(key.second.size(), effect.value.size()));
+      known == effects_.end() ? 0 : CostOf(key.second.size(), known->second.value.size());
+  absl::Status s = Resize(before, CostOf(key.second.size(), effect.value.size()));
   if (!s.ok()) return s;
   effects_[std::move(key)] = {.index = effect.index,
                               .expires_at = effect.expires_at,
@@ -96,14 +91,11 @@ absl::Status Rewind::Put(const RecordView& effect) {
 absl::Status Rewind::Fold(const RecordView& patch, Effect& into) {
   const Patch edits(patch.value);
   // A key of the tail was gone when it was looked up: the log will delete it.
-  if (into.type == RecordType::kDelete || into.index != edits.base())
-    return absl::OkStatus();
+  if (into.type == RecordType::kDelete || into.index != edits.base()) return absl::OkStatus();
   const bool whole = into.type == RecordType::kSet;
   const size_t before = into.value.size();
-  const size_t after =
-      whole ? edits.SizeAfter(before) : before + edits.edits().size();
-  absl::Status s =
-      Resize(CostOf(patch.key.size(), before), CostOf(patch.key.size(), after));
+  const size_t after = whole ? edits.SizeAfter(before) : before + edits.edits().size();
+  absl::Status s = Resize(CostOf(patch.key.size(), before), CostOf(patch.key.size(), after));
   if (!s.ok()) return s;
   if (whole) {
     edits.ApplyTo(into.value);
@@ -121,10 +113,8 @@ absl::StatusOr<size_t> Rewind::AddEntries(std::string_view records) {
   const auto decoded = DecodeRecords(records);
   if (!decoded.ok()) return decoded.status();
   for (const auto& [record, bytes] : *decoded) {
-    const auto asked =
-        effects_.find(Key(record.database, std::string(record.key)));
-    if (record.type != RecordType::kSet || asked == effects_.end() ||
-        !asked->second.of_tail) {
+    const auto asked = effects_.find(Key(record.database, std::string(record.key)));
+    if (record.type != RecordType::kSet || asked == effects_.end() || !asked->second.of_tail) {
       return absl::DataLossError("an entry that nobody asked for");
     }
   }
@@ -150,8 +140,7 @@ absl::Status Rewind::AddLog(std::string_view records) {
   return absl::OkStatus();
 }
 
-void Rewind::ForEach(
-    absl::FunctionRef<void(const RecordView&, bool)> visit) const {
+void Rewind::ForEach(absl::FunctionRef<void(const RecordView&, bool)> visit) const {
   // The engine's own database has the highest number.
   for (auto it = effects_.rbegin(); it != effects_.rend(); ++it) {
     const auto& [key, effect] = *it;

@@ -20,9 +20,8 @@ void SnapshotCache::BeginDataSet() {
   head_ = {};
 }
 
-SnapshotCache::Chunk SnapshotCache::Next(
-    const Registration& iterator, SnapshotCursor from, uint64_t floor,
-    absl::FunctionRef<bool(Chunk&)> encode) {
+SnapshotCache::Chunk SnapshotCache::Next(const Registration& iterator, SnapshotCursor from,
+                                         uint64_t floor, absl::FunctionRef<bool(Chunk&)> encode) {
   Chunk chunk{.from = from};
   if (iterators_ == 1) {
     encode(chunk);

@@ -12,8 +12,7 @@ namespace vigil::engine {
 struct SnapshotCursor {
   uint64_t shard = 0;
   uint64_t position = 0;
-  friend auto operator<=>(const SnapshotCursor&,
-                          const SnapshotCursor&) = default;
+  friend auto operator<=>(const SnapshotCursor&, const SnapshotCursor&) = default;
 };
 
 // An iterator that began at `begin` goes on at `at`.

@@ -16,20 +16,16 @@ constexpr int kSegmentsMax = 4096;
 
 // A segment has at most 62 * 8 slots, each with a small cell, whose record is a
 // few bytes longer.
-static_assert(62 * 8 * (CellSizes::kBytesMax + 32) <=
-              SnapshotIterator::kBeyondMax);
+static_assert(62 * 8 * (CellSizes::kBytesMax + 32) <= SnapshotIterator::kBeyondMax);
 
 // The most that is reserved for a caller who sets no bound.
 constexpr size_t kReserved = 1 << 20;
 
-void Encode(const Cell& cell, std::string& out) {
-  EncodeRecord(RecordOf(cell), out);
-}
+void Encode(const Cell& cell, std::string& out) { EncodeRecord(RecordOf(cell), out); }
 
 }  // namespace
 
-SnapshotIterator::SnapshotIterator(const DataSet& data, const Log& log,
-                                   SnapshotCache& cache,
+SnapshotIterator::SnapshotIterator(const DataSet& data, const Log& log, SnapshotCache& cache,
                                    const std::optional<SnapshotResume>& resume)
     : data_(data),
       log_(log),
@@ -43,8 +39,7 @@ SnapshotIterator::SnapshotIterator(const DataSet& data, const Log& log,
     // `resume` comes from outside. If its points are invalid, the iterator
     // begins at the beginning and covers everything.
     const auto is_valid = [&](const SnapshotCursor& point) {
-      return point.shard < data.shards() &&
-             point.position < HashTable::kPositionEnd;
+      return point.shard < data.shards() && point.position < HashTable::kPositionEnd;
     };
     const bool good = is_valid(resume->begin) && is_valid(resume->at);
     begin_ = good ? resume->begin : SnapshotCursor{};
@@ -59,8 +54,8 @@ uint64_t SnapshotIterator::hash_seed() const { return data_.seed(); }
 std::string SnapshotIterator::Next(size_t bytes_max) {
   if (!large_.empty()) return NextLarge();
   if (done()) return {};
-  SnapshotCache::Chunk used = cache_.Next(
-      registration_, next_, floor_, [&](SnapshotCache::Chunk& chunk) {
+  SnapshotCache::Chunk used =
+      cache_.Next(registration_, next_, floor_, [&](SnapshotCache::Chunk& chunk) {
         // Taken before any entry is read.
         chunk.floor = log_.last_index();
         chunk.wraps = EncodeSome(bytes_max, chunk.records);
@@ -87,9 +82,7 @@ int SnapshotIterator::EncodeSome(size_t bytes_max, std::string& out) {
       next_ = {.shard = (next_.shard + 1) % data_.shards()};
       if (next_.shard == 0) ++wraps;
     }
-    if (IsComplete(wraps_ + wraps) || !large_.empty() ||
-        out.size() >= bytes_max)
-      break;
+    if (IsComplete(wraps_ + wraps) || !large_.empty() || out.size() >= bytes_max) break;
   }
   return wraps;
 }
@@ -100,8 +93,7 @@ void SnapshotIterator::EncodeSegment(std::string& out) {
     const Cell* previous = nullptr;
     shard.VisitSome(next_.position, [&](const Cell& cell) {
       if (IsLarge(cell)) {
-        large_.push_back(
-            {shard.HashOf(cell), cell.database(), std::string(cell.key())});
+        large_.push_back({shard.HashOf(cell), cell.database(), std::string(cell.key())});
       } else {
         cell.PrefetchRest();
         if (previous != nullptr) Encode(*previous, out);

@@ -65,9 +65,7 @@ class SnapshotIterator {
   // `wraps` times. (The first case is for a begin_ in the middle of the
   // last segment, which only a resumed iterator can have, and which next_
   // never reaches.)
-  bool IsComplete(int wraps) const {
-    return wraps > 1 || (wraps == 1 && next_ >= begin_);
-  }
+  bool IsComplete(int wraps) const { return wraps > 1 || (wraps == 1 && next_ >= begin_); }
   int EncodeSome(size_t bytes_max, std::string& out);
   void EncodeSegment(std::string& out);
   std::string NextLarge();

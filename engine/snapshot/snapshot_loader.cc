@@ -21,8 +21,7 @@ void LoadIntoShard(absl::Span<const PlacedEntry> entries, Shard& shard) {
   constexpr size_t kAhead = 8;  // cache misses that overlap
   for (size_t i = 0; i < entries.size() + kAhead; ++i) {
     if (i < entries.size()) shard.PrefetchBucket(entries[i].hash);
-    if (i >= kAhead)
-      shard.Load(entries[i - kAhead].hash, *entries[i - kAhead].entry);
+    if (i >= kAhead) shard.Load(entries[i - kAhead].hash, *entries[i - kAhead].entry);
   }
 }
 
@@ -37,9 +36,8 @@ absl::StatusOr<size_t> SnapshotLoader::Add(std::string_view blob) {
     if (entry.type != RecordType::kSet)
       return absl::DataLossError("the snapshot has a record that is no entry");
     if (entry.index > version_max_) {
-      return absl::DataLossError(absl::StrCat("the snapshot knows of record ",
-                                              entry.index, ", but ended at ",
-                                              version_max_));
+      return absl::DataLossError(absl::StrCat("the snapshot knows of record ", entry.index,
+                                              ", but ended at ", version_max_));
     }
     const uint64_t hash = HashKey(entry.database, entry.key, shard_set_.seed());
     entries.push_back({ShardOf(hash, shard_set_.size()), hash, &entry});
@@ -48,19 +46,17 @@ absl::StatusOr<size_t> SnapshotLoader::Add(std::string_view blob) {
     std::ranges::sort(entries, {}, &PlacedEntry::shard_id);
   for (auto begin = entries.begin(); begin != entries.end();) {
     const size_t shard_id = begin->shard_id;
-    const auto end = std::ranges::upper_bound(begin, entries.end(), shard_id,
-                                              {}, &PlacedEntry::shard_id);
+    const auto end =
+        std::ranges::upper_bound(begin, entries.end(), shard_id, {}, &PlacedEntry::shard_id);
     MutexLock lock(shard_mutexes_[shard_id]);
-    LoadIntoShard({&*begin, static_cast<size_t>(end - begin)},
-                  shard_set_[shard_id]);
+    LoadIntoShard({&*begin, static_cast<size_t>(end - begin)}, shard_set_[shard_id]);
     begin = end;
   }
   // The entry of a flush concerns all shards.
   for (const auto& [entry, bytes] : *decoded) {
     if (entry.database != kOwnDatabase) continue;
     const auto flushed = FlushedBy(entry.key);
-    for (size_t shard_id = 0; flushed && shard_id < shard_set_.size();
-         ++shard_id) {
+    for (size_t shard_id = 0; flushed && shard_id < shard_set_.size(); ++shard_id) {
       MutexLock lock(shard_mutexes_[shard_id]);
       shard_set_[shard_id].Flush(*flushed, entry.index);
     }

@@ -23,11 +23,8 @@ namespace vigil::engine {
 class SnapshotLoader {
  public:
   // No entry may be newer than `version_max`.
-  explicit SnapshotLoader(ShardSet& shard_set,
-                          uint64_t version_max = UINT64_MAX)
-      : shard_set_(shard_set),
-        version_max_(version_max),
-        shard_mutexes_(shard_set.size()) {}
+  explicit SnapshotLoader(ShardSet& shard_set, uint64_t version_max = UINT64_MAX)
+      : shard_set_(shard_set), version_max_(version_max), shard_mutexes_(shard_set.size()) {}
 
   // Returns the number of entries in `blob`. kDataLoss: it has something else; nothing was added.
   absl::StatusOr<size_t> Add(std::string_view blob);

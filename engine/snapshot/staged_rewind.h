@@ -20,8 +20,7 @@ namespace vigil::engine {
 class StagedRewind final : public Resync {
  public:
   // `storage` may be null. REQUIRES: its BeginTail() was called.
-  StagedRewind(Storage* storage, Rewind rewind)
-      : storage_(storage), rewind_(std::move(rewind)) {}
+  StagedRewind(Storage* storage, Rewind rewind) : storage_(storage), rewind_(std::move(rewind)) {}
 
   absl::StatusOr<size_t> AddEntries(std::string records, uint64_t) override {
     return rewind_.AddEntries(records);
@@ -33,9 +32,8 @@ class StagedRewind final : public Resync {
     const uint64_t first = rewind_.last_index() + 1;
     if (absl::Status s = rewind_.AddLog(records); !s.ok()) return s;
     const uint64_t last = rewind_.last_index();
-    return storage_ == nullptr || last < first
-               ? absl::OkStatus()
-               : storage_->StageLog(first, last, records);
+    return storage_ == nullptr || last < first ? absl::OkStatus()
+                                               : storage_->StageLog(first, last, records);
   }
 
   uint64_t last_index() const override { return rewind_.last_index(); }

@@ -7,8 +7,7 @@
 
 namespace vigil::engine {
 
-absl::StatusOr<size_t> Staging::AddEntries(std::string records,
-                                           uint64_t floor) {
+absl::StatusOr<size_t> Staging::AddEntries(std::string records, uint64_t floor) {
   const absl::StatusOr<size_t> added = loader_.Add(records);
   if (!added.ok()) return added;
   if (storage_ != nullptr) {
@@ -35,8 +34,7 @@ absl::Status Staging::AddLog(std::string_view records) {
   if (!decoded.ok()) return decoded.status();
   if (decoded->empty()) return absl::OkStatus();
   if (storage_ != nullptr) {
-    absl::Status s =
-        storage_->StageLog(first, decoded->back().record.index, records);
+    absl::Status s = storage_->StageLog(first, decoded->back().record.index, records);
     if (!s.ok()) return s;
   }
   for (const auto& [record, bytes] : *decoded) {

@@ -32,8 +32,7 @@ namespace vigil::engine {
 class Staging final : public Resync {
  public:
   // `storage` may be null. REQUIRES: its BeginStaging() was called.
-  Staging(Storage* storage, ShardSet shard_set, uint64_t begin_index,
-          size_t log_memory_bytes)
+  Staging(Storage* storage, ShardSet shard_set, uint64_t begin_index, size_t log_memory_bytes)
       : storage_(storage),
         log_memory_bytes_(log_memory_bytes),
         shard_set_(std::move(shard_set)),
@@ -44,15 +43,12 @@ class Staging final : public Resync {
   // About so many entries are going to come. Only a hint.
   void Expect(size_t keys) { shard_set_.Expect(keys); }
   // On an error of the input nothing was added.
-  absl::StatusOr<size_t> AddEntries(std::string records,
-                                    uint64_t floor) override;
+  absl::StatusOr<size_t> AddEntries(std::string records, uint64_t floor) override;
   absl::Status AddLog(std::string_view records) override;
 
   uint64_t last_index() const override { return ring_.last_index(); }
   size_t held_bytes() const { return held_bytes_; }
-  size_t bytes() const override {
-    return shard_set_.used_bytes() + ring_.bytes() + held_bytes_;
-  }
+  size_t bytes() const override { return shard_set_.used_bytes() + ring_.bytes() + held_bytes_; }
 
   absl::Status CommitToStorage(const MetaMap& meta) override;
   LogRing CommitToMemory(DataSet& data) override;

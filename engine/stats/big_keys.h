@@ -32,9 +32,8 @@ class BigKeys {
       std::pop_heap(heap_.begin(), heap_.end(), Larger);
       heap_.pop_back();
     }
-    heap_.push_back({.database = database,
-                     .key = std::string(key.substr(0, kKeyBytes)),
-                     .bytes = bytes});
+    heap_.push_back(
+        {.database = database, .key = std::string(key.substr(0, kKeyBytes)), .bytes = bytes});
     std::push_heap(heap_.begin(), heap_.end(), Larger);
   }
 
@@ -47,9 +46,7 @@ class BigKeys {
 
  private:
   // The order of the heap and of Top().
-  static bool Larger(const BigKey& a, const BigKey& b) {
-    return a.bytes > b.bytes;
-  }
+  static bool Larger(const BigKey& a, const BigKey& b) { return a.bytes > b.bytes; }
 
   size_t capacity_;
   std::vector<BigKey> heap_;  // the smallest at the front

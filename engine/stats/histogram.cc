@@ -29,14 +29,12 @@ uint64_t Histogram::WidthOf(size_t bucket) {
 }
 
 void Histogram::Record(int64_t signed_ns) {
-  const uint64_t ns =
-      signed_ns > 0 ? static_cast<uint64_t>(signed_ns) : uint64_t{0};
+  const uint64_t ns = signed_ns > 0 ? static_cast<uint64_t>(signed_ns) : uint64_t{0};
   Stripe& stripe = stripes_[static_cast<size_t>(ThisThreadSlot()) % kStripes];
   stripe.buckets[BucketOf(ns)].fetch_add(1, std::memory_order_relaxed);
   stripe.sum.fetch_add(ns, std::memory_order_relaxed);
   uint64_t max = stripe.max.load(std::memory_order_relaxed);
-  while (ns > max && !stripe.max.compare_exchange_weak(
-                         max, ns, std::memory_order_relaxed)) {
+  while (ns > max && !stripe.max.compare_exchange_weak(max, ns, std::memory_order_relaxed)) {
   }
 }
 
@@ -47,8 +45,7 @@ Histogram::Snapshot Histogram::snapshot() const {
       all.buckets[i] += stripe.buckets[i].load(std::memory_order_relaxed);
     }
     all.sum_ns += stripe.sum.load(std::memory_order_relaxed);
-    all.max_ns =
-        std::max(all.max_ns, stripe.max.load(std::memory_order_relaxed));
+    all.max_ns = std::max(all.max_ns, stripe.max.load(std::memory_order_relaxed));
   }
   // Counted from the buckets, so that percentiles agree with them even if other
   // threads were recording.
@@ -59,8 +56,7 @@ Histogram::Snapshot Histogram::snapshot() const {
 absl::Duration Histogram::Snapshot::Percentile(double percent) const {
   if (count == 0) return absl::ZeroDuration();
   const double share = percent / 100.0 * static_cast<double>(count);
-  const auto wanted =
-      std::clamp(static_cast<uint64_t>(std::ceil(share)), uint64_t{1}, count);
+  const auto wanted = std::clamp(static_cast<uint64_t>(std::ceil(share)), uint64_t{1}, count);
   // The longest one is known exactly.
   if (wanted == count) return absl::Nanoseconds(max_ns);
   uint64_t seen = 0;

@@ -10,12 +10,10 @@ std::vector<LatencyBucket> BucketsOf(const Histogram::Snapshot& times) {
   for (size_t i = 0; i < times.buckets.size(); ++i) {
     if (times.buckets[i] == 0) continue;
     const uint64_t end = Histogram::LowestIn(i) + Histogram::WidthOf(i);
-    buckets.push_back(
-        {.below = absl::Nanoseconds(end), .count = times.buckets[i]});
+    buckets.push_back({.below = absl::Nanoseconds(end), .count = times.buckets[i]});
   }
   // The last bucket also counts everything that took longer.
-  if (times.buckets.back() != 0)
-    buckets.back().below = absl::InfiniteDuration();
+  if (times.buckets.back() != 0) buckets.back().below = absl::InfiniteDuration();
   return buckets;
 }
 

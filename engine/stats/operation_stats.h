@@ -49,23 +49,19 @@ enum class OperationKind : uint8_t {
 };
 // As in Redis' commandstats, in the order above.
 inline constexpr std::string_view kOperationNames[] = {
-    "get",        "exists",   "pttl",    "mget",    "scan",
-    "randomkey",  "set",      "del",     "incrby",  "incrbyfloat",
-    "append",     "setrange", "pexpire", "persist", "rename",
-    "collection", "touch",    "exec",    "flushdb", "swapdb"};
+    "get",    "exists",     "pttl",        "mget",   "scan",     "randomkey", "set",
+    "del",    "incrby",     "incrbyfloat", "append", "setrange", "pexpire",   "persist",
+    "rename", "collection", "touch",       "exec",   "flushdb",  "swapdb"};
 inline constexpr size_t kOperationKinds = std::size(kOperationNames);
 static_assert(kOperationKinds == static_cast<size_t>(OperationKind::kSwap) + 1);
 
 inline std::string_view NameOf(OperationKind kind) {
   return kOperationNames[static_cast<size_t>(kind)];
 }
-constexpr bool IsShortRead(OperationKind kind) {
-  return kind <= OperationKind::kTtl;
-}
+constexpr bool IsShortRead(OperationKind kind) { return kind <= OperationKind::kTtl; }
 // RecordTime() gets its time only if the call is sampled.
 constexpr bool IsShort(OperationKind kind) {
-  return IsShortRead(kind) ||
-         (kind >= OperationKind::kSet && kind < OperationKind::kBatch);
+  return IsShortRead(kind) || (kind >= OperationKind::kSet && kind < OperationKind::kBatch);
 }
 
 class OperationStats {
@@ -75,13 +71,9 @@ class OperationStats {
   // for.
   void CountHits(uint64_t n = 1) { counts_.Add(kHits, n); }
   void CountMisses(uint64_t n = 1) { counts_.Add(kMisses, n); }
-  void RecordTime(OperationKind kind, int64_t ns) {
-    times_[static_cast<size_t>(kind)].Record(ns);
-  }
+  void RecordTime(OperationKind kind, int64_t ns) { times_[static_cast<size_t>(kind)].Record(ns); }
 
-  uint64_t calls(OperationKind kind) const {
-    return counts_.Sum(static_cast<size_t>(kind));
-  }
+  uint64_t calls(OperationKind kind) const { return counts_.Sum(static_cast<size_t>(kind)); }
   uint64_t hits() const { return counts_.Sum(kHits); }
   uint64_t misses() const { return counts_.Sum(kMisses); }
   Histogram::Snapshot times(OperationKind kind) const {

@@ -11,8 +11,7 @@ void Stats::SetSlowLog(absl::Duration threshold, size_t length) {
   uint64_t kinds = 0;
   for (size_t i = 0; i < kOperationKinds; ++i) {
     const auto kind = static_cast<OperationKind>(i);
-    if (!(slow_from_ns < 1'000'000 ? IsShortRead(kind) : IsShort(kind)))
-      kinds |= uint64_t{1} << i;
+    if (!(slow_from_ns < 1'000'000 ? IsShortRead(kind) : IsShort(kind))) kinds |= uint64_t{1} << i;
   }
   timed_kinds = kinds;
   slow.Trim(length);

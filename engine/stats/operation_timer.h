@@ -40,9 +40,7 @@ struct Stats {
   // Whether all calls of this kind are timed: those that are not short, and also the
   // short writes if the threshold is so low that one may reach it without any wait.
   bool times_all(OperationKind kind) const {
-    return timed_kinds.load(std::memory_order_relaxed) >>
-               static_cast<int>(kind) &
-           1;
+    return timed_kinds.load(std::memory_order_relaxed) >> static_cast<int>(kind) & 1;
   }
 
   OperationStats operations;
@@ -57,8 +55,8 @@ struct Stats {
 class OperationTimer {
  public:
   // `key`: empty when the operation has none, or several.
-  OperationTimer(Stats& stats, const Clock& clock, OperationKind kind,
-                 uint8_t database, std::string_view key, size_t value_bytes = 0)
+  OperationTimer(Stats& stats, const Clock& clock, OperationKind kind, uint8_t database,
+                 std::string_view key, size_t value_bytes = 0)
       : stats_(stats),
         clock_(clock),
         key_(key),

@@ -8,10 +8,10 @@ namespace vigil::engine {
 
 struct ShardBytes {
   size_t cells = 0;
-  size_t table = 0;      // slots
-  size_t directory = 0;  // of the table's segments
-  size_t policy = 0;     // of the eviction policy
-  size_t pages = 0;      // taken from the system for small cells and the table
+  size_t table = 0;        // slots
+  size_t directory = 0;    // of the table's segments
+  size_t policy = 0;       // of the eviction policy
+  size_t pages = 0;        // taken from the system for small cells and the table
   size_t small_cells = 0;  // the part of `pages` that small cells use
 
   ShardBytes& operator+=(const ShardBytes& more) {

@@ -18,8 +18,7 @@ SpaceSaving::SpaceSaving(size_t capacity) : capacity_(capacity) {
 void SpaceSaving::Add(uint8_t database, std::string_view key) {
   if (capacity_ == 0) return;
   ++total_;
-  const uint64_t hash =
-      absl::HashOf(database, absl::string_view(key.data(), key.size()));
+  const uint64_t hash = absl::HashOf(database, absl::string_view(key.data(), key.size()));
   if (const auto found = index_.find(hash); found != index_.end()) {
     ++counts_[found->second];
     return;
@@ -63,8 +62,7 @@ std::vector<SpaceSaving::Counter> SpaceSaving::Top(size_t n) const {
 }
 
 size_t SpaceSaving::Smallest() const {
-  return static_cast<size_t>(std::min_element(counts_.begin(), counts_.end()) -
-                             counts_.begin());
+  return static_cast<size_t>(std::min_element(counts_.begin(), counts_.end()) - counts_.begin());
 }
 
 }  // namespace vigil::engine

@@ -20,8 +20,8 @@ bool Crosses(uint64_t before, uint64_t added, uint64_t each) {
 
 }  // namespace
 
-TaskRegistry::Task::Task(TaskRegistry& registry, std::string what,
-                         uint64_t total_keys, uint64_t total_bytes)
+TaskRegistry::Task::Task(TaskRegistry& registry, std::string what, uint64_t total_keys,
+                         uint64_t total_bytes)
     : registry_(registry),
       what_(std::move(what)),
       total_keys_(total_keys),
@@ -41,18 +41,15 @@ TaskRegistry::Task::~Task() {
 }
 
 void TaskRegistry::Task::Add(uint64_t keys, uint64_t bytes) {
-  const uint64_t bytes_before =
-      bytes_.fetch_add(bytes, std::memory_order_relaxed);
+  const uint64_t bytes_before = bytes_.fetch_add(bytes, std::memory_order_relaxed);
   const uint64_t keys_before = keys_.fetch_add(keys, std::memory_order_relaxed);
-  if (!registry_.listener_ ||
-      (!Crosses(keys_before, keys, kCheckEachKeys) &&
-       !Crosses(bytes_before, bytes, kCheckEachBytes))) {
+  if (!registry_.listener_ || (!Crosses(keys_before, keys, kCheckEachKeys) &&
+                               !Crosses(bytes_before, bytes, kCheckEachBytes))) {
     return;
   }
   int64_t due = report_at_ns_.load(std::memory_order_relaxed);
   const int64_t now = registry_.clock_.Mono().ns;
-  if (now < due || !report_at_ns_.compare_exchange_strong(due, now + kPeriodNs))
-    return;
+  if (now < due || !report_at_ns_.compare_exchange_strong(due, now + kPeriodNs)) return;
   registry_.listener_(status());
 }
 

@@ -34,8 +34,7 @@ class TaskRegistry {
 
   class Task {
    public:
-    Task(TaskRegistry& registry, std::string what, uint64_t total_keys,
-         uint64_t total_bytes);
+    Task(TaskRegistry& registry, std::string what, uint64_t total_keys, uint64_t total_bytes);
     ~Task();  // done: the listener gets a last report
     Task(const Task&) = delete;
     Task& operator=(const Task&) = delete;

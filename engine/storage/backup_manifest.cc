@@ -43,8 +43,7 @@ std::optional<std::string> Unescape(std::string_view word) {
       continue;
     }
     uint32_t byte = 0;
-    if (i + 2 >= word.size() ||
-        !absl::SimpleHexAtoi(absl::string_view(&word[i + 1], 2), &byte) ||
+    if (i + 2 >= word.size() || !absl::SimpleHexAtoi(absl::string_view(&word[i + 1], 2), &byte) ||
         byte > 0xff) {
       return std::nullopt;
     }
@@ -57,8 +56,7 @@ std::optional<std::string> Unescape(std::string_view word) {
 // Whether it is a plain file name, so that joining it to a directory cannot
 // lead out of that.
 bool IsFileName(const std::string& name) {
-  return !name.empty() && name != "." && name != ".." &&
-         name.find('/') == std::string::npos &&
+  return !name.empty() && name != "." && name != ".." && name.find('/') == std::string::npos &&
          name.find('\0') == std::string::npos;
 }
 
@@ -88,8 +86,7 @@ bool AddLine(const Words& words, BackupManifest& manifest) {
 }
 
 absl::Status Damaged(const std::string& why) {
-  return absl::DataLossError(
-      absl::StrCat("the backup manifest is damaged: ", why));
+  return absl::DataLossError(absl::StrCat("the backup manifest is damaged: ", why));
 }
 
 }  // namespace
@@ -103,8 +100,7 @@ uint64_t BackupManifest::bytes() const {
 uint64_t KeysIn(const MetaMap& labels) {
   const auto label = labels.find(std::string(kKeysLabel));
   uint64_t keys = 0;
-  if (label == labels.end() || !absl::SimpleAtoi(label->second, &keys))
-    return 0;
+  if (label == labels.end() || !absl::SimpleAtoi(label->second, &keys)) return 0;
   return keys;
 }
 
@@ -115,8 +111,8 @@ std::string EncodeBackupManifest(const BackupManifest& manifest) {
   absl::StrAppend(&text, "checkpoint ", manifest.checkpoint, "\n");
   absl::StrAppend(&text, "last ", manifest.last_index, "\n");
   for (const BackupFile& file : manifest.files) {
-    absl::StrAppend(&text, "file ", Escape(file.name), " ", file.bytes, " ",
-                    Hex(file.checksum), "\n");
+    absl::StrAppend(&text, "file ", Escape(file.name), " ", file.bytes, " ", Hex(file.checksum),
+                    "\n");
   }
   const uint64_t checksum = XXH3_64bits(text.data(), text.size());
   absl::StrAppend(&text, "end ", Hex(checksum), "\n");
@@ -130,11 +126,9 @@ absl::StatusOr<BackupManifest> DecodeBackupManifest(std::string_view text) {
     return absl::FailedPreconditionError(
         "the backup has an unknown format; this version reads format 1");
   }
-  if (text.size() < kFormatLine.size() + kEndBytes)
-    return Damaged("it is cut off");
+  if (text.size() < kFormatLine.size() + kEndBytes) return Damaged("it is cut off");
   const std::string_view body = text.substr(0, text.size() - kEndBytes);
-  const std::string end =
-      absl::StrCat("end ", Hex(XXH3_64bits(body.data(), body.size())), "\n");
+  const std::string end = absl::StrCat("end ", Hex(XXH3_64bits(body.data(), body.size())), "\n");
   if (text.substr(body.size()) != end)
     return Damaged("its checksum does not match, or it is cut off");
 
@@ -142,12 +136,10 @@ absl::StatusOr<BackupManifest> DecodeBackupManifest(std::string_view text) {
   std::string_view rest = body.substr(kFormatLine.size());
   while (!rest.empty()) {
     const size_t newline = rest.find('\n');
-    if (newline == std::string_view::npos)
-      return Damaged("its last line is incomplete");
+    if (newline == std::string_view::npos) return Damaged("its last line is incomplete");
     const absl::string_view line(rest.data(), newline);
     if (!AddLine(absl::StrSplit(line, ' '), manifest)) {
-      return Damaged(
-          absl::StrCat("invalid line '", absl::CHexEscape(line), "'"));
+      return Damaged(absl::StrCat("invalid line '", absl::CHexEscape(line), "'"));
     }
     rest.remove_prefix(newline + 1);
   }

@@ -39,8 +39,7 @@ struct BackupManifest {
   std::vector<BackupFile> files;
 
   uint64_t bytes() const;
-  friend bool operator==(const BackupManifest&,
-                         const BackupManifest&) = default;
+  friend bool operator==(const BackupManifest&, const BackupManifest&) = default;
 };
 
 // A label that the engine adds: the approximate number of keys, in decimal.

@@ -19,8 +19,7 @@ namespace vigil::engine {
 class LogCollector {
  public:
   // Collects whole records from `from` on: about `bytes_max`, but at least one.
-  LogCollector(uint64_t from, size_t bytes_max)
-      : next_(from), bytes_max_(bytes_max) {}
+  LogCollector(uint64_t from, size_t bytes_max) : next_(from), bytes_max_(bytes_max) {}
 
   // Takes the next blob; the first one must hold `from`. Skips records before
   // `from`. kDataLoss: a record is damaged or missing.
@@ -29,15 +28,13 @@ class LogCollector {
       const std::string_view before = blob;
       const absl::StatusOr<RecordView> record = DecodeRecord(blob);
       if (!record.ok()) {
-        return absl::DataLossError(absl::StrCat("the stored log before record ",
-                                                next_, ": ",
-                                                record.status().message()));
+        return absl::DataLossError(
+            absl::StrCat("the stored log before record ", next_, ": ", record.status().message()));
       }
       if (record->index < next_) continue;
       if (record->index > next_) {
-        return absl::DataLossError(absl::StrCat("the stored log has record ",
-                                                record->index, " instead of ",
-                                                next_));
+        return absl::DataLossError(
+            absl::StrCat("the stored log has record ", record->index, " instead of ", next_));
       }
       const size_t bytes = before.size() - blob.size();
       if (slice_.first != 0 && records_.size() + bytes > bytes_max_) {
@@ -58,8 +55,7 @@ class LogCollector {
   // Returns the collected records. kOutOfRange: no blob held `from`.
   absl::StatusOr<LogSlice> Finish() {
     if (slice_.first == 0) {
-      return absl::OutOfRangeError(
-          absl::StrCat("the stored log does not hold record ", next_));
+      return absl::OutOfRangeError(absl::StrCat("the stored log does not hold record ", next_));
     }
     slice_.records = std::move(records_);
     return std::move(slice_);

@@ -16,8 +16,7 @@
 namespace vigil::engine {
 
 // As Engine::ReadLog. The slice is empty if the log ends before `from`.
-using LogReader = absl::FunctionRef<absl::StatusOr<LogSlice>(uint64_t from,
-                                                             size_t bytes_max)>;
+using LogReader = absl::FunctionRef<absl::StatusOr<LogSlice>(uint64_t from, size_t bytes_max)>;
 
 // Returns false only if no record above `index` changes a key or flushes a database. A record that
 // the log has dropped, or that cannot be read, counts as a write.
@@ -31,9 +30,7 @@ inline bool MayHaveWritesAfter(uint64_t index, LogReader read) {
     const auto records = DecodeRecords(slice->records);
     if (!records.ok()) return true;
     for (const EncodedRecord& each : *records) {
-      ForEachEffect(each.record, [&](const RecordView& effect) {
-        found |= ChangesKey(effect);
-      });
+      ForEachEffect(each.record, [&](const RecordView& effect) { found |= ChangesKey(effect); });
     }
     index = slice->last;
   }

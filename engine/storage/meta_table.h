@@ -20,8 +20,7 @@ namespace vigil::engine {
 class MetaTable {
  public:
   // `storage` may be null: then the values are in memory only.
-  MetaTable(Storage* storage, MetaMap values)
-      : storage_(storage), values_(std::move(values)) {}
+  MetaTable(Storage* storage, MetaMap values) : storage_(storage), values_(std::move(values)) {}
 
   // Returns an empty string if `name` was never written.
   std::string Read(std::string_view name) const {

@@ -37,9 +37,8 @@ absl::Status Shortage::status() const {
   if (!any()) return absl::OkStatus();
   MutexLock lock(mu_);
   if (!any()) return absl::OkStatus();
-  return absl::ResourceExhaustedError(
-      absl::StrCat("the disk takes no writes until this is over: ",
-                   blocked() ? blocked_by_ : low_because_));
+  return absl::ResourceExhaustedError(absl::StrCat("the disk takes no writes until this is over: ",
+                                                   blocked() ? blocked_by_ : low_because_));
 }
 
 bool Shortage::Sleep() {

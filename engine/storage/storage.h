@@ -64,8 +64,7 @@ struct StorageRoom {
   // On its volume, beyond its reserve; a staged snapshot counts as free. Negative: so much of the
   // reserve is missing.
   int64_t free_bytes = kUnlimited;
-  int64_t reserve_bytes =
-      0;  // the part of the reserve that a snapshot may take
+  int64_t reserve_bytes = 0;  // the part of the reserve that a snapshot may take
   // Space is freed in steps of about this size. Less on a small volume.
   int64_t unit_bytes = kUnitBytesMax;
   int64_t snapshot_bytes = 0;
@@ -93,8 +92,7 @@ class Storage {
   virtual absl::StatusOr<MetaMap> ReadMeta() = 0;
 
   // Sets one value, and makes it and everything written before it durable.
-  virtual absl::Status WriteMeta(std::string_view name,
-                                 std::string_view value) = 0;
+  virtual absl::Status WriteMeta(std::string_view name, std::string_view value) = 0;
 
   // A new storage has an empty one, with a random hash seed.
   virtual StoredSnapshot snapshot() const = 0;
@@ -105,20 +103,18 @@ class Storage {
 
   // Calls `on_blob` for the snapshot's blobs from number `begin` to before `end`. An error of the
   // callback ends the load and is returned. kDataLoss says what is damaged, and where.
-  virtual absl::Status LoadSnapshot(
-      uint64_t begin, uint64_t end,
-      absl::FunctionRef<absl::Status(std::string_view)> on_blob) = 0;
+  virtual absl::Status LoadSnapshot(uint64_t begin, uint64_t end,
+                                    absl::FunctionRef<absl::Status(std::string_view)> on_blob) = 0;
   // Calls `on_log` for each blob of the log in order, beginning with the one
   // that holds the record after the checkpoint. Older records in it do no harm,
   // because entries carry versions. Errors as above.
-  virtual absl::Status LoadLog(
-      absl::FunctionRef<absl::Status(const LogSlice&)> on_log) = 0;
+  virtual absl::Status LoadLog(absl::FunctionRef<absl::Status(const LogSlice&)> on_log) = 0;
 
   // Appends records [first, last] in one atomic write. On return the operating
   // system has them and, if `sync`, the disk.
   // REQUIRES: `first` is one above the last index appended.
-  virtual absl::Status AppendLog(uint64_t first, uint64_t last,
-                                 std::string_view records, bool sync) = 0;
+  virtual absl::Status AppendLog(uint64_t first, uint64_t last, std::string_view records,
+                                 bool sync) = 0;
   // Makes everything durable that AppendLog() had written before this call.
   virtual absl::Status SyncLog() = 0;
 
@@ -142,8 +138,8 @@ class Storage {
   // from any thread, one at a time for each `dir`.
   //   kFailedPrecondition  `dir` is not empty; or this storage has no files
   //   kDeadlineExceeded, kCancelled  as `limit` says; nothing is left in `dir`
-  virtual absl::Status Backup(const std::string& dir, const MetaMap& labels,
-                              TaskRegistry& tasks, const Limit& limit) = 0;
+  virtual absl::Status Backup(const std::string& dir, const MetaMap& labels, TaskRegistry& tasks,
+                              const Limit& limit) = 0;
 
   // Keeps the files as they are now for an operator, in place of any that were kept before.
   // Call it after BeginStaging.
@@ -175,12 +171,10 @@ class Storage {
   //   a rewind       BeginTail      StageLog                 CommitTail
   //
   // `begin_index` and `hash_seed` are as in StoredSnapshot.
-  virtual absl::Status BeginStaging(uint64_t begin_index,
-                                    uint64_t hash_seed) = 0;
+  virtual absl::Status BeginStaging(uint64_t begin_index, uint64_t hash_seed) = 0;
   // Adds a blob of encoded kSet records, unless it is empty.
   virtual absl::Status StageEntries(std::string_view blob) = 0;
-  virtual absl::Status StageLog(uint64_t first, uint64_t last,
-                                std::string_view records) = 0;
+  virtual absl::Status StageLog(uint64_t first, uint64_t last, std::string_view records) = 0;
   // Replaces the snapshot. REQUIRES: the log reaches `end_index`.
   virtual absl::Status CommitCheckpoint(uint64_t end_index) = 0;
   // Replaces the snapshot and the log, which begins right after `begin_index`; sets `meta`; syncs.

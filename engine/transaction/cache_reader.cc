@@ -7,8 +7,8 @@
 namespace vigil::engine {
 
 // Calls would be a fifth of a hit, so all is inlined here but the lookups of marks.
-[[gnu::flatten]] std::optional<CacheEntry> CacheReader::Find(
-    std::string_view key, uint64_t cache, WallTime now) const {
+[[gnu::flatten]] std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache,
+                                                             WallTime now) const {
   std::optional<CacheEntry> entry;
   CellPin large;
   std::string_view large_value;  // copied after the lock is released
@@ -29,8 +29,7 @@ namespace vigil::engine {
     }
     return true;
   });
-  if (!found ||
-      (may_be_cleared && Mark({CacheScope::kCache, cache}) > entry->position) ||
+  if (!found || (may_be_cleared && Mark({CacheScope::kCache, cache}) > entry->position) ||
       MarkOfTags(entry->tags) > entry->position) {
     entry.reset();
   } else if (large.get() != nullptr) {
@@ -45,15 +44,13 @@ namespace vigil::engine {
   return data_.ReadHash(hash, [&](const Shard& shard) {
     // Asked under the lock, so that the answer is about this very shard.
     if (data_.unloaded()) return kUnknownMark;
-    return FindMark(StateOf(shard.FindStored(hash, kOwnDatabase, key)),
-                    mark.hash);
+    return FindMark(StateOf(shard.FindStored(hash, kOwnDatabase, key)), mark.hash);
   });
 }
 
 uint64_t CacheReader::MarkOfTags(absl::Span<const uint64_t> tags) const {
   uint64_t last = 0;
-  for (const uint64_t tag : tags)
-    last = std::max(last, Mark({CacheScope::kTag, tag}));
+  for (const uint64_t tag : tags) last = std::max(last, Mark({CacheScope::kTag, tag}));
   return last;
 }
 

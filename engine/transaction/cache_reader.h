@@ -29,8 +29,7 @@ class CacheReader {
 
   // Returns the entry of `key`, unless it has expired, or one of its tags or its cache was
   // invalidated after its load began. `cache` is the MarkId::hash of that cache.
-  std::optional<CacheEntry> Find(std::string_view key, uint64_t cache,
-                                 WallTime now) const;
+  std::optional<CacheEntry> Find(std::string_view key, uint64_t cache, WallTime now) const;
   // Returns the index of the last invalidation; 0: there was none.
   uint64_t Mark(const MarkId& mark) const;
   // Likewise, for the last invalidation of any of these tags.

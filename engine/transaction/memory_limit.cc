@@ -44,8 +44,7 @@ size_t ExemptKeys::EvictableBytes(size_t shard_id, const Shard& shard) const {
   return bytes;
 }
 
-bool MemoryLimit::CanFree(const MemoryNeed& need,
-                          const ExemptKeys& exempt) const {
+bool MemoryLimit::CanFree(const MemoryNeed& need, const ExemptKeys& exempt) const {
   size_t bytes = 0;
   const auto suffices = [&](auto evictable_in) {
     // Not always the same shard first: all writers would meet there.
@@ -58,9 +57,8 @@ bool MemoryLimit::CanFree(const MemoryNeed& need,
     return false;
   };
   const auto lock_and_count = [&](size_t shard_id) {
-    return data_.Read(shard_id, [&](const Shard& shard) {
-      return exempt.EvictableBytes(shard_id, shard);
-    });
+    return data_.Read(shard_id,
+                      [&](const Shard& shard) { return exempt.EvictableBytes(shard_id, shard); });
   };
   if (policy_ == Eviction::kNoEviction || !evicts_) return Fits(need);
   if (suffices(lock_and_count)) return true;  // usually after one shard
@@ -68,9 +66,7 @@ bool MemoryLimit::CanFree(const MemoryNeed& need,
   if (bytes == 0) return false;
   // Other writers may have filled shards that were counted already.
   return data_.ReadMany(data_.AllShards(), [&](auto at) {
-    return suffices([&](size_t shard_id) {
-      return exempt.EvictableBytes(shard_id, at(shard_id));
-    });
+    return suffices([&](size_t shard_id) { return exempt.EvictableBytes(shard_id, at(shard_id)); });
   });
 }
 
@@ -78,12 +74,11 @@ absl::Status MemoryLimit::Refuse(const MemoryNeed& need) {
   return WithReason(
       Reason::kOutOfMemory,
       absl::ResourceExhaustedError(absl::StrCat(
-          "memory is full: the write needs ", need.growth(), " bytes, ",
-          data_.used_bytes(), " are in use, max_memory is ", max_memory(),
-          ", and not enough can be evicted",
+          "memory is full: the write needs ", need.growth(), " bytes, ", data_.used_bytes(),
+          " are in use, max_memory is ", max_memory(), ", and not enough can be evicted",
           policy_ == Eviction::kCacheEntries
-              ? ". Only entries of caches are evicted; to evict keys, too, set "
-                "the option eviction to another policy, such as s3-fifo"
+              ? ". Only entries of caches are evicted; to evict keys, too, set the option eviction "
+                "to another policy, such as s3-fifo"
               : "")));
 }
 
@@ -115,20 +110,18 @@ bool MemoryLimit::EvictSurplus(MonoTime deadline) {
   size_t misses = 0;
   size_t steps = 0;
   bool late = false;
-  while (data_.used_bytes() > target() && misses < data_.shards() &&
-         log_.gate_open() && HasCapacity()) {
+  while (data_.used_bytes() > target() && misses < data_.shards() && log_.gate_open() &&
+         HasCapacity()) {
     late = ++steps > kSurplusEvictionsMax || stopwatch.Mono() >= deadline;
     if (late) break;
     misses = EvictOne(next_shard_++ % data_.shards(), {}) ? 0 : misses + 1;
   }
   // Unless another surplus was accepted meanwhile.
-  accepted_.compare_exchange_strong(accepted,
-                                    std::min(accepted, data_.used_bytes()));
+  accepted_.compare_exchange_strong(accepted, std::min(accepted, data_.used_bytes()));
   return !late;  // the next round does what is not possible now
 }
 
-absl::Status MemoryLimit::EvictFor(const MemoryNeed& need,
-                                   absl::Span<const KeyName> keys,
+absl::Status MemoryLimit::EvictFor(const MemoryNeed& need, absl::Span<const KeyName> keys,
                                    MonoTime deadline) {
   // Also while a surplus is allowed.
   if (need.after > target() && !Fits(need)) return Refuse(need);
@@ -142,13 +135,11 @@ absl::Status MemoryLimit::EvictFor(const MemoryNeed& need,
   for (size_t steps = 0; !Fits(need); ++steps) {
     if (steps > steps_max && clock_.Mono() >= deadline) {
       ++refused_;
-      return BackPressureError(
-          "other writers take the memory as fast as evictions free it");
+      return BackPressureError("other writers take the memory as fast as evictions free it");
     }
     // Erase flushed keys before refusing the write or evicting a key.
     if (data_.flushed_cells() > 0) {
-      data_.Write(next_shard_++ % data_.shards(),
-                  [](Shard& shard) { shard.EraseSomeFlushed(); });
+      data_.Write(next_shard_++ % data_.shards(), [](Shard& shard) { shard.EraseSomeFlushed(); });
       continue;
     }
     if (!log_.gate_open()) return GateClosedError();
@@ -175,9 +166,8 @@ size_t MemoryLimit::ChooseShard() {
   Shard::Ranking best;
   for (size_t i = 0; i < data_.shards() && best.keys < kCandidates; ++i) {
     const size_t shard_id = (first + i) % data_.shards();
-    const Shard::Ranking ranking = data_.Read(shard_id, [](const Shard& shard) {
-      return shard.RankVictims(kCandidates);
-    });
+    const Shard::Ranking ranking =
+        data_.Read(shard_id, [](const Shard& shard) { return shard.RankVictims(kCandidates); });
     if (ranking.keys > 0 && (best.keys == 0 || ranking.rank > best.rank)) {
       chosen = shard_id;
       best.rank = ranking.rank;
@@ -207,8 +197,8 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
     if (few_keys_ != few_keys) few_keys_ = few_keys;
     const Cell* const victim = shard.VictimExcept(exempt.hashes());
     // A search is in vain if only exempt keys are left.
-    searching = victim == nullptr && shard.searching_victim() &&
-                exempt.EvictableBytes(shard_id, shard) > 0;
+    searching =
+        victim == nullptr && shard.searching_victim() && exempt.EvictableBytes(shard_id, shard) > 0;
     if (victim == nullptr) return false;
     if (SpansShards(*victim)) {
       head.emplace(*victim);
@@ -221,8 +211,7 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
     record.index = log_.Append(record);
     if (record.index == 0) return false;
     recorded = true;
-    return data_.MustFinish(
-        [&] { return shard.Apply(shard.HashOf(*victim), record); });
+    return data_.MustFinish([&] { return shard.Apply(shard.HashOf(*victim), record); });
   };
   bool freed = false;
   do {

@@ -62,8 +62,8 @@ class ExemptKeys {
 class MemoryLimit {
  public:
   // `max_memory`: in bytes; 0: no limit.
-  MemoryLimit(size_t max_memory, Eviction policy, DataSet& data, Log& log,
-              Reclaimer& reclaimer, const Clock& clock)
+  MemoryLimit(size_t max_memory, Eviction policy, DataSet& data, Log& log, Reclaimer& reclaimer,
+              const Clock& clock)
       : max_memory_(OrNoLimit(max_memory)),
         policy_(policy),
         data_(data),
@@ -73,34 +73,27 @@ class MemoryLimit {
         compactors_(data.shards(), Compactor(kEmptyPercent)) {}
 
   // Whether Admit() is sure to return OK at once.
-  bool Admits(bool adds) const {
-    return log_.Admits(adds) && reclaimer_.HasCapacity();
-  }
+  bool Admits(bool adds) const { return log_.Admits(adds) && reclaimer_.HasCapacity(); }
   // Waits until the log and the reclaimer have capacity for another write, at
   // most until `deadline`. Errors: as Log::Admit().
   absl::Status Admit(MonoTime deadline, bool adds = true) {
     if (absl::Status s = log_.Admit(deadline, adds); !s.ok()) return s;
-    return reclaimer_.HasCapacity() ? absl::OkStatus()
-                                    : reclaimer_.AwaitCapacity(deadline);
+    return reclaimer_.HasCapacity() ? absl::OkStatus() : reclaimer_.AwaitCapacity(deadline);
   }
   bool Fits(const MemoryNeed& need) const {
     return max_memory_ == kNoLimit || need.growth() == 0 ||
-           data_.used_bytes() + need.growth() <= limit() ||
-           data_.is_external_replica();
+           data_.used_bytes() + need.growth() <= limit() || data_.is_external_replica();
   }
   // Whether this node takes writes, is above its limit, and has no policy that may free
   // memory. Under any other policy, only EvictFor() finds out whether a write fits.
   bool Exceeded() const {
-    return max_memory_ != kNoLimit &&
-           (policy_ == Eviction::kNoEviction || !evicts_) &&
-           data_.used_bytes() > target() && data_.flushed_cells() == 0 &&
-           data_.orphans() == 0 && log_.gate_open() &&
-           !data_.is_external_replica();
+    return max_memory_ != kNoLimit && (policy_ == Eviction::kNoEviction || !evicts_) &&
+           data_.used_bytes() > target() && data_.flushed_cells() == 0 && data_.orphans() == 0 &&
+           log_.gate_open() && !data_.is_external_replica();
   }
   // Evicts until Fits(need), but never one of `keys`.
   // kResourceExhausted: that cannot free enough; then nothing is evicted.
-  absl::Status EvictFor(const MemoryNeed& need, absl::Span<const KeyName> keys,
-                        MonoTime deadline);
+  absl::Status EvictFor(const MemoryNeed& need, absl::Span<const KeyName> keys, MonoTime deadline);
   // For the status: a write ends with that error.
   void CountRefusal() { ++refused_; }
   // Frees some memory of one shard. False: there was nothing to evict.
@@ -124,9 +117,7 @@ class MemoryLimit {
     const size_t bytes = max_memory_ == kNoLimit ? kNoLimit : target();
     return bytes == kNoLimit ? 0 : bytes;
   }
-  bool evicts() const {
-    return max_memory_ != kNoLimit && policy_ != Eviction::kNoEviction;
-  }
+  bool evicts() const { return max_memory_ != kNoLimit && policy_ != Eviction::kNoEviction; }
   Eviction policy() const { return policy_; }
   uint64_t evicted_keys() const { return evicted_; }
   uint64_t refused_writes() const { return refused_; }
@@ -148,9 +139,7 @@ class MemoryLimit {
 
   // The shard in which to evict next.
   size_t ChooseShard();
-  bool HasCapacity() const {
-    return log_.HasCapacity() && reclaimer_.HasCapacity();
-  }
+  bool HasCapacity() const { return log_.HasCapacity() && reclaimer_.HasCapacity(); }
   // Whether evicting other keys than `exempt` can free enough.
   bool CanFree(const MemoryNeed& need, const ExemptKeys& exempt) const;
   // The error of a write that does not fit.

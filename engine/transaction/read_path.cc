@@ -28,8 +28,7 @@ struct Probe {
 
 // All of these keys, and their shards.
 struct Probes {
-  Probes(absl::Span<const std::string_view> keys, uint8_t physical,
-         const DataSet& data)
+  Probes(absl::Span<const std::string_view> keys, uint8_t physical, const DataSet& data)
       : of(keys.size()) {
     for (size_t i = 0; i < keys.size(); ++i) {
       const uint64_t hash = data.Hash(physical, keys[i]);
@@ -65,8 +64,7 @@ void VisitStored(absl::Span<const std::string_view> keys, uint8_t physical,
       probes[i].likely = probes[i].shard->PrefetchCell(probes[i].hash);
     if (const size_t i = step - 2 * kAhead; i < count) {
       const Probe& probe = probes[i];
-      Cell* const cell =
-          probe.shard->FindStored(probe.hash, physical, keys[i], probe.likely);
+      Cell* const cell = probe.shard->FindStored(probe.hash, physical, keys[i], probe.likely);
       if (cell != nullptr) found(i, *cell);
     }
   }
@@ -78,15 +76,13 @@ void VisitStored(absl::Span<const std::string_view> keys, uint8_t physical,
 // no such key. Reads the clock only if the key expires: that takes as long as
 // the lookup of a hot key. `timer`: of an operation that goes on after it.
 template <typename Use>
-auto ReadPath::WithCell(OperationTimer& timer, OperationKind kind,
-                        std::string_view key, int database, Use use) const {
+auto ReadPath::WithCell(OperationTimer& timer, OperationKind kind, std::string_view key,
+                        int database, Use use) const {
   const auto read = [&](Shard& shard, auto at) {
     Cell* cell = shard.FindStored(at.hash, at.database, key);
-    if (cell != nullptr && cell->expires() && cell->ExpiredAt(clock_.Wall()))
-      cell = nullptr;
+    if (cell != nullptr && cell->expires() && cell->ExpiredAt(clock_.Wall())) cell = nullptr;
     timer.Found(cell != nullptr);
-    if (cell != nullptr && timer.timed())
-      timer.set_value_bytes(cell->value().size());
+    if (cell != nullptr && timer.timed()) timer.set_value_bytes(cell->value().size());
     if (cell != nullptr && IsUse(kind)) shard.Touch(*cell);
     return use(shard, cell);
   };
@@ -94,26 +90,22 @@ auto ReadPath::WithCell(OperationTimer& timer, OperationKind kind,
 }
 
 template <typename Use>
-auto ReadPath::WithCell(OperationKind kind, std::string_view key, int database,
-                        Use use) const {
-  OperationTimer timer(stats_, clock_, kind, static_cast<uint8_t>(database),
-                       key);
+auto ReadPath::WithCell(OperationKind kind, std::string_view key, int database, Use use) const {
+  OperationTimer timer(stats_, clock_, kind, static_cast<uint8_t>(database), key);
   return WithCell(timer, kind, key, database, use);
 }
 
 std::optional<Entry> ReadPath::Get(std::string_view key, int database) const {
   constexpr OperationKind kKind = OperationKind::kGet;
-  OperationTimer timer(stats_, clock_, kKind, static_cast<uint8_t>(database),
-                       key);
+  OperationTimer timer(stats_, clock_, kKind, static_cast<uint8_t>(database), key);
   CellPin large;
-  std::optional<Entry> entry =
-      WithCell(timer, kKind, key, database,
-               [&](const Shard&, const Cell* cell) -> std::optional<Entry> {
-                 if (cell == nullptr) return std::nullopt;
-                 if (cell->bytes() <= kCopiedLockedMax) return CopyOf(*cell);
-                 large = CellPin(*cell);
-                 return Entry{};
-               });
+  std::optional<Entry> entry = WithCell(
+      timer, kKind, key, database, [&](const Shard&, const Cell* cell) -> std::optional<Entry> {
+        if (cell == nullptr) return std::nullopt;
+        if (cell->bytes() <= kCopiedLockedMax) return CopyOf(*cell);
+        large = CellPin(*cell);
+        return Entry{};
+      });
   if (large.get() != nullptr) {
     timer.MayBeSlow();
     timer.set_value_bytes(large.get()->value().size());
@@ -122,29 +114,24 @@ std::optional<Entry> ReadPath::Get(std::string_view key, int database) const {
   return entry;
 }
 
-std::optional<PinnedEntry> ReadPath::GetPinned(std::string_view key,
-                                               int database) const {
+std::optional<PinnedEntry> ReadPath::GetPinned(std::string_view key, int database) const {
   return WithCell(
       OperationKind::kGet, key, database,
       [](const Shard&, const Cell* cell) -> std::optional<PinnedEntry> {
         if (cell == nullptr) return std::nullopt;
         if (!IsLarge(*cell)) return PinnedEntry({}, CopyOf(*cell));
-        return PinnedEntry(
-            CellPin(*cell),
-            {{}, cell->version(), cell->expires_at(), cell->type()});
+        return PinnedEntry(CellPin(*cell), {{}, cell->version(), cell->expires_at(), cell->type()});
       });
 }
 
 bool ReadPath::Exists(std::string_view key, int database) const {
-  return WithCell(
-      OperationKind::kExists, key, database,
-      [](const Shard&, const Cell* cell) { return cell != nullptr; });
+  return WithCell(OperationKind::kExists, key, database,
+                  [](const Shard&, const Cell* cell) { return cell != nullptr; });
 }
 
 bool ReadPath::Touch(std::string_view key, int database) const {
-  return WithCell(
-      OperationKind::kTouch, key, database,
-      [](const Shard&, const Cell* cell) { return cell != nullptr; });
+  return WithCell(OperationKind::kTouch, key, database,
+                  [](const Shard&, const Cell* cell) { return cell != nullptr; });
 }
 
 void ReadPath::MarkUsed(const KeyName& key) const {
@@ -156,8 +143,7 @@ void ReadPath::MarkUsed(const KeyName& key) const {
 }
 
 KeyInfo InfoOf(const KeyState& key, size_t cell_bytes) {
-  const size_t pages =
-      key.type == ValueType::kString ? 0 : Head::Decode(key.value).page_bytes;
+  const size_t pages = key.type == ValueType::kString ? 0 : Head::Decode(key.value).page_bytes;
   return {.type = key.type,
           .version = key.version,
           .expires_at = ToTime(key.expires_at),
@@ -173,21 +159,17 @@ KeyInfo InfoOf(const Shard& shard, const Cell& cell) {
   return info;
 }
 
-std::optional<KeyInfo> ReadPath::Inspect(std::string_view key,
-                                         int database) const {
-  return WithCell(
-      OperationKind::kTtl, key, database,
-      [](const Shard& shard, const Cell* cell) -> std::optional<KeyInfo> {
-        if (cell == nullptr) return std::nullopt;
-        return InfoOf(shard, *cell);
-      });
+std::optional<KeyInfo> ReadPath::Inspect(std::string_view key, int database) const {
+  return WithCell(OperationKind::kTtl, key, database,
+                  [](const Shard& shard, const Cell* cell) -> std::optional<KeyInfo> {
+                    if (cell == nullptr) return std::nullopt;
+                    return InfoOf(shard, *cell);
+                  });
 }
 
-void ReadPath::VisitMany(
-    absl::Span<const std::string_view> keys, int database,
-    absl::FunctionRef<void(size_t, const EntryView&)> found) const {
-  OperationTimer timer(stats_, clock_, OperationKind::kGetMany,
-                       static_cast<uint8_t>(database), {});
+void ReadPath::VisitMany(absl::Span<const std::string_view> keys, int database,
+                         absl::FunctionRef<void(size_t, const EntryView&)> found) const {
+  OperationTimer timer(stats_, clock_, OperationKind::kGetMany, static_cast<uint8_t>(database), {});
   uint64_t hits = 0;
   std::vector<std::pair<size_t, CellPin>> large;
   const auto report = [&](size_t i, const Cell& cell) {
@@ -223,8 +205,7 @@ void ReadPath::VisitMany(
       // Sample a random one of them: a caller may read the same keys again and
       // again.
       const auto drawn = static_cast<uint64_t>(clock_.Mono().ns);
-      stats_.hot.Sample(static_cast<uint8_t>(database),
-                        keys[drawn % keys.size()]);
+      stats_.hot.Sample(static_cast<uint8_t>(database), keys[drawn % keys.size()]);
     }
   }
   for (const auto& [i, pin] : large) report(i, *pin.get());
@@ -242,23 +223,20 @@ std::optional<Entry> ReadPath::ReadDedupEntry(std::string_view key) const {
   });
 }
 
-absl::Status ReadPath::LookUp(
-    std::string_view keys, size_t bytes_max,
-    absl::FunctionRef<bool(std::string records)> send) const {
+absl::Status ReadPath::LookUp(std::string_view keys, size_t bytes_max,
+                              absl::FunctionRef<bool(std::string records)> send) const {
   const auto decoded = DecodeRecords(keys);
   if (!decoded.ok()) return decoded.status();
   std::string found;
   for (const EncodedRecord& each : *decoded) {
     const RecordView& asked = each.record;
-    const bool of_databases =
-        asked.database == kOwnDatabase && ConcernsDatabases(asked.key);
+    const bool of_databases = asked.database == kOwnDatabase && ConcernsDatabases(asked.key);
     if (asked.type != RecordType::kDelete || of_databases)
       return absl::DataLossError("the request names an invalid key");
     const uint64_t hash = data_.Hash(asked.database, asked.key);
     CellPin large;  // encoded after the lock is released
     data_.ReadHash(hash, [&](const Shard& shard) {
-      const Cell* const cell =
-          shard.FindStored(hash, asked.database, asked.key);
+      const Cell* const cell = shard.FindStored(hash, asked.database, asked.key);
       if (cell == nullptr) return;
       if (IsLarge(*cell)) {
         large = CellPin(*cell);
@@ -267,8 +245,7 @@ absl::Status ReadPath::LookUp(
       }
     });
     if (large.get() != nullptr) EncodeRecord(RecordOf(*large.get()), found);
-    if (found.size() >= bytes_max && !send(std::exchange(found, {})))
-      return absl::OkStatus();
+    if (found.size() >= bytes_max && !send(std::exchange(found, {}))) return absl::OkStatus();
   }
   if (!found.empty()) send(std::move(found));
   return absl::OkStatus();

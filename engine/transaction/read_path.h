@@ -43,12 +43,10 @@ struct EntryView {
 class PinnedEntry {
  public:
   PinnedEntry() = default;
-  PinnedEntry(CellPin pin, Entry entry)
-      : pin_(std::move(pin)), entry_(std::move(entry)) {}
+  PinnedEntry(CellPin pin, Entry entry) : pin_(std::move(pin)), entry_(std::move(entry)) {}
 
   std::string_view value() const {
-    return pin_.get() != nullptr ? pin_.get()->value()
-                                 : std::string_view(entry_.value);
+    return pin_.get() != nullptr ? pin_.get()->value() : std::string_view(entry_.value);
   }
   uint64_t version() const { return entry_.version; }
   WallTime expires_at() const { return entry_.expires_at; }
@@ -68,8 +66,7 @@ class ReadPath {
       : data_(data), stats_(stats), clock_(clock) {}
 
   std::optional<Entry> Get(std::string_view key, int database = 0) const;
-  std::optional<PinnedEntry> GetPinned(std::string_view key,
-                                       int database = 0) const;
+  std::optional<PinnedEntry> GetPinned(std::string_view key, int database = 0) const;
   // Calls found(i, entry) for each keys[i] that exists, in any order, all from
   // the same moment: a batch is seen whole or not at all. The cache misses of the
   // keys overlap. `found` usually runs under the locks of all these keys, so it
@@ -94,11 +91,10 @@ class ReadPath {
 
  private:
   template <typename Use>
-  auto WithCell(OperationTimer& timer, OperationKind kind, std::string_view key,
-                int database, Use use) const;
-  template <typename Use>
-  auto WithCell(OperationKind kind, std::string_view key, int database,
+  auto WithCell(OperationTimer& timer, OperationKind kind, std::string_view key, int database,
                 Use use) const;
+  template <typename Use>
+  auto WithCell(OperationKind kind, std::string_view key, int database, Use use) const;
 
   const DataSet& data_;
   Stats& stats_;

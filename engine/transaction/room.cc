@@ -16,9 +16,8 @@ bool GrowsCollection(Draft& draft, const Draft::Change& change) {
       change.effect.value_type != cell->type())
     return false;
   const Head before = Head::Decode(cell->value());
-  const Head after = Head::Decode(
-      draft.Read({change.effect.database, change.effect.key, change.stored})
-          .value);
+  const Head after =
+      Head::Decode(draft.Read({change.effect.database, change.effect.key, change.stored}).value);
   return after.id == before.id && after.page_bytes > before.page_bytes;
 }
 
@@ -31,10 +30,9 @@ bool GrowsCollection(Draft& draft, const Draft::Change& change) {
   const DatabaseNumbers numbers(workspace.locks().at().MapBytes());
   for (const Draft::Change& change : workspace.draft().changes()) {
     if (IsHidden(change.effect.database)) continue;
-    changed_.push_back(
-        {static_cast<uint8_t>(numbers.Logical(change.effect.database)),
-         std::string(change.effect.key),
-         GrowsCollection(workspace.draft(), change)});
+    changed_.push_back({static_cast<uint8_t>(numbers.Logical(change.effect.database)),
+                        std::string(change.effect.key),
+                        GrowsCollection(workspace.draft(), change)});
   }
 }
 
@@ -60,8 +58,7 @@ absl::Status Room::Make(MemoryLimit& memory, absl::Span<const KeyName> declared,
   return freed;
 }
 
-std::unique_ptr<ValueCopies> Room::CopyLargeValues(Log& log,
-                                                   DataSet& data) const {
+std::unique_ptr<ValueCopies> Room::CopyLargeValues(Log& log, DataSet& data) const {
   auto copies = std::make_unique<ValueCopies>(log, data);
   copies->Copy(large_);
   return copies;

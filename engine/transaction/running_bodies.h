@@ -31,16 +31,13 @@ class RunningBodies {
   // One run of a body. Lifetime: within that of the locks of `shards`.
   class Run {
    public:
-    Run(RunningBodies& bodies, absl::Span<const size_t> shards,
-        absl::Duration busy_after)
+    Run(RunningBodies& bodies, absl::Span<const size_t> shards, absl::Duration busy_after)
         : slot_(shards.empty() || busy_after == absl::InfiniteDuration()
                     ? nullptr
                     : &bodies.slots_[shards.front()]) {
       if (slot_ == nullptr) return;
-      ended_ = slot_->state.load(kRelaxed) / kIdUnit * kIdUnit +
-               bodies.slots_.size() * kIdUnit;
-      slot_->busy_after_ms.store(absl::ToInt64Milliseconds(busy_after),
-                                 kRelaxed);
+      ended_ = slot_->state.load(kRelaxed) / kIdUnit * kIdUnit + bodies.slots_.size() * kIdUnit;
+      slot_->busy_after_ms.store(absl::ToInt64Milliseconds(busy_after), kRelaxed);
       slot_->state.store(ended_ | kRuns, std::memory_order_release);
     }
     ~Run() {
@@ -49,9 +46,7 @@ class RunningBodies {
     Run(const Run&) = delete;
     Run& operator=(const Run&) = delete;
 
-    bool revoked() const {
-      return slot_ != nullptr && (slot_->state.load() & kRevoked) != 0;
-    }
+    bool revoked() const { return slot_ != nullptr && (slot_->state.load() & kRevoked) != 0; }
 
    private:
     Slot* const slot_;  // null: it holds no lock, or may take any time
@@ -63,8 +58,7 @@ class RunningBodies {
     for (const Slot& slot : slots_) {
       const uint64_t state = slot.state;
       if ((state & kRuns) == 0) continue;
-      running.push_back(
-          {state / kIdUnit, absl::Milliseconds(slot.busy_after_ms.load())});
+      running.push_back({state / kIdUnit, absl::Milliseconds(slot.busy_after_ms.load())});
     }
     return running;
   }
@@ -72,8 +66,7 @@ class RunningBodies {
   // Does nothing if that body has ended.
   void Revoke(uint64_t id) {
     uint64_t runs = id * kIdUnit | kRuns;
-    slots_[id % slots_.size()].state.compare_exchange_strong(runs,
-                                                             runs | kRevoked);
+    slots_[id % slots_.size()].state.compare_exchange_strong(runs, runs | kRevoked);
   }
 
  private:

@@ -51,20 +51,16 @@ template <typename Data, typename Visit>
 uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit) {
   const size_t shard_id = cursor >> kShardShift;
   uint64_t position = cursor & (HashTable::kPositionEnd - 1);
-  data.Read(shard_id,
-            [&](const Shard& shard) { shard.VisitSome(position, visit); });
-  if (position < HashTable::kPositionEnd)
-    return uint64_t{shard_id} << kShardShift | position;
-  return shard_id + 1 < data.shards() ? uint64_t{shard_id + 1} << kShardShift
-                                      : 0;
+  data.Read(shard_id, [&](const Shard& shard) { shard.VisitSome(position, visit); });
+  if (position < HashTable::kPositionEnd) return uint64_t{shard_id} << kShardShift | position;
+  return shard_id + 1 < data.shards() ? uint64_t{shard_id + 1} << kShardShift : 0;
 }
 
 // Returns a random key of one shard: it begins at a random segment and stops at
 // the first one with a key of this database.
 template <typename Data>
-std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id,
-                                       uint8_t physical, WallTime now,
-                                       Random& random) {
+std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id, uint8_t physical,
+                                       WallTime now, Random& random) {
   const uint64_t middle = random.Uniform(HashTable::kPositionEnd);
   std::string chosen;
   uint64_t seen = 0;
@@ -73,11 +69,10 @@ std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id,
     // Each of n with probability 1/n (reservoir sampling).
     if (random.Uniform(++seen) == 0) chosen = cell.key();
   };
-  for (const auto& [from, to] : {std::pair(middle, HashTable::kPositionEnd),
-                                 std::pair(uint64_t{0}, middle)}) {
+  for (const auto& [from, to] :
+       {std::pair(middle, HashTable::kPositionEnd), std::pair(uint64_t{0}, middle)}) {
     for (uint64_t position = from; position < to;) {
-      data.Read(shard_id,
-                [&](const Shard& shard) { shard.VisitSome(position, choose); });
+      data.Read(shard_id, [&](const Shard& shard) { shard.VisitSome(position, choose); });
       if (seen > 0) return chosen;
     }
   }
@@ -85,8 +80,7 @@ std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id,
 }
 
 template <typename Data>
-ScanPage ScanOf(const Data& data, const ScanOptions& options, uint8_t physical,
-                WallTime now) {
+ScanPage ScanOf(const Data& data, const ScanOptions& options, uint8_t physical, WallTime now) {
   // Segments without a key of this database also take time, above all if they are
   // full of other cells: some microseconds each.
   constexpr int kEmptyMax = 128;
@@ -105,15 +99,12 @@ ScanPage ScanOf(const Data& data, const ScanOptions& options, uint8_t physical,
   SegmentKeys keys;
   size_t seen = 0;
   int empty = 0;
-  while (skip_shards() && (seen == 0 || seen < options.count) &&
-         empty < kEmptyMax) {
+  while (skip_shards() && (seen == 0 || seen < options.count) && empty < kEmptyMax) {
     const size_t before = seen;
     page.cursor = VisitAt(data, page.cursor, [&](const Cell& cell) {
       if (cell.database() != physical) return;
       ++seen;
-      if (!cell.ExpiredAt(now) &&
-          options.type.value_or(cell.type()) == cell.type())
-        keys.Add(cell);
+      if (!cell.ExpiredAt(now) && options.type.value_or(cell.type()) == cell.type()) keys.Add(cell);
     });
     // Not under the lock: the caller's pattern decides how long this takes.
     keys.Drain([&](std::string_view key) {
@@ -126,26 +117,23 @@ ScanPage ScanOf(const Data& data, const ScanOptions& options, uint8_t physical,
 }
 
 template <typename Data>
-std::optional<std::string> RandomKeyOf(const Data& data, uint8_t physical,
-                                       WallTime now) {
+std::optional<std::string> RandomKeyOf(const Data& data, uint8_t physical, WallTime now) {
   std::vector<uint64_t> keys(data.shards());
   uint64_t all = 0;
   for (size_t shard_id = 0; shard_id < keys.size(); ++shard_id) {
-    all += keys[shard_id] = data.Read(
-        shard_id, [&](const Shard& shard) { return shard.keys(physical); });
+    all += keys[shard_id] =
+        data.Read(shard_id, [&](const Shard& shard) { return shard.keys(physical); });
   }
   if (all == 0) return std::nullopt;
   Random random(RandomFromSystem());
   size_t first = 0;
-  for (uint64_t drawn = random.Uniform(all); drawn >= keys[first]; ++first)
-    drawn -= keys[first];
+  for (uint64_t drawn = random.Uniform(all); drawn >= keys[first]; ++first) drawn -= keys[first];
   // Try the next shard if all keys of this one have expired, or were deleted
   // meanwhile.
   for (size_t i = 0; i < keys.size(); ++i) {
     const size_t shard_id = (first + i) % keys.size();
     if (keys[shard_id] == 0) continue;
-    if (auto key = RandomKeyIn(data, shard_id, physical, now, random))
-      return key;
+    if (auto key = RandomKeyIn(data, shard_id, physical, now, random)) return key;
   }
   return std::nullopt;
 }
@@ -153,30 +141,27 @@ std::optional<std::string> RandomKeyOf(const Data& data, uint8_t physical,
 }  // namespace
 
 KeyPattern::KeyPattern(const ScanOptions& options) : prefix_(options.prefix) {
-  if (!options.pattern.empty())
-    glob_.emplace(options.pattern, kStoredKeyBytesMax);
+  if (!options.pattern.empty()) glob_.emplace(options.pattern, kStoredKeyBytesMax);
 }
 
-ScanPage ScanLocked(const LockedShards& shards, const ScanOptions& options,
-                    uint8_t physical, WallTime now) {
+ScanPage ScanLocked(const LockedShards& shards, const ScanOptions& options, uint8_t physical,
+                    WallTime now) {
   return ScanOf(shards, options, physical, now);
 }
 
-std::optional<std::string> RandomKeyLocked(const LockedShards& shards,
-                                           uint8_t physical, WallTime now) {
+std::optional<std::string> RandomKeyLocked(const LockedShards& shards, uint8_t physical,
+                                           WallTime now) {
   return RandomKeyOf(shards, physical, now);
 }
 
 ScanPage Scanner::Scan(const ScanOptions& options) const {
   const OperationTimer timer(stats_, clock_, OperationKind::kScan,
                              static_cast<uint8_t>(options.database), {});
-  return ScanOf(data_, options, data_.Physical(options.database),
-                clock_.Wall());
+  return ScanOf(data_, options, data_.Physical(options.database), clock_.Wall());
 }
 
 uint64_t Scanner::ScanStored(const ScanOptions& options, Visitor visit) const {
-  ScanPage page =
-      ScanOf(data_, options, data_.Physical(options.database), /*now=*/{});
+  ScanPage page = ScanOf(data_, options, data_.Physical(options.database), /*now=*/{});
   for (std::string& key : page.keys) {
     EntryView entry;
     std::string copy;
@@ -184,8 +169,7 @@ uint64_t Scanner::ScanStored(const ScanOptions& options, Visitor visit) const {
     const auto read = [&](Shard& shard, auto at) {
       const Cell* const cell = shard.FindStored(at.hash, at.database, key);
       if (cell == nullptr) return false;
-      entry = {cell->value(), cell->version(), cell->expires_at(),
-               cell->type()};
+      entry = {cell->value(), cell->version(), cell->expires_at(), cell->type()};
       if (IsLarge(*cell)) {
         large = CellPin(*cell);
       } else {
@@ -193,8 +177,7 @@ uint64_t Scanner::ScanStored(const ScanOptions& options, Visitor visit) const {
       }
       return true;
     };
-    if (data_.ReadKey(options.database, key, read))
-      visit(std::move(key), entry);
+    if (data_.ReadKey(options.database, key, read)) visit(std::move(key), entry);
   }
   return page.cursor;
 }
@@ -217,9 +200,8 @@ uint64_t Scanner::KeyCount(int database) const {
   });
 }
 
-void Scanner::ForEach(
-    absl::FunctionRef<void(std::string_view, const Entry&)> visit,
-    int database) const {
+void Scanner::ForEach(absl::FunctionRef<void(std::string_view, const Entry&)> visit,
+                      int database) const {
   const uint8_t physical = data_.Physical(database);
   const WallTime now = clock_.Wall();
   std::vector<std::pair<std::string, Entry>> copies;
@@ -234,10 +216,8 @@ void Scanner::ForEach(
   };
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id) {
     for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
-      data_.ReadLowPriority(
-          shard_id, [&](const Shard& shard) { shard.VisitSome(at, keep); });
-      for (const auto& [key, entry] : std::exchange(copies, {}))
-        visit(key, entry);
+      data_.ReadLowPriority(shard_id, [&](const Shard& shard) { shard.VisitSome(at, keep); });
+      for (const auto& [key, entry] : std::exchange(copies, {})) visit(key, entry);
       for (CellPin& pin : std::exchange(large, {})) {
         const CellPin freed_afterwards = std::move(pin);
         visit(freed_afterwards.get()->key(), CopyOf(*freed_afterwards.get()));

@@ -51,10 +51,10 @@ struct LockedShards {
   absl::FunctionRef<const Shard&(size_t)> at;
 };
 // Scanner::Scan and RandomKey, for such a caller.
-ScanPage ScanLocked(const LockedShards& shards, const ScanOptions& options,
-                    uint8_t physical, WallTime now);
-std::optional<std::string> RandomKeyLocked(const LockedShards& shards,
-                                           uint8_t physical, WallTime now);
+ScanPage ScanLocked(const LockedShards& shards, const ScanOptions& options, uint8_t physical,
+                    WallTime now);
+std::optional<std::string> RandomKeyLocked(const LockedShards& shards, uint8_t physical,
+                                           WallTime now);
 
 class Scanner {
  public:
@@ -74,9 +74,8 @@ class Scanner {
   uint64_t KeyCount(int database = 0) const;
   // Visits every live entry, a few hundred at a time. While there are writes,
   // the entries are not all from the same moment.
-  void ForEach(
-      absl::FunctionRef<void(std::string_view key, const Entry&)> visit,
-      int database = 0) const;
+  void ForEach(absl::FunctionRef<void(std::string_view key, const Entry&)> visit,
+               int database = 0) const;
 
  private:
   const DataSet& data_;

@@ -9,8 +9,8 @@
 
 namespace vigil::engine {
 
-[[gnu::flatten]] absl::Status Transaction::Execute(
-    const internal::Command& command, internal::Outcome& outcome) {
+[[gnu::flatten]] absl::Status Transaction::Execute(const internal::Command& command,
+                                                   internal::Outcome& outcome) {
   RuleCall call(command);
   if (absl::Status s = call.Decode(limits()); !s.ok()) return s;
   OperationTimer timer = call.StartTimer(context_.stats, context_.clock);
@@ -22,8 +22,8 @@ namespace vigil::engine {
 
 // --- Reads by key
 
-[[gnu::noinline]] std::optional<std::string_view> Transaction::Keep(
-    const KeyRef& key, std::string_view value) {
+[[gnu::noinline]] std::optional<std::string_view> Transaction::Keep(const KeyRef& key,
+                                                                    std::string_view value) {
   auto& returned = rare().returned;
   Key name(key.database, key.key);
   const size_t overhead = kMapEntryBytes + key.key.size();
@@ -46,19 +46,16 @@ std::optional<EntryView> Transaction::Get(std::string_view key, int database) {
   return Look(key, database, /*lasting=*/true);
 }
 
-std::optional<std::string> Transaction::GetRange(std::string_view key,
-                                                 uint64_t offset,
-                                                 uint64_t length,
-                                                 int database) {
+std::optional<std::string> Transaction::GetRange(std::string_view key, uint64_t offset,
+                                                 uint64_t length, int database) {
   const std::optional<EntryView> entry = Look(key, database, /*lasting=*/false);
   if (!entry) return std::nullopt;
   if (entry->type != ValueType::kString) Fail(WrongTypeError());
-  return std::string(entry->value.substr(
-      std::min<uint64_t>(offset, entry->value.size()), length));
+  return std::string(entry->value.substr(std::min<uint64_t>(offset, entry->value.size()), length));
 }
 
-[[gnu::flatten]] std::optional<EntryView> Transaction::Look(
-    std::string_view key, int database, bool lasting) {
+[[gnu::flatten]] std::optional<EntryView> Transaction::Look(std::string_view key, int database,
+                                                            bool lasting) {
   OperationTimer timer(context_.stats, context_.clock, OperationKind::kGet,
                        static_cast<uint8_t>(database), key);
   const KeyRef at = Locate({key, {database}});
@@ -76,8 +73,7 @@ std::optional<std::string> Transaction::GetRange(std::string_view key,
   return EntryView{state.value, state.version, state.expires_at, state.type};
 }
 
-std::optional<KeyInfo> Transaction::Inspect(std::string_view key,
-                                            int database) {
+std::optional<KeyInfo> Transaction::Inspect(std::string_view key, int database) {
   OperationTimer timer(context_.stats, context_.clock, OperationKind::kTtl,
                        static_cast<uint8_t>(database), key);
   const KeyRef at = Locate({key, {database}});
@@ -95,20 +91,17 @@ bool Transaction::OverMemoryLimit() const { return memory_.Exceeded(); }
 
 ScanPage Transaction::Scan(const ScanOptions& request) {
   if (!RequireAllKeys()) return {};
-  const OperationTimer timer(context_.stats, context_.clock,
-                             OperationKind::kScan,
+  const OperationTimer timer(context_.stats, context_.clock, OperationKind::kScan,
                              static_cast<uint8_t>(request.database), {});
   const uint8_t physical = Physical(request.database);
   const bool flushed = draft().flushed(physical);
   ScanPage page;
   if (!flushed) {
-    page = ScanLocked({locks().data().shards(), locks().at()}, request,
-                      physical, expiry_cutoff());
+    page = ScanLocked({locks().data().shards(), locks().at()}, request, physical, expiry_cutoff());
   }
   if (draft().changes().empty()) return page;
   const auto wanted = [&](const KeyState& key, bool is_stored) {
-    return key.exists && request.type.value_or(key.type) == key.type &&
-           !HasExpired(key, is_stored);
+    return key.exists && request.type.value_or(key.type) == key.type && !HasExpired(key, is_stored);
   };
   std::erase_if(page.keys, [&](const std::string& key) {
     const KeyRef at = Locate(physical, key);
@@ -131,16 +124,14 @@ ScanPage Transaction::Scan(const ScanOptions& request) {
 std::optional<std::string> Transaction::RandomKey(int database) {
   if (!RequireAllKeys()) return std::nullopt;
   const uint8_t physical = Physical(database);
-  std::optional<std::string> key = RandomKeyLocked(
-      {locks().data().shards(), locks().at()}, physical, expiry_cutoff());
-  if (key ? Read(Locate(physical, *key)).exists : draft().changes().empty())
-    return key;
+  std::optional<std::string> key =
+      RandomKeyLocked({locks().data().shards(), locks().at()}, physical, expiry_cutoff());
+  if (key ? Read(Locate(physical, *key)).exists : draft().changes().empty()) return key;
   // This transaction has deleted that key, or has made the only ones.
   ScanOptions request{.database = database};
   do {
     ScanPage page = Scan(request);
-    if (!page.keys.empty())
-      return std::move(page.keys[RandomFromSystem() % page.keys.size()]);
+    if (!page.keys.empty()) return std::move(page.keys[RandomFromSystem() % page.keys.size()]);
     request.cursor = page.cursor;
   } while (request.cursor != 0);
   return std::nullopt;
@@ -178,13 +169,11 @@ KeyWatch Transaction::Watch(std::string_view key, int database) {
 }
 
 // The version shows what revokes no token: a flush, an expiry, an eviction.
-bool Transaction::Changed(std::string_view key, int database,
-                          const KeyWatch& watch) {
+bool Transaction::Changed(std::string_view key, int database, const KeyWatch& watch) {
   const KeyRef at = Locate(locks().at().Physical(database), key);
   const uint64_t version = StoredVersion(at);
   if (proposes()) DependOn(at, version);
-  return at.stored.shard == nullptr || watch.database != at.database ||
-         watch.version != version ||
+  return at.stored.shard == nullptr || watch.database != at.database || watch.version != version ||
          !at.stored.shard->watches().IsValid(at.stored.hash, watch.token);
 }
 
@@ -204,12 +193,10 @@ absl::Status Transaction::SetExternalReplica(const ExternalReplica& state) {
   if (read_only()) return ReadOnlyError();
   if (!context_.scope.from_source || state.position.size() > kPositionBytesMax)
     return absl::InvalidArgumentError(
-        "SetExternalReplica needs UpdateFromSource, and a position of at most "
-        "1 KiB");
+        "SetExternalReplica needs UpdateFromSource, and a position of at most 1 KiB");
   if (!RequireAllKeys()) return status();
   if (state.phase != external_replica().phase) {
-    draft().PutOwn(kExternalReplicaKey,
-                   std::string(1, static_cast<char>(state.phase)));
+    draft().PutOwn(kExternalReplicaKey, std::string(1, static_cast<char>(state.phase)));
   }
   draft().PutOwn(kExternalReplicaPositionKey, state.position);
   return absl::OkStatus();

@@ -42,9 +42,8 @@ class Transaction final : public Workspace {
     ~Committer() = default;
   };
 
-  Transaction(const Context& context, const DataSet& data,
-              absl::Span<const KeyName> keys, bool all_keys,
-              const MemoryLimit& memory)
+  Transaction(const Context& context, const DataSet& data, absl::Span<const KeyName> keys,
+              bool all_keys, const MemoryLimit& memory)
       : Workspace(context, data, keys, all_keys), memory_(memory) {}
   // Before a body gets the transaction.
   void set_committer(Committer* committer) { committer_ = committer; }
@@ -54,13 +53,10 @@ class Transaction final : public Workspace {
   // because another thread waits for a lock. The body must then return at once, and what it
   // has done since the last commit ends as usual.
   // REQUIRES: it is no proposal, and has no dedup entry.
-  std::optional<uint64_t> CommitAndContinue() {
-    return committer_->CommitAndContinue(*this);
-  }
+  std::optional<uint64_t> CommitAndContinue() { return committer_->CommitAndContinue(*this); }
 
   // As that of WritePath.
-  absl::Status Execute(const internal::Command& command,
-                       internal::Outcome& outcome);
+  absl::Status Execute(const internal::Command& command, internal::Outcome& outcome);
 
   // The view is valid until the transaction ends, a later Get returns a newer
   // value of the key, or ReleaseViews() is called.
@@ -68,8 +64,8 @@ class Transaction final : public Workspace {
   std::optional<EntryView> Get(std::string_view key, int database);
   void ReleaseViews();
   // Copies only those bytes, also of a value that this transaction has changed.
-  std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
-                                      uint64_t length, int database);
+  std::optional<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
+                                      int database);
   std::optional<KeyInfo> Inspect(std::string_view key, int database);
   ScanPage Scan(const ScanOptions& request);
   std::optional<std::string> RandomKey(int database);
@@ -90,11 +86,9 @@ class Transaction final : public Workspace {
 
  private:
   // Like Get. Unless `lasting`, the view ends with the next write.
-  std::optional<EntryView> Look(std::string_view key, int database,
-                                bool lasting);
+  std::optional<EntryView> Look(std::string_view key, int database, bool lasting);
   // Returns a lasting copy of a changed value; nullopt: the transaction has failed.
-  std::optional<std::string_view> Keep(const KeyRef& key,
-                                       std::string_view value);
+  std::optional<std::string_view> Keep(const KeyRef& key, std::string_view value);
   // Before the transaction. 0: there was no such key.
   uint64_t StoredVersion(const KeyRef& key);
 

@@ -27,38 +27,35 @@ constexpr int kRetriesMin = 16;
 
 absl::Status RetriesTimedOut() {
   return BackPressureError(
-      "the write was retried until its time-out, because other writers took "
-      "the freed memory each time");
+      "the write was retried until its time-out, because other writers took the freed memory each "
+      "time");
 }
 
 absl::Status RevokedError() {
   return absl::UnavailableError(
-      "the transaction kept its keys locked for so long that this node counted "
-      "as down; nothing was applied. Make it shorter, or raise its busy_after");
+      "the transaction kept its keys locked for so long that this node counted as down; nothing "
+      "was applied. Make it shorter, or raise its busy_after");
 }
 
 [[gnu::noinline]] absl::Status ExternalReplicaError() {
   return WithReason(
       Reason::kExternalReplica,
-      absl::UnavailableError("the store follows another system, and takes no "
-                             "writes until it is promoted"));
+      absl::UnavailableError(
+          "the store follows another system, and takes no writes until it is promoted"));
 }
 
 // Whether the versions that the caller has read may mean something else by now.
 [[gnu::noinline]] absl::Status CheckReadPoint(const TransactionScope& scope,
                                               const LockPlan& locks) {
   if (scope.lost) {
-    return absl::AbortedError(
-        "a failover has lost what the caller had read; nothing was applied");
+    return absl::AbortedError("a failover has lost what the caller had read; nothing was applied");
   }
-  if (StateOf(locks.Find(kOwnDatabase, kMapKey).stored.cell).version <=
-      scope.read_at)
+  if (StateOf(locks.Find(kOwnDatabase, kMapKey).stored.cell).version <= scope.read_at)
     return absl::OkStatus();
   return absl::AbortedError("the databases were swapped meanwhile");
 }
 
-absl::StatusOr<uint64_t> IndexOrError(uint64_t index,
-                                      const absl::Status& verdict) {
+absl::StatusOr<uint64_t> IndexOrError(uint64_t index, const absl::Status& verdict) {
   if (!verdict.ok()) return verdict;
   return index;
 }
@@ -90,12 +87,9 @@ struct WritePath::Write {
   }
   // The large values of a command are copied without the locks, once. A body is not run again
   // for that.
-  bool MayCopy() const {
-    return value_bytes >= LargeMemory::kBytesMin && copies == nullptr;
-  }
+  bool MayCopy() const { return value_bytes >= LargeMemory::kBytesMin && copies == nullptr; }
   LargeValues ValuesToCopy(const Draft& draft) const {
-    return MayCopy() ? LargeValues::Borrowed(draft, PlainRecord(draft))
-                     : LargeValues{};
+    return MayCopy() ? LargeValues::Borrowed(draft, PlainRecord(draft)) : LargeValues{};
   }
 
   const TransactionScope& scope;
@@ -109,9 +103,8 @@ struct WritePath::Write {
   bool appended = false;
 };
 
-WritePath::WritePath(const WriteLimits& limits, DataSet& data, Log& log,
-                     MemoryLimit& memory, RunningBodies& bodies, Stats& stats,
-                     const Clock& clock)
+WritePath::WritePath(const WriteLimits& limits, DataSet& data, Log& log, MemoryLimit& memory,
+                     RunningBodies& bodies, Stats& stats, const Clock& clock)
     : limits_(limits),
       data_(data),
       log_(log),
@@ -121,12 +114,11 @@ WritePath::WritePath(const WriteLimits& limits, DataSet& data, Log& log,
       clock_(clock),
       not_applied_(WithReason(
           Reason::kOutOfMemory,
-          absl::ResourceExhaustedError(
-              "the process is out of memory; nothing was applied. Set "
-              "max_memory, or raise the limit of the process"))),
+          absl::ResourceExhaustedError("the process is out of memory; nothing was applied. Set "
+                                       "max_memory, or raise the limit of the process"))),
       outcome_unknown_(absl::DeadlineExceededError(
-          "the process ran out of memory while the write was applied, so this "
-          "node has failed. It is unknown whether the write will be kept")) {}
+          "the process ran out of memory while the write was applied, so this node has failed. It "
+          "is unknown whether the write will be kept")) {}
 
 template <typename KindOfWrite>
 absl::StatusOr<uint64_t> WritePath::Run(KindOfWrite& write) {
@@ -137,8 +129,7 @@ absl::StatusOr<uint64_t> WritePath::Run(KindOfWrite& write) {
   }
 }
 
-[[gnu::noinline]] absl::Status WritePath::OutOfMemory(
-    const Write& write) const {
+[[gnu::noinline]] absl::Status WritePath::OutOfMemory(const Write& write) const {
   return write.appended && data_.torn() ? outcome_unknown_ : not_applied_;
 }
 
@@ -152,9 +143,9 @@ absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
   for (int retries = 0;; ++retries) {
     std::optional<Room> room;
     {
-      Transaction transaction({write.scope, limits_.get(), stats_, clock_,
-                               memory_.max_memory(), log_.last_index()},
-                              data_, write.keys, write.all_keys, memory_);
+      Transaction transaction(
+          {write.scope, limits_.get(), stats_, clock_, memory_.max_memory(), log_.last_index()},
+          data_, write.keys, write.all_keys, memory_);
       const absl::Cleanup unlock = [&] { transaction.locks().Unlock(); };
       Lock(write, transaction.locks());
 
@@ -164,8 +155,7 @@ absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
       if (verdict.ok()) verdict = Encode(write, transaction);
       if (!verdict.ok()) transaction.draft().Clear();
 
-      if (Fits(write, transaction))
-        return Commit(write, transaction.draft(), verdict);
+      if (Fits(write, transaction)) return Commit(write, transaction.draft(), verdict);
       room.emplace(transaction, write.ValuesToCopy(transaction.draft()));
     }
     if (absl::Status s = MakeRoom(write, *room, retries); !s.ok()) return s;
@@ -176,8 +166,7 @@ absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
 
 // Whether the write adds anything is not known yet. Fits() asks again.
 absl::Status WritePath::Admit(Write& write) {
-  if (!write.commits() || memory_.Admits(/*adds=*/false))
-    return absl::OkStatus();
+  if (!write.commits() || memory_.Admits(/*adds=*/false)) return absl::OkStatus();
   return AwaitAdmission(write);
 }
 
@@ -197,20 +186,17 @@ void WritePath::Lock(Write& write, LockPlan& locks) {
 // --- Decide
 
 template <typename KindOfWrite>
-WritePath::Decision WritePath::Decide(KindOfWrite& write,
-                                      Transaction& transaction) {
+WritePath::Decision WritePath::Decide(KindOfWrite& write, Transaction& transaction) {
   const LockPlan& locks = transaction.locks();
   if (write.dedup != nullptr) {
     const KeyRef entry = locks.Find(kOwnDatabase, write.dedup->key);
     if (absl::Status s = write.dedup->check(transaction.Read(entry)); !s.ok())
       return Decision::Refusal(s);
   }
-  if (data_.is_external_replica() && write.commits() &&
-      !write.scope.from_source)
+  if (data_.is_external_replica() && write.commits() && !write.scope.from_source)
     return Decision::Refusal(ExternalReplicaError());
   if (write.scope.read_at != 0) {
-    if (absl::Status s = CheckReadPoint(write.scope, locks); !s.ok())
-      return {s};
+    if (absl::Status s = CheckReadPoint(write.scope, locks); !s.ok()) return {s};
   }
   return write.RunRules(transaction);
 }
@@ -218,15 +204,13 @@ WritePath::Decision WritePath::Decide(KindOfWrite& write,
 // Before room is made, so that a write that is too large evicts nothing.
 absl::Status WritePath::Encode(const Write& write, Workspace& workspace) {
   Draft& draft = workspace.draft();
-  if (write.PlainRecord(draft) != nullptr || draft.empty())
-    return absl::OkStatus();
+  if (write.PlainRecord(draft) != nullptr || draft.empty()) return absl::OkStatus();
   if (draft.logged_bytes() < LogRing::kChunkBytes) {
     draft.Encode();
   } else {
     draft.EncodeWithGaps();
   }
-  const internal::Outcome* const outcome =
-      write.dedup == nullptr ? nullptr : write.dedup->outcome;
+  const internal::Outcome* const outcome = write.dedup == nullptr ? nullptr : write.dedup->outcome;
   const size_t kept = outcome && outcome->popped ? outcome->tuple.size() : 0;
   return workspace.CheckRecordSize(draft.record_bytes() + kept);
 }
@@ -236,24 +220,18 @@ absl::Status WritePath::Encode(const Write& write, Workspace& workspace) {
 bool WritePath::Fits(const Write& write, Workspace& workspace) const {
   const Draft& draft = workspace.draft();
   if (draft.empty()) return true;
-  if (workspace.max_memory() != 0 && !memory_.Fits(workspace.Need()))
-    return false;
-  const bool volume_is_low =
-      !log_.HasCapacity(/*adds=*/true) && log_.HasCapacity(/*adds=*/false);
+  if (workspace.max_memory() != 0 && !memory_.Fits(workspace.Need())) return false;
+  const bool volume_is_low = !log_.HasCapacity(/*adds=*/true) && log_.HasCapacity(/*adds=*/false);
   if (volume_is_low && draft.Adds()) return false;
   return !write.MayCopy() || write.ValuesToCopy(draft).values.empty();
 }
 
-[[gnu::noinline]] absl::Status WritePath::MakeRoom(Write& write,
-                                                   const Room& room,
-                                                   int retries) {
+[[gnu::noinline]] absl::Status WritePath::MakeRoom(Write& write, const Room& room, int retries) {
   write.MayBeSlow();
   const MonoTime deadline = write.deadline.at();
-  if (absl::Status s = room.Make(memory_, write.keys, deadline); !s.ok())
-    return s;
+  if (absl::Status s = room.Make(memory_, write.keys, deadline); !s.ok()) return s;
   if (room.has_large_values()) write.copies = room.CopyLargeValues(log_, data_);
-  if (retries >= kRetriesMin && clock_.Mono() >= deadline)
-    return RetriesTimedOut();
+  if (retries >= kRetriesMin && clock_.Mono() >= deadline) return RetriesTimedOut();
   return absl::OkStatus();
 }
 
@@ -266,12 +244,10 @@ absl::StatusOr<uint64_t> WritePath::Commit(Write& write, Draft& draft,
   DedupEntry* const dedup = write.dedup;
   if (dedup != nullptr) {
     const std::string value = dedup->value(verdict, changes);
-    if (changes || dedup->always)
-      draft.Attach(dedup->key, value, dedup->expires_at);
+    if (changes || dedup->always) draft.Attach(dedup->key, value, dedup->expires_at);
   }
   // The rules may have seen a data set that has lost its keys.
-  if (draft.empty())
-    return data_.torn() ? OutOfMemory(write) : IndexOrError(0, verdict);
+  if (draft.empty()) return data_.torn() ? OutOfMemory(write) : IndexOrError(0, verdict);
 
   const uint64_t index = Append(write, draft);
   if (index == 0) return GateClosedError();
@@ -282,28 +258,22 @@ absl::StatusOr<uint64_t> WritePath::Commit(Write& write, Draft& draft,
 
 // Returns the index of the record; 0: the gate is closed.
 uint64_t WritePath::Append(Write& write, const Draft& draft) {
-  if (write.copies != nullptr || draft.has_gaps())
-    return AppendCopies(write, draft);
+  if (write.copies != nullptr || draft.has_gaps()) return AppendCopies(write, draft);
   if (const RecordView* const plain = write.PlainRecord(draft))
     return log_.Append(*plain, write.scope.gate);
-  return log_.Append({.type = RecordType::kBatch, .value = draft.record()},
-                     write.scope.gate);
+  return log_.Append({.type = RecordType::kBatch, .value = draft.record()}, write.scope.gate);
 }
 
-[[gnu::noinline]] uint64_t WritePath::AppendCopies(Write& write,
-                                                   const Draft& draft) {
-  if (write.copies == nullptr)
-    write.copies = std::make_unique<ValueCopies>(log_, data_);
-  const RecordView record =
-      write.copies->Complete(draft, write.PlainRecord(draft));
+[[gnu::noinline]] uint64_t WritePath::AppendCopies(Write& write, const Draft& draft) {
+  if (write.copies == nullptr) write.copies = std::make_unique<ValueCopies>(log_, data_);
+  const RecordView record = write.copies->Complete(draft, write.PlainRecord(draft));
   return log_.Append(record, write.scope.gate, write.copies->record());
 }
 
 void WritePath::Apply(Write& write, Draft& draft, uint64_t index) {
   write.appended = true;
-  data_.MustFinish([&] {
-    draft.Apply(data_, index, write.copies ? write.copies->cells() : nullptr);
-  });
+  data_.MustFinish(
+      [&] { draft.Apply(data_, index, write.copies ? write.copies->cells() : nullptr); });
   if (write.scope.from_source) memory_.AcceptSurplus();
 }
 
@@ -321,17 +291,17 @@ struct WritePath::CommandWrite : Write {
 
 // Calls would be a large part of a small write. So all steps are inlined here, except for the
 // rare ones, which say so.
-[[gnu::flatten]] absl::StatusOr<uint64_t> WritePath::Execute(
-    const internal::Command& command, internal::Outcome& outcome,
-    const TransactionScope& scope, const Deadline& deadline,
-    DedupEntry* dedup) {
+[[gnu::flatten]] absl::StatusOr<uint64_t> WritePath::Execute(const internal::Command& command,
+                                                             internal::Outcome& outcome,
+                                                             const TransactionScope& scope,
+                                                             const Deadline& deadline,
+                                                             DedupEntry* dedup) {
   RuleCall call(command);
   if (absl::Status s = call.Decode(limits_.get()); !s.ok()) return s;
   OperationTimer timer = call.StartTimer(stats_, clock_);
   if (timer.sampled() && call.rule->has(Rule::kKeyless) && !call.keys.empty()) {
     // A random one of them: a caller may write the same keys again and again.
-    const KeyName& one =
-        call.keys[static_cast<size_t>(clock_.Mono().ns) % call.keys.size()];
+    const KeyName& one = call.keys[static_cast<size_t>(clock_.Mono().ns) % call.keys.size()];
     stats_.hot.Sample(static_cast<uint8_t>(one.database), one.name);
   }
   CommandWrite write{{.scope = scope,
@@ -350,20 +320,17 @@ struct WritePath::CommandWrite : Write {
 
 class WritePath::BodyWrite final : public Write, Transaction::Committer {
  public:
-  BodyWrite(WritePath& path, TransactionBody body,
-            const TransactionScope& within, const Deadline& until,
-            DedupEntry* entry)
+  BodyWrite(WritePath& path, TransactionBody body, const TransactionScope& within,
+            const Deadline& until, DedupEntry* entry)
       : Write{within, until, entry}, path_(path), body_(body) {}
 
   Decision RunRules(Transaction& transaction) {
-    const RunningBodies::Run run(path_.bodies_, transaction.locks().shards(),
-                                 scope.busy_after);
+    const RunningBodies::Run run(path_.bodies_, transaction.locks().shards(), scope.busy_after);
     run_ = &run;
     transaction.set_committer(this);
     absl::Status returned = body_(&transaction);
     // The gate may still be open although the group has another master.
-    if (returned.ok() && commits() && run.revoked())
-      return Decision::Refusal(RevokedError());
+    if (returned.ok() && commits() && run.revoked()) return Decision::Refusal(RevokedError());
     // That is likely to be the cause of the body's error.
     if (!transaction.status().ok()) return {transaction.status()};
     return {std::move(returned)};
@@ -380,24 +347,20 @@ class WritePath::BodyWrite final : public Write, Transaction::Committer {
   const RunningBodies::Run* run_ = nullptr;  // while the body runs
 };
 
-absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope,
-                                             TransactionBody body,
-                                             const Deadline& deadline,
-                                             DedupEntry* dedup) {
+absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope, TransactionBody body,
+                                             const Deadline& deadline, DedupEntry* dedup) {
   BodyWrite write(*this, body, scope, deadline, dedup);
   return Run(write);
 }
 
 // The same steps, but none may wait. Whatever is in the way is still there when the body has
 // returned, and Run() deals with it.
-[[gnu::flatten]] std::optional<uint64_t> WritePath::CommitAndContinue(
-    Write& write, Transaction& transaction) {
-  if (data_.contended() || data_.torn() || !transaction.status().ok())
-    return std::nullopt;
+[[gnu::flatten]] std::optional<uint64_t> WritePath::CommitAndContinue(Write& write,
+                                                                      Transaction& transaction) {
+  if (data_.contended() || data_.torn() || !transaction.status().ok()) return std::nullopt;
   uint64_t index = 0;
   if (Draft& draft = transaction.draft(); !draft.empty()) {
-    if (!memory_.Admits(/*adds=*/false) || !Fits(write, transaction))
-      return std::nullopt;
+    if (!memory_.Admits(/*adds=*/false) || !Fits(write, transaction)) return std::nullopt;
     transaction.Fail(Encode(write, transaction));
     if (!transaction.status().ok()) return std::nullopt;
     index = Append(write, draft);
@@ -420,8 +383,7 @@ bool WritePath::ExpireFields(const KeyName& hash) {
 }
 
 absl::StatusOr<uint64_t> WritePath::AppendEmpty(MonoTime deadline) {
-  if (absl::Status s = memory_.Admit(deadline, /*adds=*/false); !s.ok())
-    return s;
+  if (absl::Status s = memory_.Admit(deadline, /*adds=*/false); !s.ok()) return s;
   const uint64_t index = log_.Append({.type = RecordType::kBatch});
   if (index == 0) return GateClosedError();
   log_.Announce();

@@ -62,25 +62,20 @@ using TransactionBody = absl::FunctionRef<absl::Status(Transaction*)>;
 
 class WritePath {
  public:
-  WritePath(const WriteLimits& limits, DataSet& data, Log& log,
-            MemoryLimit& memory, RunningBodies& bodies, Stats& stats,
-            const Clock& clock);
+  WritePath(const WriteLimits& limits, DataSet& data, Log& log, MemoryLimit& memory,
+            RunningBodies& bodies, Stats& stats, const Clock& clock);
 
   // Runs `body` under the locks of `scope`, and applies what it wrote as one
   // record, unless it fails (transaction.h). It runs again if memory had to be
   // freed. Returns the index of the record; 0: nothing has changed. Only Mode::kWrite
   // needs an open gate.
-  absl::StatusOr<uint64_t> Transact(const TransactionScope& scope,
-                                    TransactionBody body,
-                                    const Deadline& deadline = {},
-                                    DedupEntry* dedup = nullptr);
+  absl::StatusOr<uint64_t> Transact(const TransactionScope& scope, TransactionBody body,
+                                    const Deadline& deadline = {}, DedupEntry* dedup = nullptr);
   // Likewise, for one command, whose keys take the place of those of `scope`.
   // Fills in `outcome`, but for its receipt.
-  absl::StatusOr<uint64_t> Execute(const internal::Command& command,
-                                   internal::Outcome& outcome,
+  absl::StatusOr<uint64_t> Execute(const internal::Command& command, internal::Outcome& outcome,
                                    const TransactionScope& scope = kPlainWrite,
-                                   const Deadline& deadline = {},
-                                   DedupEntry* dedup = nullptr);
+                                   const Deadline& deadline = {}, DedupEntry* dedup = nullptr);
 
   // A write that has begun may end under the former ones.
   Published<WriteLimits>& limits() { return limits_; }
@@ -111,15 +106,13 @@ class WritePath {
   static absl::Status Encode(const Write& write, Workspace& workspace);
   bool Fits(const Write& write, Workspace& workspace) const;
   absl::Status MakeRoom(Write& write, const Room& room, int retries);
-  absl::StatusOr<uint64_t> Commit(Write& write, Draft& draft,
-                                  const absl::Status& verdict);
+  absl::StatusOr<uint64_t> Commit(Write& write, Draft& draft, const absl::Status& verdict);
   uint64_t Append(Write& write, const Draft& draft);
   uint64_t AppendCopies(Write& write, const Draft& draft);
   void Apply(Write& write, Draft& draft, uint64_t index);
 
   // As Transaction::CommitAndContinue.
-  std::optional<uint64_t> CommitAndContinue(Write& write,
-                                            Transaction& transaction);
+  std::optional<uint64_t> CommitAndContinue(Write& write, Transaction& transaction);
 
   Published<WriteLimits> limits_;
   DataSet& data_;

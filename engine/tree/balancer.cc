@@ -15,15 +15,11 @@ struct SortedEntry {
 };
 
 // How many entries stay in the left half; all: it cannot be split.
-size_t HalfOf(absl::Span<const SortedEntry> entries, size_t bytes,
-              bool hashed) {
+size_t HalfOf(absl::Span<const SortedEntry> entries, size_t bytes, bool hashed) {
   size_t left = 1;
-  for (size_t sum = entries[0].encoded.size();
-       left + 1 < entries.size() && sum < bytes / 2; ++left)
+  for (size_t sum = entries[0].encoded.size(); left + 1 < entries.size() && sum < bytes / 2; ++left)
     sum += entries[left].encoded.size();
-  while (hashed && left < entries.size() &&
-         entries[left].hash == entries[left - 1].hash)
-    ++left;
+  while (hashed && left < entries.size() && entries[left].hash == entries[left - 1].hash) ++left;
   return left;
 }
 
@@ -35,8 +31,7 @@ std::string ShortestSeparator(std::string_view left, std::string_view right) {
 }  // namespace
 
 std::string_view HashOrderKey(uint64_t cursor, char (&bytes)[kCursorBytes]) {
-  StoreLittleEndian<kCursorBytes>(
-      __builtin_bswap64(cursor) >> (64 - 8 * kCursorBytes), bytes);
+  StoreLittleEndian<kCursorBytes>(__builtin_bswap64(cursor) >> (64 - 8 * kCursorBytes), bytes);
   return {bytes, kCursorBytes};
 }
 
@@ -64,21 +59,18 @@ uint64_t CursorOf(std::string_view separator) {
   }
   if (entries.size() < 2) return;
   if (hashed) std::ranges::sort(entries, {}, &SortedEntry::hash);
-  const size_t left = hashed || cut == Cut::kInHalf
-                          ? HalfOf(entries, page.size(), hashed)
-                      : cut == Cut::kAfterFirst ? 1
-                                                : entries.size() - 1;
+  const size_t left = hashed || cut == Cut::kInHalf ? HalfOf(entries, page.size(), hashed)
+                      : cut == Cut::kAfterFirst     ? 1
+                                                    : entries.size() - 1;
   if (left == entries.size()) return;
 
   SmallBuffer<2048> halves[2];
   for (ByteBuffer& half : halves) half.append(kEmptyLeaf);
-  for (size_t i = 0; i < entries.size(); ++i)
-    halves[i >= left].append(entries[i].encoded);
+  for (size_t i = 0; i < entries.size(); ++i) halves[i >= left].append(entries[i].encoded);
   const SortedEntry &below = entries[left - 1], &above = entries[left];
   char low[kCursorBytes], high[kCursorBytes];
   std::string separator =
-      hashed ? ShortestSeparator(HashOrderKey(below.hash, low),
-                                 HashOrderKey(above.hash, high))
+      hashed ? ShortestSeparator(HashOrderKey(below.hash, low), HashOrderKey(above.hash, high))
              : ShortestSeparator(below.key, above.key);
   if (path_.page.number == leaf_in_head_) {
     pages_.Free(leaf_in_head_);
@@ -86,19 +78,16 @@ uint64_t CursorOf(std::string_view separator) {
   } else {
     pages_.Write(path_.page, halves[0].view());
   }
-  AddSibling(pages_.Add(halves[1].view()), entries.size() - left,
-             std::move(separator));
+  AddSibling(pages_.Add(halves[1].view()), entries.size() - left, std::move(separator));
 }
 
-void Balancer::AddSibling(uint64_t right, uint64_t count,
-                          std::string separator) {
+void Balancer::AddSibling(uint64_t right, uint64_t count, std::string separator) {
   for (; !path_.parents.empty(); path_.parents.pop_back()) {
     const TreePath::Step& parent = path_.parents.back();
     InnerPage::Children children = InnerPage(pages_.Read(parent.page)).Decode();
     if (parent.child >= children.size()) return pages_.FailAsDamaged();
     children[parent.child].count -= count;
-    children.insert(children.begin() + parent.child + 1,
-                    {right, count, separator});
+    children.insert(children.begin() + parent.child + 1, {right, count, separator});
     const std::string whole = InnerPage::Encode(children);
     // However long the separators are, each half gets two children.
     if (whole.size() <= pages_.page_bytes_max() || children.size() < 4)
@@ -113,16 +102,15 @@ void Balancer::AddSibling(uint64_t right, uint64_t count,
     count = 0;
     for (const InnerPage::Child& child : upper) count += child.count;
   }
-  root_.page = pages_.Add(InnerPage::Encode(
-      {{root_.page, root_.count - count}, {right, count, separator}}));
+  root_.page =
+      pages_.Add(InnerPage::Encode({{root_.page, root_.count - count}, {right, count, separator}}));
 }
 
 // --- Shrinking
 
 [[gnu::noinline]] void Balancer::AfterShrinking(size_t leaf_bytes) {
   // To read the pages would copy them.
-  if (!path_.parents.empty() && leaf_bytes >= pages_.page_bytes_max() / 4)
-    return;
+  if (!path_.parents.empty() && leaf_bytes >= pages_.page_bytes_max() / 4) return;
   for (; !path_.parents.empty(); path_.parents.pop_back()) {
     const TreePath::Step& parent = path_.parents.back();
     const Pages::Ref child = std::exchange(path_.page, parent.page);
@@ -136,12 +124,9 @@ void Balancer::AddSibling(uint64_t right, uint64_t count,
       continue;
     }
     const std::string_view page = pages_.Read(child);
-    if (page.size() >= pages_.page_bytes_max() / 4 &&
-        InnerPage(page).size() != 1)
-      return;
-    const bool merged =
-        (parent.child > 0 && Merge(parent.page, parent.child - 1)) ||
-        (parent.child + 1 < inner.size() && Merge(parent.page, parent.child));
+    if (page.size() >= pages_.page_bytes_max() / 4 && InnerPage(page).size() != 1) return;
+    const bool merged = (parent.child > 0 && Merge(parent.page, parent.child - 1)) ||
+                        (parent.child + 1 < inner.size() && Merge(parent.page, parent.child));
     if (!merged) return;
   }
   ShrinkRoot();
@@ -152,13 +137,11 @@ bool Balancer::Merge(const Pages::Ref& parent, size_t left) {
   const std::string_view lower = pages_.Read(inner.page(left));
   const std::string_view upper = pages_.Read(inner.page(left + 1));
   // With some room, or the next insertion would split it again.
-  if (lower.size() + upper.size() > pages_.page_bytes_max() / 8 * 7)
-    return false;
+  if (lower.size() + upper.size() > pages_.page_bytes_max() / 8 * 7) return false;
   InnerPage::Children children = inner.Decode();
   const auto right = children.begin() + left + 1;
   if (InnerPage::Children moved = InnerPage(upper).Decode(); moved.empty()) {
-    pages_.Write(pages_.Find(children[left].page),
-                 std::string(lower).append(upper.substr(1)));
+    pages_.Write(pages_.Find(children[left].page), std::string(lower).append(upper.substr(1)));
   } else {
     moved[0].separator = right->separator;
     InnerPage::Children both = InnerPage(lower).Decode();
@@ -180,8 +163,7 @@ void Balancer::ShrinkRoot() {
     uint64_t next = 0;
     if (const InnerPage inner(page); inner.size() == 1) {
       next = inner.page(0);
-    } else if (page[0] == kLeafPage &&
-               page.size() <= pages_.page_bytes_max() / 2) {
+    } else if (page[0] == kLeafPage && page.size() <= pages_.page_bytes_max() / 2) {
       pages_.Write({leaf_in_head_}, page);
     } else {
       return;

@@ -9,9 +9,9 @@
 namespace vigil::engine {
 
 [[gnu::noinline]] void Pages::FailAsDamaged() {
-  Fail(absl::DataLossError(
-      "a page of this collection is missing or damaged; nothing was applied. "
-      "Delete the key, or restore a backup"));
+  Fail(
+      absl::DataLossError("a page of this collection is missing or damaged; nothing was applied. "
+                          "Delete the key, or restore a backup"));
 }
 
 // One whose pages are in the shard of the key, which is locked.
@@ -19,8 +19,7 @@ uint64_t Pages::Id() {
   const DataSet& data = run_.workspace().locks().data();
   while (head.id == 0) {
     const uint64_t id = run_.workspace().Draw();
-    if (data.ShardOfPages(key_.database, id) ==
-        ShardOf(key_.stored.hash, data.shards()))
+    if (data.ShardOfPages(key_.database, id) == ShardOf(key_.stored.hash, data.shards()))
       head.id = id;
   }
   return head.id;
@@ -45,8 +44,8 @@ std::string_view Pages::Read(const Ref& page) {
     const std::string_view leaf = head.roots[page.number - 1].leaf;
     return leaf.empty() ? kEmptyLeaf : leaf;
   }
-  const std::string_view bytes = With(
-      page, [&](const KeyRef& key) { return run_.draft().Read(key).value; });
+  const std::string_view bytes =
+      With(page, [&](const KeyRef& key) { return run_.draft().Read(key).value; });
   if (!bytes.empty()) return bytes;
   FailAsDamaged();
   return kEmptyLeaf;
@@ -56,23 +55,20 @@ void Pages::Edit(const Ref& page, const Patch::Edit& edit) {
   if (!ok()) return;
   if (!IsInHead(page.number)) {
     changed_ = true;
-    head.page_bytes +=
-        edit.bytes.size() - edit.removed.value_or(edit.bytes.size());
+    head.page_bytes += edit.bytes.size() - edit.removed.value_or(edit.bytes.size());
     return With(page, [&](const KeyRef& key) { run_.draft().Edit(key, edit); });
   }
   // An overwrite of the cell is a patch already. The head need not be encoded and compared.
-  if (const Cell* const cell = key_.stored.cell;
-      !edit.removed && !changed_ && !patched() && cell != nullptr &&
-      cell->value().data() == stored_) {
+  if (const Cell* const cell = key_.stored.cell; !edit.removed && !changed_ && !patched() &&
+                                                 cell != nullptr &&
+                                                 cell->value().data() == stored_) {
     patched_ = page.number;
-    return run_.draft().Edit(key_,
-                             {OffsetOfPatched() + edit.offset, edit.bytes});
+    return run_.draft().Edit(key_, {OffsetOfPatched() + edit.offset, edit.bytes});
   }
   EditInHead(page, edit);
 }
 
-[[gnu::noinline]] void Pages::EditInHead(const Ref& page,
-                                         const Patch::Edit& edit) {
+[[gnu::noinline]] void Pages::EditInHead(const Ref& page, const Patch::Edit& edit) {
   const std::string_view before = Read(page);
   ByteBuffer& leaf = leaves_[page.number - 1];
   if (leaf.empty()) leaf.append(before);
@@ -83,8 +79,7 @@ void Pages::Edit(const Ref& page, const Patch::Edit& edit) {
 
 [[gnu::noinline]] void Pages::CopyPatched() {
   const size_t size = head.roots[patched_ - 1].leaf.size();
-  const std::string_view leaf =
-      run_.draft().Read(key_).value.substr(OffsetOfPatched(), size);
+  const std::string_view leaf = run_.draft().Read(key_).value.substr(OffsetOfPatched(), size);
   Write({std::exchange(patched_, 0)}, leaf);
 }
 
@@ -93,8 +88,7 @@ void Pages::Edit(const Ref& page, const Patch::Edit& edit) {
   changed_ = true;
   if (IsInHead(page.number)) {
     Unpatch();
-    assert(bytes.empty() ||
-           bytes.data() != leaves_[page.number - 1].view().data());
+    assert(bytes.empty() || bytes.data() != leaves_[page.number - 1].view().data());
     leaves_[page.number - 1].assign(bytes);
     head.roots[page.number - 1].leaf = leaves_[page.number - 1].view();
     return;

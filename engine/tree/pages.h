@@ -27,10 +27,7 @@ class Pages {
 
   // `stored` is the value of `key`; empty: it has none. Errors go to `run`.
   Pages(RuleRun& run, const KeyRef& key, std::string_view stored)
-      : head(Head::Decode(stored)),
-        run_(run),
-        key_(key),
-        stored_(stored.data()) {}
+      : head(Head::Decode(stored)), run_(run), key_(key), stored_(stored.data()) {}
   Pages(const Pages&) = delete;
 
   Head head;

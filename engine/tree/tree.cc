@@ -30,16 +30,14 @@ Tree::Position Tree::Descend(Choose choose) const {
     }
     const size_t child = choose(inner);
     at.leaf_count = inner.count(child);
-    at.path.parents.emplace_back(at.path.page, child, at.leaf_count,
-                                 child + 1 == inner.size());
+    at.path.parents.emplace_back(at.path.page, child, at.leaf_count, child + 1 == inner.size());
     at.path.page = pages_.Find(inner.page(child));
   }
   return at;
 }
 
 Tree::Position Tree::SeekEnd() const {
-  Position at =
-      Descend([](const InnerPage& inner) { return inner.size() - 1; });
+  Position at = Descend([](const InnerPage& inner) { return inner.size() - 1; });
   at.index = at.leaf_count;
   at.begin = at.end = at.leaf.size();
   return at;
@@ -48,8 +46,7 @@ Tree::Position Tree::SeekEnd() const {
 Tree::Position Tree::LeafOf(uint64_t rank) const {
   Position at = Descend([&](const InnerPage& inner) {
     size_t i = 0;
-    for (; i + 1 < inner.size() && rank >= inner.count(i); ++i)
-      rank -= inner.count(i);
+    for (; i + 1 < inner.size() && rank >= inner.count(i); ++i) rank -= inner.count(i);
     return i;
   });
   at.index = rank;
@@ -75,8 +72,7 @@ Tree::Position Tree::LeafOf(std::string_view key) const {
   return Descend([&](const InnerPage& inner) { return inner.Find(key); });
 }
 
-[[gnu::noinline, gnu::flatten]] Tree::Position Tree::Seek(
-    std::string_view key) const {
+[[gnu::noinline, gnu::flatten]] Tree::Position Tree::Seek(std::string_view key) const {
   assert(order_ != TreeOrder::kRank);
   Position at = LeafOf(key);
   // The processor fetches lines in pairs.
@@ -118,9 +114,7 @@ Tree::Position Tree::LeafOf(std::string_view key) const {
 }
 
 Element Tree::ElementOf(const LeafEntry& entry) const {
-  return {entry.key, entry.overflow == 0
-                         ? entry.value
-                         : pages_.Read(entry.overflow).substr(1)};
+  return {entry.key, entry.overflow == 0 ? entry.value : pages_.Read(entry.overflow).substr(1)};
 }
 
 // --- Reading
@@ -142,25 +136,20 @@ uint64_t Tree::LowerBound(std::string_view key) const {
   return rank;
 }
 
-Element Tree::At(uint64_t rank) const {
-  return ElementOf(Seek(rank, /*with_entry=*/true).entry);
-}
+Element Tree::At(uint64_t rank) const { return ElementOf(Seek(rank, /*with_entry=*/true).entry); }
 
-void Tree::Visit(uint64_t begin, uint64_t end, bool reverse,
-                 Visitor visit) const {
+void Tree::Visit(uint64_t begin, uint64_t end, bool reverse, Visitor visit) const {
   std::vector<LeafEntry> entries;
   for (end = std::min(end, size()); begin < end;) {
     const Position at = LeafOf(reverse ? end - 1 : begin);
-    const uint64_t wanted =
-        reverse ? std::min(end - begin, at.index + 1) : end - begin;
+    const uint64_t wanted = reverse ? std::min(end - begin, at.index + 1) : end - begin;
     LeafReader leaf(at.leaf);
     leaf.Skip(reverse ? at.index + 1 - wanted : at.index);
     if (leaf.done()) return pages_.FailAsDamaged();
     for (; !reverse && begin < end && !leaf.done(); ++begin) {
       if (!visit(ElementOf(leaf.Next()))) return;
     }
-    while (reverse && entries.size() < wanted && !leaf.done())
-      entries.push_back(leaf.Next());
+    while (reverse && entries.size() < wanted && !leaf.done()) entries.push_back(leaf.Next());
     for (; !entries.empty(); entries.pop_back(), --end) {
       if (!visit(ElementOf(entries.back()))) return;
     }
@@ -179,8 +168,7 @@ uint64_t Tree::Scan(uint64_t cursor, uint64_t count,
       if (child + 1 < inner.size()) next = CursorOf(inner.separator(child + 1));
       return child;
     });
-    for (LeafReader leaf(at.leaf); !leaf.done(); ++seen)
-      visit(ElementOf(leaf.Next()));
+    for (LeafReader leaf(at.leaf); !leaf.done(); ++seen) visit(ElementOf(leaf.Next()));
     if (next <= cursor) return 0;
     if (seen >= count) return next;
     cursor = next;
@@ -248,13 +236,11 @@ bool Tree::Overwrite(const Position& at, std::string_view value) {
   return true;
 }
 
-[[gnu::noinline, gnu::flatten]] void Tree::Store(Position& at,
-                                                 std::string_view key,
+[[gnu::noinline, gnu::flatten]] void Tree::Store(Position& at, std::string_view key,
                                                  std::string_view value) {
   if (!pages_.ok()) return;
   if (!at.found() && size() >= kElementsMax)
-    return pages_.Fail(absl::OutOfRangeError(
-        "a collection holds at most 4294967295 elements"));
+    return pages_.Fail(absl::OutOfRangeError("a collection holds at most 4294967295 elements"));
   if (!pages_.Admits(key.size() + value.size())) return;
   LeafEntry entry{key, value};
   if (value.size() > pages_.page_bytes_max() / 4)
@@ -268,8 +254,7 @@ bool Tree::Overwrite(const Position& at, std::string_view value) {
 void Tree::Splice(Position& at, std::string_view entries, int64_t added) {
   if (!pages_.ok()) return;
   assert(at.begin <= at.end && at.end <= at.leaf.size());
-  const size_t leaf_bytes =
-      at.leaf.size() - (at.end - at.begin) + entries.size();
+  const size_t leaf_bytes = at.leaf.size() - (at.end - at.begin) + entries.size();
   pages_.Edit(at.path.page, {at.begin, entries, at.end - at.begin});
   root().count += static_cast<uint64_t>(added);
   bool first = added > 0 && at.index == 0;
@@ -277,10 +262,8 @@ void Tree::Splice(Position& at, std::string_view entries, int64_t added) {
   for (const TreePath::Step& step : at.path.parents) {
     if (added == 0) break;
     char count[InnerPage::kCountBytes];
-    StoreLittleEndian<sizeof count>(step.count + static_cast<uint64_t>(added),
-                                    count);
-    pages_.Edit(step.page,
-                {InnerPage::CountOffset(step.child), {count, sizeof count}});
+    StoreLittleEndian<sizeof count>(step.count + static_cast<uint64_t>(added), count);
+    pages_.Edit(step.page, {InnerPage::CountOffset(step.child), {count, sizeof count}});
     first &= step.child == 0;
     last &= step.is_last;
   }

@@ -34,8 +34,7 @@ class Tree {
   using Visitor = absl::FunctionRef<bool(const Element&)>;
 
   // `which`: 0 or 1. A tree always has the same order.
-  Tree(Pages& pages, size_t which, TreeOrder order)
-      : pages_(pages), which_(which), order_(order) {}
+  Tree(Pages& pages, size_t which, TreeOrder order) : pages_(pages), which_(which), order_(order) {}
 
   uint64_t size() const { return root().count; }
   bool empty() const { return size() == 0; }

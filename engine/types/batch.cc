@@ -16,9 +16,9 @@ constexpr size_t kCopiedBytesMax = 256 << 20;
 absl::Status CheckCopied(size_t bytes, size_t logged) {
   const size_t allowed = kCopiedBytesMax + 4 * logged;
   if (bytes <= allowed) return absl::OkStatus();
-  return TooLargeError(absl::StrCat(
-      "the batch has copied ", bytes, " bytes of values so far; allowed: ",
-      allowed, ". Nothing was applied; split the batch"));
+  return TooLargeError(absl::StrCat("the batch has copied ", bytes,
+                                    " bytes of values so far; allowed: ", allowed,
+                                    ". Nothing was applied; split the batch"));
 }
 
 // All of its commands or none. A proposal has the time at which it was made; its maker has
@@ -27,8 +27,7 @@ absl::Status CheckCopied(size_t bytes, size_t logged) {
 void RunBatch(Invocation& op) {
   if (const int database = op.command().key.database; database != 0) {
     return op.Fail(absl::InvalidArgumentError(absl::StrCat(
-        "database is ", database,
-        "; allowed for a batch: 0 (each operation names its own)")));
+        "database is ", database, "; allowed for a batch: 0 (each operation names its own)")));
   }
   const bool replays = op.in.More();
   if (replays) op.workspace().Replay({std::max<int64_t>(op.in.Integer(), 1)});
@@ -37,11 +36,9 @@ void RunBatch(Invocation& op) {
   TupleReader commands(op.value());
   for (size_t nth = 0; !commands.done(); ++nth) {
     internal::Outcome outcome;
-    absl::Status ran =
-        op.RunNested(commands.Read<internal::Command>(), outcome);
+    absl::Status ran = op.RunNested(commands.Read<internal::Command>(), outcome);
     ran.Update(op.workspace().CheckRecordSize());
-    ran.Update(CheckCopied(op.draft().copied_bytes() - copied,
-                           op.draft().logged_bytes()));
+    ran.Update(CheckCopied(op.draft().copied_bytes() - copied, op.draft().logged_bytes()));
     if (!ran.ok()) {
       const auto why = absl::StrCat("operation ", nth, ": ", ran.message());
       return op.Fail(WithReason(ReasonIn(ran), absl::Status(ran.code(), why)));
@@ -59,17 +56,15 @@ void Publish(Invocation& op) {
 bool MayEmpty(Invocation& op, int64_t database) {
   op.Fail(CheckDatabase(database, op.limits().databases));
   if (database == kProtectedDatabase) {
-    op.Fail(absl::InvalidArgumentError(
-        "the protected database cannot be flushed or swapped"));
+    op.Fail(absl::InvalidArgumentError("the protected database cannot be flushed or swapped"));
   }
   return op.ok() && op.workspace().RequireAllKeys();
 }
 
 // REQUIRES: all shards are locked.
 bool HasCacheEntries(const LockPlan& locks) {
-  return std::ranges::any_of(locks.shards(), [&](size_t shard) {
-    return locks.at()(shard).keys(kCacheDatabase) > 0;
-  });
+  return std::ranges::any_of(
+      locks.shards(), [&](size_t shard) { return locks.at()(shard).keys(kCacheDatabase) > 0; });
 }
 
 // whether all, and not only that of the key ─▶
@@ -91,13 +86,11 @@ void SwapDatabases(Invocation& op) {
 
 constexpr int kKeylessWrite = Rule::kWrites | Rule::kKeyless;
 constexpr Rule kBatchRules[] = {
-    {"batch", "(i)", kKeylessWrite | Rule::kBatch, RunBatch,
-     OperationKind::kBatch},
+    {"batch", "(i)", kKeylessWrite | Rule::kBatch, RunBatch, OperationKind::kBatch},
     {"publish", "", kKeylessWrite, Publish, OperationKind::kBatch},
     {"database.flush", "b", kKeylessWrite | Rule::kDatabases, FlushDatabases,
      OperationKind::kFlush},
-    {"database.swap", "ii", kKeylessWrite | Rule::kDatabases, SwapDatabases,
-     OperationKind::kSwap},
+    {"database.swap", "ii", kKeylessWrite | Rule::kDatabases, SwapDatabases, OperationKind::kSwap},
 };
 
 }  // namespace

@@ -49,14 +49,11 @@ struct BitSpan : StringRange {
     const int64_t end = ends ? in.Integer() : -1;
     const int64_t unit = in.Bool() ? 1 : 8;
     StringRange range = Clamp(start, end, std::ssize(of) * 8 / unit);
-    if (!range.empty())
-      range = {range.first * unit, (range.last + 1) * unit - 1};
+    if (!range.empty()) range = {range.first * unit, (range.last + 1) * unit - 1};
     return {range, of, ends};
   }
 
-  bool operator[](int64_t bit) const {
-    return BitAt(bytes, static_cast<uint64_t>(bit));
-  }
+  bool operator[](int64_t bit) const { return BitAt(bytes, static_cast<uint64_t>(bit)); }
   // The 64 bits from `bit` on, in any order, if they are whole bytes within the range.
   std::optional<uint64_t> WordAt(int64_t bit) const {
     if (bit % 8 != 0 || bit + 63 > last) return std::nullopt;
@@ -88,8 +85,7 @@ void BitmapFind(Invocation& op, const KeyState& key) {
   const BitSpan span = BitSpan::Read(op.in, key.value);
   const uint64_t without = wanted ? 0 : ~uint64_t{0};
   int64_t bit = span.first;
-  while (bit <= span.last && span[bit] != wanted)
-    bit += span.WordAt(bit) == without ? 64 : 1;
+  while (bit <= span.last && span[bit] != wanted) bit += span.WordAt(bit) == without ? 64 : 1;
   const bool finds_padding = !wanted && !span.has_end && !span.empty();
   if (bit <= span.last || finds_padding) {
     op.out.Add(true, bit);
@@ -120,9 +116,8 @@ void BitmapCombine(Invocation& op) {
       continue;
     }
     result.resize(std::max(result.size(), source->value.size()));
-    const auto rest =
-        std::transform(source->value.begin(), source->value.end(),
-                       result.begin(), result.begin(), Operator());
+    const auto rest = std::transform(source->value.begin(), source->value.end(), result.begin(),
+                                     result.begin(), Operator());
     if (Operator()(1, 0) == 0) std::fill(rest, result.end(), '\0');
   }
   StoreBitmap(op, result);
@@ -143,13 +138,11 @@ struct BitmapField {
   enum class Overflow : int64_t { kWrap = 0, kSaturate = 1, kFail = 2 };
 
   static BitmapField Read(TupleReader& in) {
-    return {Action{in.Integer()}, in.Unsigned(),
-            in.Unsigned(),        in.Bool(),
+    return {Action{in.Integer()}, in.Unsigned(),         in.Unsigned(), in.Bool(),
             in.Integer(),         Overflow{in.Integer()}};
   }
   bool IsValid() const {
-    return width >= 1 && width <= (is_signed ? 64u : 63u) &&
-           offset <= INT64_MAX;
+    return width >= 1 && width <= (is_signed ? 64u : 63u) && offset <= INT64_MAX;
   }
 
   // The number that the lowest `width` bits stand for.
@@ -161,8 +154,7 @@ struct BitmapField {
   // What the field holds afterwards; nullopt: it overflows, and shall fail.
   std::optional<int64_t> After(int64_t before) const {
     const bool sets = action == Action::kSet;
-    const auto max =
-        static_cast<int64_t>((uint64_t{1} << (width - is_signed)) - 1);
+    const auto max = static_cast<int64_t>((uint64_t{1} << (width - is_signed)) - 1);
     const int64_t min = is_signed ? -max - 1 : 0;
     int64_t sum = 0;
     const bool carry = __builtin_add_overflow(sets ? 0 : before, value, &sum);
@@ -174,15 +166,13 @@ struct BitmapField {
   }
   std::optional<int64_t> ApplyTo(StringEditor& bytes) const {
     uint64_t bits = 0;
-    for (uint64_t i = 0; i < width; ++i)
-      bits = bits << 1 | BitAt(bytes, offset + i);
+    for (uint64_t i = 0; i < width; ++i) bits = bits << 1 | BitAt(bytes, offset + i);
     const int64_t before = Wrap(bits);
     if (action == Action::kGet) return before;
     const std::optional<int64_t> after = After(before);
     // As in Redis, one that fails still lengthens the string.
     bits = static_cast<uint64_t>(after.value_or(before));
-    for (uint64_t i = width; i-- > 0; bits >>= 1)
-      SetBitAt(bytes, offset + i, (bits & 1) != 0);
+    for (uint64_t i = width; i-- > 0; bits >>= 1) SetBitAt(bytes, offset + i, (bits & 1) != 0);
     return after && action == Action::kSet ? before : after;
   }
 
@@ -202,13 +192,11 @@ void BitmapFields(Invocation& op, const KeyState& key) {
   while (op.in.More()) {
     const BitmapField field = BitmapField::Read(op.in);
     if (!field.IsValid()) {
-      return op.Fail(
-          absl::InvalidArgumentError("a bit field has 1 to 63 bits, or 64 if "
-                                     "it is signed, and an offset below 2^63"));
+      return op.Fail(absl::InvalidArgumentError(
+          "a bit field has 1 to 63 bits, or 64 if it is signed, and an offset below 2^63"));
     }
     if (!writes && field.action != BitmapField::Action::kGet)
-      return op.Fail(
-          absl::InvalidArgumentError("GetFields cannot change a field"));
+      return op.Fail(absl::InvalidArgumentError("GetFields cannot change a field"));
     const std::optional<int64_t> result = field.ApplyTo(bytes);
     if (writes) {
       op.out.Item(result);
@@ -231,10 +219,8 @@ constexpr Rule kBitmapRules[] = {
     {"bitmap.or", "", Rule::kWrites, BitmapCombine<std::bit_or<char>>},
     {"bitmap.xor", "", Rule::kWrites, BitmapCombine<std::bit_xor<char>>},
     {"bitmap.not", "", Rule::kWrites, BitmapInvert},
-    {"bitmap.get_fields", "[2iibi2]", Rule::kReads,
-     OnBitmap<BitmapFields<false>>},
-    {"bitmap.update_fields", "[2iibi2]", Rule::kWrites,
-     OnBitmap<BitmapFields<true>>},
+    {"bitmap.get_fields", "[2iibi2]", Rule::kReads, OnBitmap<BitmapFields<false>>},
+    {"bitmap.update_fields", "[2iibi2]", Rule::kWrites, OnBitmap<BitmapFields<true>>},
 };
 
 }  // namespace

@@ -18,16 +18,13 @@ void Collection::CopyFrom(Collection& source) {
 
 void Collection::Report(const ElementEffect& change) {
   if (!pages_.ok()) return;  // the element may be refused for its size
-  if (reports_ == Reports::kNone && !existed_)
-    TellOnly(ElementChange::Kind::kCreated);
+  if (reports_ == Reports::kNone && !existed_) TellOnly(ElementChange::Kind::kCreated);
   if (reports_ == Reports::kOneForAll) return;
   Tell(change);
   reports_ = Reports::kEach;
   reported_ = true;
   const size_t bytes = 3 * run_.draft().report_bytes();
-  if (bytes < run_.limits().entry_bytes_max ||
-      bytes < run_.workspace().RecordBytesMax())
-    return;
+  if (bytes < run_.limits().entry_bytes_max || bytes < run_.workspace().RecordBytesMax()) return;
   DropReports();
   reports_ = Reports::kOneForAll;
 }
@@ -37,15 +34,12 @@ void Collection::Save() {
   const KeyRef& key = pages_.key();
   const bool has_new_timer = due() != stored_due_;
   const bool has_new_head = changed_ || pages_.changed() || has_new_timer;
-  if (!(has_new_head || pages_.patched() || reported_) ||
-      (is_empty() && !existed_)) {
+  if (!(has_new_head || pages_.patched() || reported_) || (is_empty() && !existed_)) {
     if (reports_ == Reports::kEach) DropReports();
     if (!origin_.replaces || !run_.workspace().Read(key).exists) return;
   } else {
-    if (reports_ == Reports::kOneForAll)
-      TellOnly(ElementChange::Kind::kReplaced);
-    if (reports_ == Reports::kNone && !existed_)
-      TellOnly(ElementChange::Kind::kCreated);
+    if (reports_ == Reports::kOneForAll) TellOnly(ElementChange::Kind::kReplaced);
+    if (reports_ == Reports::kNone && !existed_) TellOnly(ElementChange::Kind::kCreated);
     if (has_new_timer) [[unlikely]] {
       pages_.Id();
       draft.SetTimer(key, pages_.head);

@@ -25,8 +25,7 @@ class Collection {
     bool replaces;
     size_t first_report;  // Draft::report_bytes() before its rule
   };
-  Collection(RuleRun& run, const KeyRef& key, const KeyState& state,
-             const Origin& origin)
+  Collection(RuleRun& run, const KeyRef& key, const KeyState& state, const Origin& origin)
       : run_(run),
         origin_(origin),
         existed_(state.exists),
@@ -38,12 +37,8 @@ class Collection {
   ValueType type() const { return origin_.type; }
   bool existed() const { return existed_; }  // before this operation
   // A string that was opened by mistake has no head, and so no format.
-  bool has_known_format() const {
-    return pages_.head.known || type() == ValueType::kString;
-  }
-  Tree tree(size_t which, TreeOrder order) {
-    return Tree(pages_, which, order);
-  }
+  bool has_known_format() const { return pages_.head.known || type() == ValueType::kString; }
+  Tree tree(size_t which, TreeOrder order) { return Tree(pages_, which, order); }
 
   std::string_view metadata() const { return pages_.head.metadata; }
   void set_metadata(std::string_view bytes);
@@ -66,15 +61,12 @@ class Collection {
  private:
   enum class Reports { kNone, kEach, kOneForAll };
 
-  bool is_empty() const {
-    return pages_.head.roots[0].count == 0 && type() != ValueType::kStream;
-  }
+  bool is_empty() const { return pages_.head.roots[0].count == 0 && type() != ValueType::kStream; }
   void Tell(const ElementEffect& change) {
     run_.draft().Report(pages_.key(), type(), expires_at_, change);
   }
   void DropReports() {
-    run_.draft().DropReports(origin_.first_report, pages_.key().database,
-                             pages_.key().key);
+    run_.draft().DropReports(origin_.first_report, pages_.key().database, pages_.key().key);
   }
   [[gnu::noinline]] void TellOnly(ElementChange::Kind kind) { Tell({kind}); }
   void SaveHead();

@@ -22,9 +22,7 @@ WallTime TimeOfDeadline(std::string_view key) {
   return {static_cast<int64_t>(LoadBigEndian64(&key[1]))};
 }
 
-std::string FieldExpiryKey(std::string_view field) {
-  return 'f' + std::string(field);
-}
+std::string FieldExpiryKey(std::string_view field) { return 'f' + std::string(field); }
 
 }  // namespace
 
@@ -49,8 +47,7 @@ KeyState Fields::StateOf(std::string_view field) const {
   return {.exists = true, .value = *value, .expires_at = ExpiryOf(field)};
 }
 
-bool Fields::Put(std::string_view field, std::string_view value,
-                 WallTime expires_at) {
+bool Fields::Put(std::string_view field, std::string_view value, WallTime expires_at) {
   // The key has ended with its last field, whether the timer has run or not.
   if (values_.empty() || (IsPast(hash_.due()) && size() == 0)) hash_.Persist();
   if (HasExpired(field)) Remove(field, ElementChange::Kind::kFieldExpired);
@@ -68,8 +65,7 @@ bool Fields::Erase(std::string_view field) {
 [[gnu::noinline]] void Fields::SetExpiry(std::string_view field, WallTime at) {
   // Or its deletion might not fit into a record.
   if (field.size() > op_.limits().max_key_bytes)
-    return op_.Fail(TooLargeError(
-        "the name of a field that expires is longer than max_key_bytes"));
+    return op_.Fail(TooLargeError("the name of a field that expires is longer than max_key_bytes"));
   Schedule(field, at);
   hash_.Report({.kind = ElementChange::Kind::kFieldExpiry,
                 .name = field,
@@ -88,13 +84,11 @@ void Fields::DeleteSomeExpired() {
     const size_t cost = kPagesPerField * (limits.page_bytes_max + first.size());
     if (bytes > 0 && bytes + cost > bytes_max) return;
     bytes += cost;
-    Remove(std::string(first.substr(kDeadlinePrefixBytes)),
-           ElementChange::Kind::kFieldExpired);
+    Remove(std::string(first.substr(kDeadlinePrefixBytes)), ElementChange::Kind::kFieldExpired);
   }
 }
 
-[[gnu::noinline]] bool Fields::Remove(std::string_view field,
-                                      ElementChange::Kind why) {
+[[gnu::noinline]] bool Fields::Remove(std::string_view field, ElementChange::Kind why) {
   if (!values_.Erase(field)) return false;
   Schedule(field, {});
   hash_.Report({.kind = why, .name = field});

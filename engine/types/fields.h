@@ -47,9 +47,7 @@ class Fields {
   void DeleteSomeExpired();
 
  private:
-  bool IsPast(WallTime at) const {
-    return at != WallTime{} && at <= op_.expiry_cutoff();
-  }
+  bool IsPast(WallTime at) const { return at != WallTime{} && at <= op_.expiry_cutoff(); }
   WallTime ExpiryOf(std::string_view field) const;
   uint64_t CountExpired() const;
   bool Remove(std::string_view field, ElementChange::Kind why);

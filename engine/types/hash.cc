@@ -18,8 +18,7 @@ void OnHash(Invocation& op) {
   if (hash == nullptr) return;
   // Only its own rules change a queue (recipes/queue.cc).
   if (!hash->metadata().empty() && op.rule().has(Rule::kWrites)) [[unlikely]]
-    return op.rule().name == kTimerRule ? RunQueueTimer(op)
-                                        : op.Fail(WrongTypeError());
+    return op.rule().name == kTimerRule ? RunQueueTimer(op) : op.Fail(WrongTypeError());
   Fields fields(op, *hash);
   rule(op, fields);
 }
@@ -77,9 +76,8 @@ void HashScan(Invocation& op, Fields& hash) {
 // parts, Sample ─▶ list
 void HashSample(Invocation& op, Fields& hash) {
   const auto list = FieldLister(op, hash);
-  Sample::Read(op.in).Draw(op, hash.stored().size(), [&](uint64_t rank) {
-    return list(hash.stored().At(rank));
-  });
+  Sample::Read(op.in).Draw(op, hash.stored().size(),
+                           [&](uint64_t rank) { return list(hash.stored().At(rank)); });
 }
 
 // --- Writes
@@ -89,15 +87,13 @@ void HashSample(Invocation& op, Fields& hash) {
   const bool has_options = op.in.More();
   const bool only_if_absent = has_options && op.in.Bool();
   const bool keep_ttl = has_options && op.in.Bool();
-  const WallTime expires_at =
-      has_options ? ReadExpiryOfValue(op, keep_ttl) : WallTime{};
+  const WallTime expires_at = has_options ? ReadExpiryOfValue(op, keep_ttl) : WallTime{};
   uint64_t added = 0;
   for (TupleReader pairs = op.in; pairs.More() && op.ok();) {
     const std::string_view field = pairs.String();
     const std::string_view value = pairs.String();
     if (only_if_absent && hash.Find(field)) continue;
-    added += hash.Put(field, value,
-                      keep_ttl ? hash.StateOf(field).expires_at : expires_at);
+    added += hash.Put(field, value, keep_ttl ? hash.StateOf(field).expires_at : expires_at);
   }
   op.out.Add(added);
 }
@@ -133,9 +129,8 @@ template <bool as_text>
 void HashIncrementDecimal(Invocation& op, Fields& hash) {
   const std::string_view field = op.in.String();
   const KeyState present = hash.StateOf(field);
-  const std::optional<std::string> sum = AddDecimal(
-      op, present,
-      as_text ? ParseDecimal(op.in.String()) : ToDecimal(op.in.Real()));
+  const std::optional<std::string> sum =
+      AddDecimal(op, present, as_text ? ParseDecimal(op.in.String()) : ToDecimal(op.in.Real()));
   if (!sum) return;
   hash.Put(field, *sum, present.expires_at);
   if (as_text) {
@@ -148,15 +143,10 @@ void HashIncrementDecimal(Invocation& op, Fields& hash) {
 // --- Expiry
 
 // The numbers of vigil::FieldExpiry, which are Redis'.
-enum class FieldExpiry {
-  kNoSuchField = -2,
-  kUnchanged = 0,
-  kSet = 1,
-  kDeleted = 2
-};
+enum class FieldExpiry { kNoSuchField = -2, kUnchanged = 0, kSet = 1, kDeleted = 2 };
 
-FieldExpiry ExpireField(Invocation& op, Fields& hash, std::string_view field,
-                        WallTime at, ExpireIf when) {
+FieldExpiry ExpireField(Invocation& op, Fields& hash, std::string_view field, WallTime at,
+                        ExpireIf when) {
   const KeyState present = hash.StateOf(field);
   if (!present.exists) return FieldExpiry::kNoSuchField;
   const ExpiryChange change = DecideExpiry(op, present, at, when);
@@ -173,8 +163,7 @@ FieldExpiry ExpireField(Invocation& op, Fields& hash, std::string_view field,
 void HashExpire(Invocation& op, Fields& hash) {
   const auto when = op.in.Read<ExpireIf>();
   const WallTime at = ReadExpiry(op);
-  while (op.in.More())
-    op.out.Item(ExpireField(op, hash, op.in.String(), at, when));
+  while (op.in.More()) op.out.Item(ExpireField(op, hash, op.in.String(), at, when));
 }
 
 // from now, list of fields ─▶ list of optional milliseconds; INT64_MAX: never
@@ -202,10 +191,8 @@ constexpr Rule kHashRules[] = {
     {"hash.remove", "[s]", Rule::kWrites, OnHash<HashRemove>},
     {"hash.pop", "[s]", Rule::kPops, OnHash<HashPop>},
     {"hash.increment", "si", Rule::kWrites, OnHash<HashIncrement>},
-    {"hash.increment_float", "sd", Rule::kWrites,
-     OnHash<HashIncrementDecimal<false>>},
-    {"hash.increment_decimal", "ss", Rule::kWrites,
-     OnHash<HashIncrementDecimal<true>>},
+    {"hash.increment_float", "sd", Rule::kWrites, OnHash<HashIncrementDecimal<false>>},
+    {"hash.increment_decimal", "ss", Rule::kWrites, OnHash<HashIncrementDecimal<true>>},
     {"hash.expire", "4(i)(i)[s]", Rule::kWrites, OnHash<HashExpire>},
     {"hash.expiries", "b[s]", Rule::kReads, OnHash<HashExpiries>},
     {kTimerRule, "", Rule::kWrites | Rule::kDrains, OnHash<HashDeleteExpired>},

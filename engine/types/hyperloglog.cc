@@ -37,9 +37,7 @@ uint64_t Murmur(std::string_view bytes) {
   const auto fold = [](uint64_t x) { return x ^ (x >> 47); };
   uint64_t hash = 0xADC83B19 ^ (bytes.size() * kFactor);
   for (; bytes.size() >= 8; bytes.remove_prefix(8))
-    hash =
-        (hash ^ (fold(LoadLittleEndian<8>(bytes.data()) * kFactor) * kFactor)) *
-        kFactor;
+    hash = (hash ^ (fold(LoadLittleEndian<8>(bytes.data()) * kFactor) * kFactor)) * kFactor;
   if (char tail[8] = {}; bytes.copy(tail, sizeof tail) > 0)
     hash = (hash ^ LoadLittleEndian<8>(tail)) * kFactor;
   return fold(fold(hash) * kFactor);
@@ -53,8 +51,7 @@ struct Observation {
 
 Observation Observe(std::string_view element) {
   const uint64_t hash = Murmur(element);
-  const int zeros =
-      std::countr_zero(hash >> kIndexBits | uint64_t{1} << kRankBits);
+  const int zeros = std::countr_zero(hash >> kIndexBits | uint64_t{1} << kRankBits);
   return {hash % kRegisters, static_cast<uint8_t>(zeros + 1)};
 }
 
@@ -87,8 +84,7 @@ int64_t Estimate(const Registers& registers) {
   for (const uint8_t rank : registers) ++histogram[rank];
   constexpr double kM = kRegisters;
   double z = kM * Tau(1 - histogram[kRankBits + 1] / kM);
-  for (size_t rank = kRankBits; rank >= 1; --rank)
-    z = (z + histogram[rank]) / 2;
+  for (size_t rank = kRankBits; rank >= 1; --rank) z = (z + histogram[rank]) / 2;
   z += kM * Sigma(histogram[0] / kM);
   constexpr double kScale = std::numbers::log2e / 2 * kM * kM;
   return z > kScale / 0x1p63 ? std::llround(kScale / z) : INT64_MAX;
@@ -152,10 +148,9 @@ std::string Header(char encoding) {
 std::string EncodeDense(const Registers& registers) {
   std::string value = Header(kDense);
   for (size_t i = 0; i < kRegisters; i += 4) {
-    const int four = registers[i] | registers[i + 1] << 6 |
-                     registers[i + 2] << 12 | registers[i + 3] << 18;
-    for (const int shift : {0, 8, 16})
-      value += static_cast<char>(four >> shift);
+    const int four =
+        registers[i] | registers[i + 1] << 6 | registers[i + 2] << 12 | registers[i + 3] << 18;
+    for (const int shift : {0, 8, 16}) value += static_cast<char>(four >> shift);
   }
   return value;
 }
@@ -169,10 +164,8 @@ std::string Encode(const Registers& registers) {
     while (i + 1 < end && registers[i + 1] == rank) ++i;
     const size_t more = i - first;
     if (more >= 64) value += static_cast<char>(0x40 | more >> 8);
-    value +=
-        static_cast<char>(rank == 0 ? more : 0x80 | (rank - 1) << 2 | more);
-    if (rank > 32 || value.size() > kSparseBytesMax)
-      return EncodeDense(registers);
+    value += static_cast<char>(rank == 0 ? more : 0x80 | (rank - 1) << 2 | more);
+    if (rank > 32 || value.size() > kSparseBytesMax) return EncodeDense(registers);
   }
   return value;
 }
@@ -182,11 +175,9 @@ std::string Encode(const Registers& registers) {
 std::optional<KeyState> Find(Invocation& op, size_t i) {
   const auto key = op.FindString(op.key(i));
   if (!key || !key->exists ||
-      (key->value.starts_with(kMagic) &&
-       (IsDense(key->value) || IsSparse(key->value))))
+      (key->value.starts_with(kMagic) && (IsDense(key->value) || IsSparse(key->value))))
     return key;
-  op.Fail(absl::InvalidArgumentError(
-      "Key is not a valid HyperLogLog string value."));
+  op.Fail(absl::InvalidArgumentError("Key is not a valid HyperLogLog string value."));
   return std::nullopt;
 }
 
@@ -205,11 +196,9 @@ void AddToDense(Invocation& op, const KeyState& key) {
   StringEditor bytes(key);
   while (op.in.More()) {
     const auto [index, rank] = Observe(op.in.String());
-    if (rank > DenseRegister(bytes, index))
-      SetDenseRegister(bytes, index, rank);
+    if (rank > DenseRegister(bytes, index)) SetDenseRegister(bytes, index, rank);
   }
-  if (bytes.changed())
-    bytes.Set(kHeaderBytes - 1, kCacheIsStale, kCacheIsStale);
+  if (bytes.changed()) bytes.Set(kHeaderBytes - 1, kCacheIsStale, kCacheIsStale);
   op.out.Add(bytes.changed());
   bytes.Save(op);
 }
@@ -237,8 +226,7 @@ void Count(Invocation& op) {
   for (size_t i = 0; i < op.key_count(); ++i) {
     const auto key = Find(op, i);
     if (!key) return;
-    if (op.key_count() == 1 && key->exists &&
-        (key->value[kHeaderBytes - 1] & kCacheIsStale) == 0)
+    if (op.key_count() == 1 && key->exists && (key->value[kHeaderBytes - 1] & kCacheIsStale) == 0)
       return op.out.Add(LoadLittleEndian<8>(&key->value[kCacheAt]));
     if (!Load(op, *key, registers)) return;
   }

@@ -7,24 +7,21 @@ namespace vigil::engine {
 namespace {
 
 [[gnu::noinline, gnu::cold]] absl::Status ResultTooLarge(size_t bytes_max) {
-  return TooLargeError(absl::StrCat(
-      "the result has more than ", bytes_max,
-      " bytes; nothing was applied. Ask for fewer elements at a time"));
+  return TooLargeError(
+      absl::StrCat("the result has more than ", bytes_max,
+                   " bytes; nothing was applied. Ask for fewer elements at a time"));
 }
 
 }  // namespace
 
-absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace,
-                             OperationTimer& timer, internal::Outcome& outcome,
-                             bool nested) {
+absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace, OperationTimer& timer,
+                             internal::Outcome& outcome, bool nested) {
   outcome.tuple.clear();
   outcome.popped = false;
   const bool writes = call.rule->has(Rule::kWrites);
   // The result of a write may have to be stored in its record.
-  Invocation op(
-      call, workspace, timer, outcome,
-      writes ? workspace.limits().record_bytes_max : workspace.ResultBytesMax(),
-      nested);
+  Invocation op(call, workspace, timer, outcome,
+                writes ? workspace.limits().record_bytes_max : workspace.ResultBytesMax(), nested);
   if (writes && workspace.read_only()) return workspace.ReadOnlyError();
   if (workspace.status().ok()) {
     if (writes) {
@@ -39,12 +36,11 @@ absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace,
   return workspace.status().ok() ? op.status() : workspace.status();
 }
 
-[[gnu::noinline]] absl::Status Invocation::RunNested(
-    const internal::Command& command, internal::Outcome& outcome) {
+[[gnu::noinline]] absl::Status Invocation::RunNested(const internal::Command& command,
+                                                     internal::Outcome& outcome) {
   RuleCall call(command);
   if (absl::Status s = call.Decode(limits()); !s.ok()) return s;
-  const absl::Status ran =
-      Run(call, workspace(), timer(), outcome, /*nested=*/true);
+  const absl::Status ran = Run(call, workspace(), timer(), outcome, /*nested=*/true);
   outcome_.popped |= outcome.popped;
   return ran;
 }
@@ -92,13 +88,11 @@ void Invocation::RunAndSave() {
   }
   if (rule.has(Rule::kDrains) && draft().growth() > growth)
     workspace().AddDrained(static_cast<size_t>(draft().growth() - growth));
-  if (workspace().proposes() && !rule.has(Rule::kBatch))
-    workspace().Propose(command(), seed());
+  if (workspace().proposes() && !rule.has(Rule::kBatch)) workspace().Propose(command(), seed());
 }
 
 // The arguments are those from before the rule.
-[[gnu::noinline]] void Invocation::TakeBack(uint64_t revision,
-                                            size_t proposed_bytes) {
+[[gnu::noinline]] void Invocation::TakeBack(uint64_t revision, size_t proposed_bytes) {
   // Half a write must never be committed.
   if (!draft().CanRollBackTo(revision)) workspace().Fail(status());
   if (!draft().has_savepoint()) return;
@@ -111,26 +105,24 @@ void Invocation::RunAndSave() {
 }
 
 bool Invocation::Require(bool condition) {
-  if (!condition && nested_)
-    Fail(absl::AbortedError("its condition does not hold"));
+  if (!condition && nested_) Fail(absl::AbortedError("its condition does not hold"));
   return condition;
 }
 
 // --- Collections
 
-[[gnu::noinline]] Invocation::Others::value_type& Invocation::OtherNamed(
-    const KeyName& name, bool replaces) {
+[[gnu::noinline]] Invocation::Others::value_type& Invocation::OtherNamed(const KeyName& name,
+                                                                         bool replaces) {
   if (!others_) others_ = std::make_unique<Others>();
   return *others_->try_emplace(NameOf(name, replaces)).first;
 }
 
-[[gnu::noinline, gnu::flatten]] Collection* Invocation::Open(
-    ValueType type, const KeyName& name, bool replaces) {
+[[gnu::noinline, gnu::flatten]] Collection* Invocation::Open(ValueType type, const KeyName& name,
+                                                             bool replaces) {
   std::optional<Collection>* slot = &first_;
   KeyName lasting = key(0);
-  if (replaces ||
-      (&name != &key(0) && (name.database != lasting.database ||
-                            !BytesEqual(name.name, lasting.name)))) {
+  if (replaces || (&name != &key(0) &&
+                   (name.database != lasting.database || !BytesEqual(name.name, lasting.name)))) {
     auto& [owned, other] = OtherNamed(name, replaces);
     slot = &other;
     lasting = {std::get<std::string>(owned), {name.database}};
@@ -141,8 +133,7 @@ bool Invocation::Require(bool condition) {
     const KeyState state = replaces ? KeyState{} : workspace().Read(at);
     if (state.exists) workspace().Touch(at);
     slot->emplace(*this, at, state,
-                  Collection::Origin{state.exists ? state.type : type, replaces,
-                                     first_report_});
+                  Collection::Origin{state.exists ? state.type : type, replaces, first_report_});
   }
   if (!(*slot)->has_known_format()) [[unlikely]] {
     FailAsUnknownHead();
@@ -169,8 +160,7 @@ std::optional<KeyState> Invocation::StringIn(const KeyState& state) {
   return std::nullopt;
 }
 
-void Invocation::Set(const KeyRef& key, std::string_view value,
-                     WallTime expires_at) {
+void Invocation::Set(const KeyRef& key, std::string_view value, WallTime expires_at) {
   if (value.size() > limits().max_value_bytes) [[unlikely]]
     Fail(limits().CheckValue(value.size()));
   if (!MayWrite()) return;

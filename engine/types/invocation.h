@@ -36,12 +36,10 @@ class Invocation : public RuleRun {
  public:
   // Runs the rule, and leaves its changes in the draft, unless it fails. REQUIRES: `call`
   // was decoded.
-  static absl::Status Run(const RuleCall& call, Workspace& workspace,
-                          OperationTimer& timer, internal::Outcome& outcome,
-                          bool nested = false);
+  static absl::Status Run(const RuleCall& call, Workspace& workspace, OperationTimer& timer,
+                          internal::Outcome& outcome, bool nested = false);
   // For a batch, which must fail if this does.
-  absl::Status RunNested(const internal::Command& command,
-                         internal::Outcome& outcome);
+  absl::Status RunNested(const internal::Command& command, internal::Outcome& outcome);
 
   TupleReader in;
   // A loop that the arguments bound must end when this is full(). The rule then fails.
@@ -52,9 +50,7 @@ class Invocation : public RuleRun {
   std::string_view value() const { return command().value; }
   size_t key_count() const { return call_.keys.size(); }
   // Beyond the last key, that one.
-  const KeyName& key(size_t i) const {
-    return call_.keys[std::min(i, key_count() - 1)];
-  }
+  const KeyName& key(size_t i) const { return call_.keys[std::min(i, key_count() - 1)]; }
   // Returns `condition`. If it does not hold, a batch fails; a lone command does not.
   bool Require(bool condition);
   bool in_batch() const { return nested_; }
@@ -82,15 +78,11 @@ class Invocation : public RuleRun {
   // --- Keys of any type, without this rule's changes of collections.
   KeyState Find(const KeyName& name);
   // Nullopt: it is a collection, and the rule has failed.
-  std::optional<KeyState> FindString(const KeyName& name) {
-    return StringIn(Find(name));
-  }
+  std::optional<KeyState> FindString(const KeyName& name) { return StringIn(Find(name)); }
   // For a write: unlike Find, these do not count as a use of the key.
   KeyRef Locate(size_t i = 0) { return workspace().Locate(key(i)); }
   KeyState Peek(const KeyRef& key) { return workspace().Read(key); }
-  std::optional<KeyState> PeekString(const KeyRef& key) {
-    return StringIn(Peek(key));
-  }
+  std::optional<KeyState> PeekString(const KeyRef& key) { return StringIn(Peek(key)); }
 
   // False: the rule has failed, as it does now if its result is too large.
   bool MayWrite();
@@ -100,8 +92,7 @@ class Invocation : public RuleRun {
   void Set(const KeyRef& key, std::string_view value, WallTime expires_at);
   void Delete(const KeyRef& key);
   // Of the string that is `present`, which need not exist. REQUIRES: `edits` ascend.
-  void Edit(const KeyRef& key, const KeyState& present,
-            absl::Span<const Patch::Edit> edits);
+  void Edit(const KeyRef& key, const KeyState& present, absl::Span<const Patch::Edit> edits);
 
  private:
   // Whether it replaces, which is saved last; database; key.
@@ -153,8 +144,7 @@ class Condition {
   bool always_holds() const { return when_ == When::kAlways && !version_; }
   bool HoldsFor(const KeyState& key) const {
     return version_.value_or(key.version) == key.version &&
-           (when_ == When::kAlways ||
-            key.exists == (when_ == When::kIfPresent));
+           (when_ == When::kAlways || key.exists == (when_ == When::kIfPresent));
   }
 
  private:

@@ -13,8 +13,7 @@ void KeyCheck(Invocation& op) {
 void KeyDelete(Invocation& op) {
   const KeyRef key = op.Locate();
   const KeyState present = op.Peek(key);
-  const bool deletes =
-      op.Require(Condition(op.in).HoldsFor(present)) && present.exists;
+  const bool deletes = op.Require(Condition(op.in).HoldsFor(present)) && present.exists;
   if (deletes) op.Delete(key);
   op.out.Add(deletes);
 }
@@ -43,11 +42,9 @@ void KeyExpire(Invocation& op) {
 // Keys: the old name and the new. Condition of the latter ─▶ whether it holds
 void KeyRename(Invocation& op) {
   const KeyRef from = op.Locate(0);
-  const KeyRef to =
-      op.workspace().Locate({op.key(1).name, {op.key(0).database}});
+  const KeyRef to = op.workspace().Locate({op.key(1).name, {op.key(0).database}});
   const KeyState source = op.Peek(from), target = op.Peek(to);
-  if (!source.exists)
-    return op.Fail(absl::NotFoundError("there is no such key"));
+  if (!source.exists) return op.Fail(absl::NotFoundError("there is no such key"));
   const bool holds = op.Require(Condition(op.in).HoldsFor(target));
   op.out.Add(holds);
   if (!holds || from.key == to.key || !op.MayWrite()) return;
@@ -77,10 +74,8 @@ void CopyCollection(Invocation& op, const KeyState& source, bool moves) {
 void KeyCopy(Invocation& op) {
   const bool replaces = op.in.Bool();
   const bool moves = op.in.Bool();
-  if (op.key(0).name == op.key(1).name &&
-      op.key(0).database == op.key(1).database)
-    return op.Fail(absl::InvalidArgumentError(
-        "source and destination objects are the same"));
+  if (op.key(0).name == op.key(1).name && op.key(0).database == op.key(1).database)
+    return op.Fail(absl::InvalidArgumentError("source and destination objects are the same"));
   const KeyState source = op.Find(op.key(0));
   const bool copies = source.exists && (replaces || !op.Find(op.key(1)).exists);
   op.out.Add(copies);
@@ -95,12 +90,9 @@ void KeyCopy(Invocation& op) {
 constexpr Rule kKeyRules[] = {
     {"key.check", "2(i)", Rule::kWrites, KeyCheck, OperationKind::kExists},
     {"key.delete", "2(i)", Rule::kWrites, KeyDelete, OperationKind::kDelete},
-    {"key.delete_many", "", Rule::kWrites | Rule::kKeyless, KeyDeleteMany,
-     OperationKind::kBatch},
-    {"key.expire", "2(i)4(i)(i)", Rule::kWrites, KeyExpire,
-     OperationKind::kExpire},
-    {"key.persist", "", Rule::kWrites, KeyExpire,
-     OperationKind::kPersist},  // without arguments
+    {"key.delete_many", "", Rule::kWrites | Rule::kKeyless, KeyDeleteMany, OperationKind::kBatch},
+    {"key.expire", "2(i)4(i)(i)", Rule::kWrites, KeyExpire, OperationKind::kExpire},
+    {"key.persist", "", Rule::kWrites, KeyExpire, OperationKind::kPersist},  // without arguments
     {"key.rename", "2(i)", Rule::kWrites, KeyRename, OperationKind::kRename},
     {"key.copy", "bb", Rule::kWrites, KeyCopy},
 };

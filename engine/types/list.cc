@@ -62,13 +62,9 @@ class OpenList {
 
   void Insert(uint64_t rank, std::string_view value) {
     tree_.Insert(rank, value);
-    list_.Report({.kind = ElementChange::Kind::kInsert,
-                  .value = value,
-                  .position = rank});
+    list_.Report({.kind = ElementChange::Kind::kInsert, .value = value, .position = rank});
   }
-  void Push(bool back, std::string_view value) {
-    Insert(back ? size() : 0, value);
-  }
+  void Push(bool back, std::string_view value) { Insert(back ? size() : 0, value); }
   void Assign(uint64_t rank, std::string_view value) {
     tree_.Assign(rank, value);
     list_.Report({.value = value, .position = rank});
@@ -82,8 +78,7 @@ class OpenList {
   }
 
  private:
-  explicit OpenList(Collection& list)
-      : list_(list), tree_(list.tree(0, TreeOrder::kRank)) {}
+  explicit OpenList(Collection& list) : list_(list), tree_(list.tree(0, TreeOrder::kRank)) {}
 
   Collection& list_;
   Tree tree_;
@@ -175,8 +170,7 @@ void ListSet(Invocation& op, OpenList& list) {
   if (list.empty()) return op.Fail(absl::NotFoundError("no such key"));
   const int64_t index = op.in.Integer();
   const ListRanks ranks = list.Between(index, index);
-  if (ranks.begin == ranks.end)
-    return op.Fail(absl::OutOfRangeError("index out of range"));
+  if (ranks.begin == ranks.end) return op.Fail(absl::OutOfRangeError("index out of range"));
   list.Assign(ranks.begin, op.in.String());
   op.out.Add(list.size());
 }
@@ -225,10 +219,9 @@ constexpr Rule kListRules[] = {
     {"list.range", "ii", Rule::kReads, OnList<ListRange>},
     {"list.find", "sbiii", Rule::kReads, OnList<ListFind>},
     {"list.push", "bb[s]", Rule::kWrites, OnList<ListPush>},
-    {"list.pop", "bi", Rule::kPops, ListPop, OperationKind::kCollection,
+    {"list.pop", "bi", Rule::kPops, ListPop, OperationKind::kCollection, "list"},
+    {"list.move", "bb", Rule::kWrites | Rule::kAwaitsFirstKey, ListMove, OperationKind::kCollection,
      "list"},
-    {"list.move", "bb", Rule::kWrites | Rule::kAwaitsFirstKey, ListMove,
-     OperationKind::kCollection, "list"},
     {"list.insert", "bss", Rule::kWrites, OnList<ListInsert>},
     {"list.set", "is", Rule::kWrites, OnList<ListSet>},
     {"list.remove", "sbi", Rule::kWrites, OnList<ListRemove>},

@@ -36,10 +36,9 @@ class MemberScan {
   // Writes the result. `add` writes the Item() of an element whose key matches.
   // REQUIRES: TreeOrder::kHash.
   void Run(const Tree& tree, absl::FunctionRef<void(const Element&)> add) {
-    const uint64_t next =
-        tree.Scan(cursor_, count_, [&](const Element& element) {
-          if (Matches(element.key)) add(element);
-        });
+    const uint64_t next = tree.Scan(cursor_, count_, [&](const Element& element) {
+      if (Matches(element.key)) add(element);
+    });
     op_.out.End();
     op_.out.Add(next);
   }
@@ -57,13 +56,12 @@ struct Sample {
   // Offers uniformly random ranks below `size`, until `take` has returned true `count` times.
   // If all are wanted, they come in order. A rank that was refused is not offered again.
   // A Fisher-Yates shuffle that stores only the places that it has changed.
-  void Draw(Invocation& op, uint64_t size,
-            absl::FunctionRef<bool(uint64_t rank)> take) const {
+  void Draw(Invocation& op, uint64_t size, absl::FunctionRef<bool(uint64_t rank)> take) const {
     // Nothing else bounds the time and the memory that a few bytes can ask for.
     constexpr uint64_t kRepeatedMax = 1'000'000;
     if (repeat && size > 0 && count > kRepeatedMax)
-      return op.Fail(TooLargeError(absl::StrCat(
-          "value is out of range: at most ", kRepeatedMax, " may be drawn")));
+      return op.Fail(TooLargeError(
+          absl::StrCat("value is out of range: at most ", kRepeatedMax, " may be drawn")));
     if (!repeat && count >= size) {
       for (uint64_t rank = 0; rank < size && !op.out.full(); ++rank) take(rank);
       return;

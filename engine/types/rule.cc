@@ -18,9 +18,7 @@ class RuleTable {
   }
 
   const std::vector<Rule>& all() const { return all_; }
-  const Rule* Find(internal::RuleId id) const {
-    return slots_[SlotOf(id)].rule;
-  }
+  const Rule* Find(internal::RuleId id) const { return slots_[SlotOf(id)].rule; }
 
  private:
   struct Slot {
@@ -30,10 +28,9 @@ class RuleTable {
 
   [[gnu::noinline]] RuleTable() {
     for (const absl::Span<const Rule> rules :
-         {StringRules(), KeyRules(), BatchRules(), BitmapRules(),
-          HyperLogLogRules(), SortRules(), HashRules(), SetRules(),
-          SortedSetRules(), SortedSetAlgebraRules(), GeoRules(), ListRules(),
-          StreamRules(), ConsumerGroupRules(), QueueRules(), LockRules(),
+         {StringRules(), KeyRules(), BatchRules(), BitmapRules(), HyperLogLogRules(), SortRules(),
+          HashRules(), SetRules(), SortedSetRules(), SortedSetAlgebraRules(), GeoRules(),
+          ListRules(), StreamRules(), ConsumerGroupRules(), QueueRules(), LockRules(),
           RateLimiterRules(), CacheRules()})
       all_.insert(all_.end(), rules.begin(), rules.end());
     assert(8 * all_.size() < slots_.size());
@@ -46,8 +43,7 @@ class RuleTable {
   // By linear probing: that of `id`, or an empty one.
   size_t SlotOf(internal::RuleId id) const {
     size_t i = id.number % slots_.size();
-    while (slots_[i].id != id && slots_[i].rule != nullptr)
-      i = (i + 1) % slots_.size();
+    while (slots_[i].id != id && slots_[i].rule != nullptr) i = (i + 1) % slots_.size();
     return i;
   }
 
@@ -61,8 +57,7 @@ absl::Span<const Rule> AllRules() { return RuleTable::Get().all(); }
 
 const Rule* FindRule(internal::RuleId id) { return RuleTable::Get().Find(id); }
 
-[[gnu::cold]] absl::Status RuleCall::ErrorOf(const KeyName& key,
-                                             const WriteLimits& limits) {
+[[gnu::cold]] absl::Status RuleCall::ErrorOf(const KeyName& key, const WriteLimits& limits) {
   return IsDatabase(key.database, limits.databases)
              ? limits.CheckKey(key.name)
              : NoSuchDatabase(key.database, limits.databases);
@@ -85,8 +80,7 @@ const Rule* FindRule(internal::RuleId id) { return RuleTable::Get().Find(id); }
   for (TupleReader commands(command.value); !commands.done();) {
     const auto each = commands.Read<internal::Command>();
     if (const Rule* const named = FindRule(each.rule);
-        named != nullptr &&
-        (named->has(Rule::kBatch) || named->has(Rule::kDatabases)))
+        named != nullptr && (named->has(Rule::kBatch) || named->has(Rule::kDatabases)))
       return absl::InvalidArgumentError("a batch cannot have this operation");
     RuleCall nested(each);
     if (absl::Status s = nested.Decode(limits); !s.ok()) return s;
@@ -99,8 +93,7 @@ const Rule* FindRule(internal::RuleId id) { return RuleTable::Get().Find(id); }
 
 std::string RuleCall::Queue() const {
   std::string queue(rule->queue);
-  if (rule->has(Rule::kQueueByArgument))
-    queue += TupleReader(command.arguments).String();
+  if (rule->has(Rule::kQueueByArgument)) queue += TupleReader(command.arguments).String();
   return queue;
 }
 

@@ -57,8 +57,7 @@ struct Rule {
   std::string_view signature;  // of its arguments: signature.h
   int flags;
   void (*run)(Invocation&);
-  OperationKind counted_as =
-      has(kWrites) ? OperationKind::kCollection : OperationKind::kGet;
+  OperationKind counted_as = has(kWrites) ? OperationKind::kCollection : OperationKind::kGet;
   // In which its callers wait for elements, as WakeOnChange names it.
   std::string_view queue = {};
 };
@@ -87,8 +86,7 @@ class RuleCall {
     all_keys = rule->has(Rule::kAnyKey);
     if (!IsValid(command.key, limits)) return ErrorOf(command.key, limits);
     if (!rule->has(Rule::kKeyless)) keys = {&command.key, 1};
-    if (!command.more_keys.empty() || rule->has(Rule::kBatch))
-      return DecodeMore(limits);
+    if (!command.more_keys.empty() || rule->has(Rule::kBatch)) return DecodeMore(limits);
     return limits.CheckValue(command.value.size());
   }
 

@@ -30,8 +30,7 @@ bool AddToSet(Collection& set, std::string_view member) {
 
 bool RemoveFromSet(Collection& set, std::string_view member) {
   const bool removed = SetTree(set).Erase(member);
-  if (removed)
-    set.Report({.kind = ElementChange::Kind::kRemove, .name = member});
+  if (removed) set.Report({.kind = ElementChange::Kind::kRemove, .name = member});
   return removed;
 }
 
@@ -49,15 +48,14 @@ void SetMove(Invocation& op, Collection& from) {
   op.out.Add(SetTree(from).Find(member).has_value());
   if (!from.existed()) return;  // as in Redis, whatever the other key is
   Collection* const to = op.Open(ValueType::kSet, op.key(1));
-  if (to != nullptr && to != &from && RemoveFromSet(from, member))
-    AddToSet(*to, member);
+  if (to != nullptr && to != &from && RemoveFromSet(from, member)) AddToSet(*to, member);
 }
 
 // count ─▶ list of random members, which are gone
 void SetPop(Invocation& op, Collection& set) {
   const Tree members = SetTree(set);
-  for (uint64_t count = op.in.Unsigned();
-       count > 0 && !members.empty() && !op.out.full(); --count) {
+  for (uint64_t count = op.in.Unsigned(); count > 0 && !members.empty() && !op.out.full();
+       --count) {
     const std::string member(members.At(op.Uniform(members.size())).key);
     RemoveFromSet(set, member);
     op.out.Item(member);
@@ -71,19 +69,15 @@ void SetContains(Invocation& op, Collection& set) {
 
 // list of members ─▶ list of bools
 void SetContainsMany(Invocation& op, Collection& set) {
-  while (op.in.More())
-    op.out.Item(SetTree(set).Find(op.in.String()).has_value());
+  while (op.in.More()) op.out.Item(SetTree(set).Find(op.in.String()).has_value());
 }
 
 // ─▶ number of members
-void SetSize(Invocation& op, Collection& set) {
-  op.out.Add(SetTree(set).size());
-}
+void SetSize(Invocation& op, Collection& set) { op.out.Add(SetTree(set).size()); }
 
 // MemberScan ─▶ list, cursor
 void SetScan(Invocation& op, Collection& set) {
-  MemberScan(op).Run(SetTree(set),
-                     [&](const Element& member) { op.out.Item(member.key); });
+  MemberScan(op).Run(SetTree(set), [&](const Element& member) { op.out.Item(member.key); });
 }
 
 // Sample ─▶ list
@@ -105,9 +99,7 @@ void IntersectSets(SetOperands sets, Tree::Visitor visit) {
     return SetTree(*a).size() < SetTree(*b).size();
   });
   SetTree(*sets[0]).Visit([&](const Element& member) {
-    const auto lacks = [&](Collection* set) {
-      return !SetTree(*set).Find(member.key);
-    };
+    const auto lacks = [&](Collection* set) { return !SetTree(*set).Find(member.key); };
     return std::any_of(sets.begin() + 1, sets.end(), lacks) || visit(member);
   });
 }
@@ -138,17 +130,13 @@ void SubtractSets(SetOperands sets, Tree::Visitor visit) {
     }
   }
   first.Visit([&](const Element& member) {
-    const auto has = [&](const Tree& set) {
-      return set.Find(member.key).has_value();
-    };
-    return excluded.contains(member.key) || std::ranges::any_of(probed, has) ||
-           visit(member);
+    const auto has = [&](const Tree& set) { return set.Find(member.key).has_value(); };
+    return excluded.contains(member.key) || std::ranges::any_of(probed, has) || visit(member);
   });
 }
 
 // Of the keys from `first` on.
-void CombineSets(Invocation& op, SetOperator combine, size_t first,
-                 Tree::Visitor visit) {
+void CombineSets(Invocation& op, SetOperator combine, size_t first, Tree::Visitor visit) {
   SetOperands sets;
   std::unordered_set<Collection*> others;  // to repeat one changes no result
   for (size_t i = first; i < op.key_count(); ++i) {
@@ -156,8 +144,7 @@ void CombineSets(Invocation& op, SetOperator combine, size_t first,
     if (set == nullptr) return;
     if (i == first || others.insert(set).second) sets.push_back(set);
   }
-  if (sets.empty())
-    return op.Fail(absl::InvalidArgumentError("at least one source is needed"));
+  if (sets.empty()) return op.Fail(absl::InvalidArgumentError("at least one source is needed"));
   combine(std::move(sets), visit);
 }
 
@@ -168,9 +155,8 @@ void SetList(Invocation& op) {
   std::multimap<int64_t, std::string_view> integers;
   CombineSets(op, combine, 0, [&](const Element& member) {
     const char* const end = member.key.data() + member.key.size();
-    if (int64_t number = 0;
-        integers.size() < kSortedMax &&
-        std::from_chars(member.key.data(), end, number).ptr == end) {
+    if (int64_t number = 0; integers.size() < kSortedMax &&
+                            std::from_chars(member.key.data(), end, number).ptr == end) {
       integers.emplace(number, member.key);
     } else {
       op.out.Item(member.key);
@@ -195,8 +181,7 @@ void SetStore(Invocation& op) {
 void SetIntersectionSize(Invocation& op) {
   const uint64_t limit = op.in.Unsigned();
   uint64_t size = 0;
-  CombineSets(op, IntersectSets, 0,
-              [&](const Element&) { return ++size != limit; });
+  CombineSets(op, IntersectSets, 0, [&](const Element&) { return ++size != limit; });
   op.out.Add(size);
 }
 

@@ -15,8 +15,7 @@ std::string_view TakeBracket(std::string_view& signature) {
   size_t size = 0;
   for (int depth = 1; depth > 0; ++size) {
     const char c = signature[size];
-    depth +=
-        (c == '(' || c == '[' || c == '{') - (c == ')' || c == ']' || c == '}');
+    depth += (c == '(' || c == '[' || c == '{') - (c == ')' || c == ']' || c == '}');
   }
   const std::string_view inside = signature.substr(0, size - 1);
   signature.remove_prefix(size);
@@ -69,8 +68,7 @@ bool HasOnlyKeys(std::string_view more_keys) {
 
 bool FitsRule(const internal::Command& command, const Rule* rule) {
   return rule == nullptr ||
-         (FitsSignature(command.arguments, rule->signature) &&
-          HasOnlyKeys(command.more_keys));
+         (FitsSignature(command.arguments, rule->signature) && HasOnlyKeys(command.more_keys));
 }
 
 bool FitsBatch(std::string_view commands) {
@@ -85,16 +83,14 @@ bool FitsBatch(std::string_view commands) {
 bool FitsKind(const internal::Command& command) {
   using enum internal::Command::Kind;
   const auto fits = [&](std::string_view signature) {
-    return FitsSignature(command.arguments, signature) &&
-           HasOnlyKeys(command.more_keys);
+    return FitsSignature(command.arguments, signature) && HasOnlyKeys(command.more_keys);
   };
   switch (command.kind) {
     case kWrite:
     case kRead: {
       const Rule* const rule = FindRule(command.rule);
       return FitsRule(command, rule) &&
-             (rule == nullptr || !rule->has(Rule::kBatch) ||
-              FitsBatch(command.value));
+             (rule == nullptr || !rule->has(Rule::kBatch) || FitsBatch(command.value));
     }
     case kCall:
       return fits("sbi");
@@ -125,8 +121,8 @@ absl::Status CheckArguments(const internal::Command& command) {
 
 absl::Status UnknownArgumentsError() {
   return absl::UnimplementedError(
-      "the command has arguments that this node does not know; nothing was "
-      "applied. A newer version of Vigil probably sent it: upgrade this node");
+      "the command has arguments that this node does not know; nothing was applied. A newer "
+      "version of Vigil probably sent it: upgrade this node");
 }
 
 }  // namespace vigil::engine

@@ -49,8 +49,7 @@ struct Row {
 };
 
 // What "#", "name:*" or "user:*->name" stands for.
-OptionalText Resolve(Invocation& op, std::string_view pattern,
-                     std::string_view element) {
+OptionalText Resolve(Invocation& op, std::string_view pattern, std::string_view element) {
   if (pattern == "#") return element;
   const size_t star = pattern.find('*');
   if (star == kNowhere) return std::nullopt;
@@ -58,8 +57,7 @@ OptionalText Resolve(Invocation& op, std::string_view pattern,
   std::string name(pattern.substr(0, arrow));
   const KeyName key{name.replace(star, 1, element), {op.key(0).database}};
   const KeyState state = op.Find(key);
-  if (!state.exists ||
-      state.type != (arrow == kNowhere ? ValueType::kString : ValueType::kHash))
+  if (!state.exists || state.type != (arrow == kNowhere ? ValueType::kString : ValueType::kHash))
     return std::nullopt;
   if (arrow == kNowhere) return state.value;
   Collection* const hash = op.Open(ValueType::kHash, key);
@@ -73,11 +71,9 @@ OptionalText Resolve(Invocation& op, std::string_view pattern,
 std::optional<double> ParseWeight(std::string_view text) {
   text = text.substr(0, text.find('\0'));
   if (text.empty()) return 0;
-  text.remove_prefix(
-      std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
+  text.remove_prefix(std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
   const std::optional<long double> exact = ParseDecimal(text);
-  if (!exact ||
-      std::fpclassify(*exact) != std::fpclassify(static_cast<double>(*exact)))
+  if (!exact || std::fpclassify(*exact) != std::fpclassify(static_cast<double>(*exact)))
     return std::nullopt;
   return static_cast<double>(*exact);
 }
@@ -99,17 +95,14 @@ Tree TreeOf(Collection& source) {
 }
 
 // As Tree::Visit.
-std::vector<Row> RowsOf(Collection& source, uint64_t begin, uint64_t end,
-                        bool reverse) {
-  const size_t score_bytes =
-      source.type() == ValueType::kSortedSet ? sizeof(double) : 0;
+std::vector<Row> RowsOf(Collection& source, uint64_t begin, uint64_t end, bool reverse) {
+  const size_t score_bytes = source.type() == ValueType::kSortedSet ? sizeof(double) : 0;
   std::vector<Row> rows;
   TreeOf(source).Visit(begin, end, reverse, [&](const Element& each) {
     rows.push_back({.position = rows.size(),
                     .element = source.type() == ValueType::kList
                                    ? each.value
-                                   : each.key.substr(std::min(
-                                         score_bytes, each.key.size()))});
+                                   : each.key.substr(std::min(score_bytes, each.key.size()))});
     return true;
   });
   return rows;
@@ -119,9 +112,7 @@ std::vector<Row> RowsOf(Collection& source, uint64_t begin, uint64_t end,
 std::vector<Row> Select(Invocation& op, Query query) {
   const ValueType type = op.Find(op.key(0)).type;
   Collection* const source =
-      op.Open(type == ValueType::kSet || type == ValueType::kSortedSet
-                  ? type
-                  : ValueType::kList);
+      op.Open(type == ValueType::kSet || type == ValueType::kSortedSet ? type : ValueType::kList);
   if (source == nullptr) return {};
   const uint64_t size = TreeOf(*source).size();
   const uint64_t begin = std::min(query.offset, size);
@@ -138,16 +129,13 @@ std::vector<Row> Select(Invocation& op, Query query) {
   if (rows.size() != size) return {};  // a page is damaged
   for (Row& row : rows) {
     if (Weigh(op, query, row)) continue;
-    op.Fail(absl::InvalidArgumentError(
-        "One or more scores can't be converted into double"));
+    op.Fail(absl::InvalidArgumentError("One or more scores can't be converted into double"));
     return {};
   }
   std::partial_sort(rows.data(), rows.data() + end, rows.data() + size,
                     [&](const Row& a, const Row& b) {
-                      const auto order = std::tie(a.number, a.text) <=>
-                                         std::tie(b.number, b.text);
-                      return order == 0 ? a.position < b.position
-                                        : (order < 0) != query.reverse;
+                      const auto order = std::tie(a.number, a.text) <=> std::tie(b.number, b.text);
+                      return order == 0 ? a.position < b.position : (order < 0) != query.reverse;
                     });
   return {rows.data() + begin, rows.data() + end};
 }
@@ -173,8 +161,7 @@ void Sort(Invocation& op) {
   });
   op.out.End();
   if (results > kResultsMax)
-    op.Fail(TooLargeError(
-        "the sorted result has too many values; ask for fewer at a time"));
+    op.Fail(TooLargeError("the sorted result has too many values; ask for fewer at a time"));
 }
 
 // Keys: source, destination. query ─▶ the size of that list
@@ -191,8 +178,7 @@ constexpr Rule kRules[] = {
     {"sort.read", "(s)[s]iibb", Rule::kReads, Sort},
     {"sort.read_joined", "(s)[s]iibb", Rule::kReads | Rule::kAnyKey, Sort},
     {"sort.store", "(s)[s]iibb", Rule::kWrites, SortInto},
-    {"sort.store_joined", "(s)[s]iibb", Rule::kWrites | Rule::kAnyKey,
-     SortInto},
+    {"sort.store_joined", "(s)[s]iibb", Rule::kWrites | Rule::kAnyKey, SortInto},
 };
 
 }  // namespace

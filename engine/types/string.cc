@@ -20,14 +20,12 @@ namespace {
   // A proposal must not depend on a value that it only overwrites.
   const bool is_blind = condition.always_holds() && !returns && !keeps;
   const KeyState present = is_blind ? KeyState{} : op.Peek(key);
-  if (returns && present.type != ValueType::kString)
-    return op.Fail(WrongTypeError());
+  if (returns && present.type != ValueType::kString) return op.Fail(WrongTypeError());
   const bool holds = op.Require(condition.HoldsFor(present));
   op.out.Add(holds);
   if (returns && present.exists) {
     op.CountWork(present.value.size());
-    op.out.Add(true, present.value, present.version,
-               ToTime(present.expires_at));
+    op.out.Add(true, present.value, present.version, ToTime(present.expires_at));
   }
   if (holds) op.Set(key, op.value(), keeps ? present.expires_at : expires_at);
 }
@@ -59,9 +57,8 @@ void StringIncrementDecimal(Invocation& op) {
   const KeyRef key = op.Locate();
   const auto present = op.PeekString(key);
   if (!present) return;
-  const std::optional<std::string> sum = AddDecimal(
-      op, *present,
-      as_text ? ParseDecimal(op.in.String()) : ToDecimal(op.in.Real()));
+  const std::optional<std::string> sum =
+      AddDecimal(op, *present, as_text ? ParseDecimal(op.in.String()) : ToDecimal(op.in.Real()));
   if (!sum) return;
   op.Set(key, *sum, present->expires_at);
   if (as_text) {
@@ -127,14 +124,11 @@ struct CommonRun {
 std::vector<CommonRun> CommonRuns(std::string_view a, std::string_view b) {
   // The shorter value has fewer than 2^14 bytes.
   std::vector<uint16_t> table((a.size() + 1) * (b.size() + 1));
-  const auto cell = [&](size_t i, size_t j) -> uint16_t& {
-    return table[i * (b.size() + 1) + j];
-  };
+  const auto cell = [&](size_t i, size_t j) -> uint16_t& { return table[i * (b.size() + 1) + j]; };
   for (size_t i = 1; i <= a.size(); ++i) {
     for (size_t j = 1; j <= b.size(); ++j) {
-      cell(i, j) = a[i - 1] == b[j - 1]
-                       ? static_cast<uint16_t>(cell(i - 1, j - 1) + 1)
-                       : std::max(cell(i - 1, j), cell(i, j - 1));
+      cell(i, j) = a[i - 1] == b[j - 1] ? static_cast<uint16_t>(cell(i - 1, j - 1) + 1)
+                                        : std::max(cell(i - 1, j), cell(i, j - 1));
     }
   }
   std::vector<CommonRun> runs;
@@ -162,8 +156,7 @@ void StringCommonSubsequence(Invocation& op) {
   if (!a || !b) return;
   if ((a->value.size() + 1) * (b->value.size() + 1) > kLcsCellsMax) {
     return op.Fail(
-        TooLargeError("Insufficient memory, transient memory for LCS exceeds "
-                      "proto-max-bulk-len"));
+        TooLargeError("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"));
   }
   const std::vector<CommonRun> runs = CommonRuns(a->value, b->value);
   std::string common;
@@ -185,17 +178,14 @@ void StringGet(Invocation& op) {
 
 constexpr Rule kStringRules[] = {
     {"string.get", "", Rule::kReads, StringGet},
-    {"string.set", "2(i)bb(i)(i)", Rule::kWrites, StringSet,
-     OperationKind::kSet},
-    {"string.increment", "ii(i)(i)", Rule::kWrites, StringIncrement,
-     OperationKind::kIncrement},
-    {"string.increment_float", "d", Rule::kWrites,
-     StringIncrementDecimal<false>, OperationKind::kIncrementFloat},
-    {"string.increment_decimal", "s", Rule::kWrites,
-     StringIncrementDecimal<true>, OperationKind::kIncrementFloat},
+    {"string.set", "2(i)bb(i)(i)", Rule::kWrites, StringSet, OperationKind::kSet},
+    {"string.increment", "ii(i)(i)", Rule::kWrites, StringIncrement, OperationKind::kIncrement},
+    {"string.increment_float", "d", Rule::kWrites, StringIncrementDecimal<false>,
+     OperationKind::kIncrementFloat},
+    {"string.increment_decimal", "s", Rule::kWrites, StringIncrementDecimal<true>,
+     OperationKind::kIncrementFloat},
     {"string.append", "", Rule::kWrites, StringAppend, OperationKind::kAppend},
-    {"string.set_range", "i", Rule::kWrites, StringSetRange,
-     OperationKind::kSetRange},
+    {"string.set_range", "i", Rule::kWrites, StringSetRange, OperationKind::kSetRange},
     {"string.get_and_delete", "", Rule::kWrites, StringGetAndDelete},
     {"string.get_and_expire", "(i)(i)", Rule::kWrites, StringGetAndExpire},
     {"string.common_subsequence", "", Rule::kReads, StringCommonSubsequence},

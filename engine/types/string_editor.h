@@ -20,18 +20,14 @@ class StringEditor {
 
   // Zero beyond the end.
   uint8_t operator[](size_t offset) const {
-    if (const auto edit = edits_.find(offset); edit != edits_.end())
-      return edit->second;
-    return offset < original_.value.size()
-               ? static_cast<uint8_t>(original_.value[offset])
-               : 0;
+    if (const auto edit = edits_.find(offset); edit != edits_.end()) return edit->second;
+    return offset < original_.value.size() ? static_cast<uint8_t>(original_.value[offset]) : 0;
   }
   // Replaces the bits of `mask`. Beyond the end, it lengthens the string.
   void Set(size_t offset, unsigned mask, unsigned bits) {
     const uint8_t before = (*this)[offset];
     const auto after = static_cast<uint8_t>((before & ~mask) | (bits & mask));
-    if (after != before || offset >= original_.value.size())
-      edits_[offset] = after;
+    if (after != before || offset >= original_.value.size()) edits_[offset] = after;
   }
 
   bool changed() const { return !edits_.empty(); }
@@ -42,11 +38,9 @@ class StringEditor {
     std::vector<Patch::Edit> runs;
     for (const auto& [offset, byte] : edits_) {
       bytes += static_cast<char>(byte);
-      if (runs.empty() ||
-          runs.back().offset + runs.back().bytes.size() != offset)
+      if (runs.empty() || runs.back().offset + runs.back().bytes.size() != offset)
         runs.push_back({offset, {&bytes.back(), 0}});
-      runs.back().bytes = {runs.back().bytes.data(),
-                           runs.back().bytes.size() + 1};
+      runs.back().bytes = {runs.back().bytes.data(), runs.back().bytes.size() + 1};
     }
     op.Edit(op.Locate(), original_, runs);
   }

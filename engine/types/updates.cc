@@ -55,15 +55,13 @@ bool MayExpire(ExpireIf when, WallTime present, WallTime next) {
 
 }  // namespace
 
-std::optional<int64_t> AddInteger(Invocation& op, const KeyState& present,
-                                  int64_t delta) {
+std::optional<int64_t> AddInteger(Invocation& op, const KeyState& present, int64_t delta) {
   int64_t sum = 0;
   const std::string_view text = present.exists ? present.value : "0";
   std::from_chars(text.data(), text.data() + text.size(), sum);
   // As in Redis, it reads only what an increment writes: no spaces, no leading zeros.
   if (std::to_string(sum) != text)
-    return FailAs(op, Reason::kNotAnInteger,
-                  "the value is not a 64-bit integer");
+    return FailAs(op, Reason::kNotAnInteger, "the value is not a 64-bit integer");
   if (__builtin_add_overflow(sum, delta, &sum))
     return FailAsOverflow(op, "the sum is not a 64-bit integer");
   return sum;
@@ -72,10 +70,8 @@ std::optional<int64_t> AddInteger(Invocation& op, const KeyState& present,
 std::optional<std::string> AddDecimal(Invocation& op, const KeyState& present,
                                       std::optional<long double> delta) {
   const auto value = ParseDecimal(present.exists ? present.value : "0");
-  if (!value)
-    return FailAs(op, Reason::kNotAFloat, "the value is not a number");
-  if (!delta)
-    return FailAs(op, Reason::kNotAFloat, "the delta is not a number");
+  if (!value) return FailAs(op, Reason::kNotAFloat, "the value is not a number");
+  if (!delta) return FailAs(op, Reason::kNotAFloat, "the delta is not a number");
   if (!std::isfinite(*value + *delta))
     return FailAsOverflow(op, "increment would produce NaN or Infinity");
   return FormatDecimal(*value + *delta);
@@ -85,36 +81,30 @@ WallTime ReadExpiry(Invocation& op) { return GivenExpiry(op.in).Time(op); }
 
 WallTime ReadExpiryOfValue(Invocation& op, bool keep) {
   const GivenExpiry given(op.in);
-  if (given.ttl && *given.ttl <= 0)
-    op.Fail(CheckTtl(absl::Milliseconds(*given.ttl)));
+  if (given.ttl && *given.ttl <= 0) op.Fail(CheckTtl(absl::Milliseconds(*given.ttl)));
   if (given.ttl.has_value() + given.at.has_value() + keep > 1) {
-    op.Fail(absl::InvalidArgumentError(
-        "more than one of ttl, expires_at and keep_ttl is given"));
+    op.Fail(absl::InvalidArgumentError("more than one of ttl, expires_at and keep_ttl is given"));
   }
   return given.Time(op);
 }
 
-ExpiryChange DecideExpiry(Invocation& op, const KeyState& present,
-                          WallTime next, ExpireIf when) {
+ExpiryChange DecideExpiry(Invocation& op, const KeyState& present, WallTime next, ExpireIf when) {
   const bool never = next == WallTime{};
   if (!present.exists || !MayExpire(when, present.expires_at, next))
     return ExpiryChange::kNotApplied;
-  if (next == present.expires_at)
-    return never ? ExpiryChange::kNotApplied : ExpiryChange::kSame;
-  return !never && next <= op.expiry_cutoff() ? ExpiryChange::kDeletion
-                                              : ExpiryChange::kNewTime;
+  if (next == present.expires_at) return never ? ExpiryChange::kNotApplied : ExpiryChange::kSame;
+  return !never && next <= op.expiry_cutoff() ? ExpiryChange::kDeletion : ExpiryChange::kNewTime;
 }
 
-bool ExpireKey(Invocation& op, const KeyRef& key, const KeyState& present,
-               WallTime next, ExpireIf when) {
+bool ExpireKey(Invocation& op, const KeyRef& key, const KeyState& present, WallTime next,
+               ExpireIf when) {
   const ExpiryChange change = DecideExpiry(op, present, next, when);
   if (change == ExpiryChange::kDeletion) op.Delete(key);
   if (change == ExpiryChange::kNewTime && op.MayWrite()) {
     op.CountWork(present.value.size());
     op.draft().Edit(key, {}, next);
     if (present.type != ValueType::kString)
-      op.draft().Report(key, present.type, next,
-                        {ElementChange::Kind::kKeyExpiry});
+      op.draft().Report(key, present.type, next, {ElementChange::Kind::kKeyExpiry});
   }
   return change != ExpiryChange::kNotApplied;
 }

@@ -14,8 +14,7 @@
 namespace vigil::engine {
 
 // These two return the sum, or fail the rule. A value that does not exist counts as 0.
-std::optional<int64_t> AddInteger(Invocation& op, const KeyState& present,
-                                  int64_t delta);
+std::optional<int64_t> AddInteger(Invocation& op, const KeyState& present, int64_t delta);
 // As text. A `delta` of nullopt was no number.
 std::optional<std::string> AddDecimal(Invocation& op, const KeyState& present,
                                       std::optional<long double> delta);
@@ -29,11 +28,10 @@ WallTime ReadExpiryOfValue(Invocation& op, bool keep);
 // What it means to give `present` the expiry `next`. As in Redis, it is not applied to
 // persist a value that never expires; it is to set the present expiry once more.
 enum class ExpiryChange { kNotApplied, kSame, kNewTime, kDeletion };
-ExpiryChange DecideExpiry(Invocation& op, const KeyState& present,
-                          WallTime next, ExpireIf when);
+ExpiryChange DecideExpiry(Invocation& op, const KeyState& present, WallTime next, ExpireIf when);
 // Does that to a key of any type, and returns whether it was applied.
-bool ExpireKey(Invocation& op, const KeyRef& key, const KeyState& present,
-               WallTime next, ExpireIf when);
+bool ExpireKey(Invocation& op, const KeyRef& key, const KeyState& present, WallTime next,
+               ExpireIf when);
 
 }  // namespace vigil::engine
 

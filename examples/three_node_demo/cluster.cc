@@ -67,9 +67,7 @@ void Member::OnCounters(const Counters& counters, int64_t now_ns) {
 
 Cluster::Cluster(process::EventLoop& loop, process::Network& network,
                  process::SupervisorOptions options, Screen& screen)
-    : Supervisor(loop, network, std::move(options)),
-      screen_(screen),
-      members_(nodes().size()) {
+    : Supervisor(loop, network, std::move(options)), screen_(screen), members_(nodes().size()) {
   loop.SetTimer(kDrawPeriod, [this] { screen_.Nodes(Rows()); });
 }
 
@@ -112,8 +110,7 @@ bool Cluster::Converged() const {
 
 std::vector<NodeRow> Cluster::Rows() const {
   std::vector<NodeRow> rows;
-  for (int node = 0; node < size(); ++node)
-    rows.push_back(RowOf(at(node), member(node)));
+  for (int node = 0; node < size(); ++node) rows.push_back(RowOf(at(node), member(node)));
   return rows;
 }
 
@@ -121,8 +118,7 @@ std::vector<NodeRow> Cluster::Rows() const {
 
 void Cluster::OnStart(int node) {
   // Keep the last read latency that this node had time to measure.
-  members_[static_cast<size_t>(node)] = {.get_ns_median =
-                                             member(node).get_ns_median};
+  members_[static_cast<size_t>(node)] = {.get_ns_median = member(node).get_ns_median};
 }
 
 void Cluster::OnState(int node, const process::NodeState&) {
@@ -130,8 +126,7 @@ void Cluster::OnState(int node, const process::NodeState&) {
   members_[static_cast<size_t>(node)].OnState(state);
   if (state.master) OnMaster(state.epoch);
   if (state.health.empty()) return;
-  loop().Fail(absl::InternalError(
-      absl::StrCat("node ", at(node).name, ": ", state.health)));
+  loop().Fail(absl::InternalError(absl::StrCat("node ", at(node).name, ": ", state.health)));
 }
 
 absl::Status Cluster::OnReport(int node, std::string_view line) {
@@ -145,13 +140,11 @@ absl::Status Cluster::OnReport(int node, std::string_view line) {
       },
       [&](const WriteRefused& r) { ledger_.Refused(r.key); },
       [&](const Counters& r) { m.OnCounters(r, process::MonoNs()); },
-      [&](const Loaded& r) { m.loaded = r; },
-      [&](const LoadFailed& r) { m.load_failed = r; },
+      [&](const Loaded& r) { m.loaded = r; }, [&](const LoadFailed& r) { m.load_failed = r; },
       [&](const HandedOver& r) { m.handed_over = r; },
       [&](const RoleChanged& r) {
         screen_.Event(absl::StrFormat("%s  is %s of epoch %d: %s", name,
-                                      r.master ? "master" : "replica", r.epoch,
-                                      r.reason));
+                                      r.master ? "master" : "replica", r.epoch, r.reason));
         if (r.master) OnMaster(r.epoch);
       },
       [&](const Explained& r) {
@@ -167,8 +160,7 @@ absl::Status Cluster::OnReport(int node, std::string_view line) {
 
 void Cluster::OnExit(int node) {
   process::Child& child = *at(node).child;
-  screen_.Event(absl::StrCat(at(node).name, "  process ", child.pid(), " ",
-                             child.Reap()));
+  screen_.Event(absl::StrCat(at(node).name, "  process ", child.pid(), " ", child.Reap()));
 }
 
 void Cluster::OnMaster(uint64_t epoch) {

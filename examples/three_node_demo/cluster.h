@@ -40,12 +40,10 @@ struct Member {
 class Cluster : public process::Supervisor {
  public:
   // All references must outlive the cluster.
-  Cluster(process::EventLoop& loop, process::Network& network,
-          process::SupervisorOptions options, Screen& screen);
+  Cluster(process::EventLoop& loop, process::Network& network, process::SupervisorOptions options,
+          Screen& screen);
 
-  const Member& member(int node) const {
-    return members_[static_cast<size_t>(node)];
-  }
+  const Member& member(int node) const { return members_[static_cast<size_t>(node)]; }
 
   // `victims` are about to be stopped: measure how long no write succeeds.
   void MarkFault(const std::vector<int>& victims);

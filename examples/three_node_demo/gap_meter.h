@@ -39,9 +39,7 @@ class GapMeter {
   void OnFaultEnd(int64_t ns) { faults_.back().end = ns; }
 
   // Whether there is a write after the latest fault, or no fault at all.
-  bool recovered() const {
-    return faults_.empty() || faults_.back().first_after;
-  }
+  bool recovered() const { return faults_.empty() || faults_.back().first_after; }
 
   // One gap for each fault, in order. A fault without a write after it is left
   // out.

@@ -23,8 +23,7 @@ std::string_view TakeLine(std::string_view& text) {
 }
 
 // The value of "Name: value" if `line` is that field.
-std::optional<std::string> FieldOf(std::string_view line,
-                                   std::string_view name) {
+std::optional<std::string> FieldOf(std::string_view line, std::string_view name) {
   if (!line.starts_with(name) || !line.substr(name.size()).starts_with(": ")) {
     return std::nullopt;
   }
@@ -38,12 +37,11 @@ struct Stanza {
   int line = 0;  // where it begins
 };
 
-absl::Status AddPackage(const Stanza& stanza,
-                        absl::flat_hash_set<std::string>& keys,
+absl::Status AddPackage(const Stanza& stanza, absl::flat_hash_set<std::string>& keys,
                         std::vector<InputRecord>& out) {
   if (stanza.name.empty()) {
-    return absl::InvalidArgumentError(absl::StrFormat(
-        "line %d: a stanza without \"Package: \"", stanza.line));
+    return absl::InvalidArgumentError(
+        absl::StrFormat("line %d: a stanza without \"Package: \"", stanza.line));
   }
   std::string key = absl::StrCat("pkg:", stanza.name);
   if (keys.contains(key)) absl::StrAppend(&key, ":", stanza.architecture);
@@ -66,8 +64,7 @@ absl::StatusOr<std::vector<InputRecord>> ParsePackages(std::string_view text) {
     if (!line.empty()) {
       if (stanza.text.empty()) stanza.line = number;
       if (auto name = FieldOf(line, "Package")) stanza.name = *name;
-      if (auto name = FieldOf(line, "Architecture"))
-        stanza.architecture = *name;
+      if (auto name = FieldOf(line, "Architecture")) stanza.architecture = *name;
       stanza.text.append(line).append("\n");
     }
     if ((line.empty() || text.empty()) && !stanza.text.empty()) {
@@ -78,22 +75,19 @@ absl::StatusOr<std::vector<InputRecord>> ParsePackages(std::string_view text) {
   return out;
 }
 
-absl::StatusOr<std::vector<InputRecord>> ParseTabSeparated(
-    std::string_view text) {
+absl::StatusOr<std::vector<InputRecord>> ParseTabSeparated(std::string_view text) {
   std::vector<InputRecord> out;
   absl::flat_hash_set<std::string> keys;
   for (int number = 1; !text.empty(); ++number) {
     const std::string_view line = TakeLine(text);
     const size_t tab = line.find('\t');
     if (tab == std::string_view::npos || tab == 0) {
-      return absl::InvalidArgumentError(
-          absl::StrFormat("line %d: not key<TAB>value", number));
+      return absl::InvalidArgumentError(absl::StrFormat("line %d: not key<TAB>value", number));
     }
-    InputRecord record{std::string(line.substr(0, tab)),
-                       std::string(line.substr(tab + 1))};
+    InputRecord record{std::string(line.substr(0, tab)), std::string(line.substr(tab + 1))};
     if (!keys.insert(record.key).second) {
-      return absl::InvalidArgumentError(absl::StrFormat(
-          "line %d: the key %s a second time", number, record.key));
+      return absl::InvalidArgumentError(
+          absl::StrFormat("line %d: the key %s a second time", number, record.key));
     }
     out.push_back(std::move(record));
   }
@@ -114,11 +108,9 @@ absl::StatusOr<std::vector<InputRecord>> ReadInput(const std::string& path) {
     return absl::InvalidArgumentError(absl::StrCat(path, ": cannot be read"));
   }
   const std::string content = text.str();
-  auto records = path.ends_with("/status") ? ParsePackages(content)
-                                           : ParseTabSeparated(content);
+  auto records = path.ends_with("/status") ? ParsePackages(content) : ParseTabSeparated(content);
   if (!records.ok()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(path, ": ", records.status().message()));
+    return absl::InvalidArgumentError(absl::StrCat(path, ": ", records.status().message()));
   }
   return records;
 }

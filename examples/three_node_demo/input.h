@@ -27,8 +27,7 @@ absl::StatusOr<std::vector<InputRecord>> ReadInput(const std::string& path);
 absl::StatusOr<std::vector<InputRecord>> ParsePackages(std::string_view text);
 
 // One key<TAB>value a line; the value may hold tabs.
-absl::StatusOr<std::vector<InputRecord>> ParseTabSeparated(
-    std::string_view text);
+absl::StatusOr<std::vector<InputRecord>> ParseTabSeparated(std::string_view text);
 
 }  // namespace vigil::demo
 

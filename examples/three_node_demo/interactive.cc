@@ -9,8 +9,7 @@ namespace vigil::demo {
 absl::StatusOr<std::unique_ptr<Console>> Console::Open() {
   termios before;
   if (tcgetattr(STDIN_FILENO, &before) != 0) {
-    return absl::FailedPreconditionError(
-        "--interactive: stdin is not a terminal");
+    return absl::FailedPreconditionError("--interactive: stdin is not a terminal");
   }
   termios raw = before;
   // ISIG stays set, so that Ctrl-C remains a signal.
@@ -24,22 +23,19 @@ Console::~Console() { tcsetattr(STDIN_FILENO, TCSANOW, &before_); }
 absl::Status Interactive::Play() {
   screen_.Headline(
       absl::StrCat("keys: 1-", cluster_.size(),
-                   " choose a node, then k kill, p pause, c continue, "
-                   "r restart; q quit"));
+                   " choose a node, then k kill, p pause, c continue, r restart; q quit"));
   cluster_.loop().Watch(STDIN_FILENO, [this] {
     char key;
     // If the terminal is gone, quit.
     Press(read(STDIN_FILENO, &key, 1) == 1 ? key : 'q');
   });
-  const absl::Status status = cluster_.Await("key q", absl::InfiniteDuration(),
-                                             [this] { return over_; });
+  const absl::Status status =
+      cluster_.Await("key q", absl::InfiniteDuration(), [this] { return over_; });
   cluster_.loop().Unwatch(STDIN_FILENO);
   return status;
 }
 
-void Interactive::Say(const std::string& text) {
-  screen_.Event(absl::StrCat("you  ", text));
-}
+void Interactive::Say(const std::string& text) { screen_.Event(absl::StrCat("you  ", text)); }
 
 void Interactive::Press(char key) {
   if (key >= '1' && key < '1' + cluster_.size()) {
@@ -71,8 +67,7 @@ void Interactive::Act(char letter) {
     Say("restart " + member.name);
     if (absl::Status s = cluster_.Start(chosen_); !s.ok()) Say(s.ToString());
   } else {
-    Say(absl::StrCat("not now: ", std::string(1, letter), " for ",
-                     member.name));
+    Say(absl::StrCat("not now: ", std::string(1, letter), " for ", member.name));
   }
 }
 

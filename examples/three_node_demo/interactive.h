@@ -34,8 +34,7 @@ class Console {
 class Interactive {
  public:
   // Both must outlive this object. REQUIRES: a Console is open.
-  Interactive(Cluster& cluster, Screen& screen)
-      : cluster_(cluster), screen_(screen) {}
+  Interactive(Cluster& cluster, Screen& screen) : cluster_(cluster), screen_(screen) {}
 
   // Returns when q was pressed.
   absl::Status Play();

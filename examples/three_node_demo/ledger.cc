@@ -12,15 +12,12 @@
 namespace vigil::demo {
 namespace {
 
-size_t HashOf(std::string_view value) {
-  return std::hash<std::string_view>()(value);
-}
+size_t HashOf(std::string_view value) { return std::hash<std::string_view>()(value); }
 
 // How many wrong keys are named: one is enough to start looking.
 constexpr size_t kDetailsMax = 10;
 
-void AddDetails(const std::string& node, const char* what,
-                const std::vector<std::string>& keys,
+void AddDetails(const std::string& node, const char* what, const std::vector<std::string>& keys,
                 std::vector<std::string>& details) {
   for (const std::string& key : keys) {
     if (details.size() == kDetailsMax) return;
@@ -52,34 +49,29 @@ void Ledger::Refused(const std::string& key) {
 
 bool Ledger::Explains(const Entry& entry, size_t value_hash) {
   return entry.acknowledged == value_hash ||
-         std::find(entry.open.begin(), entry.open.end(), value_hash) !=
-             entry.open.end();
+         std::find(entry.open.begin(), entry.open.end(), value_hash) != entry.open.end();
 }
 
 absl::StatusOr<Findings> Ledger::Check(const std::string& path) const {
   Findings findings;
   absl::flat_hash_set<std::string> present;
-  const absl::Status read =
-      process::ReadDataSet(path, [&](const process::DataSetEntry& found) {
-        present.insert(found.key);
-        const auto entry = entries_.find(found.key);
-        if (entry == entries_.end()) {
-          findings.unexpected.push_back(found.key);
-        } else if (!Explains(entry->second, HashOf(found.value))) {
-          (entry->second.acknowledged ? findings.lost : findings.unexpected)
-              .push_back(found.key);
-        }
-      });
+  const absl::Status read = process::ReadDataSet(path, [&](const process::DataSetEntry& found) {
+    present.insert(found.key);
+    const auto entry = entries_.find(found.key);
+    if (entry == entries_.end()) {
+      findings.unexpected.push_back(found.key);
+    } else if (!Explains(entry->second, HashOf(found.value))) {
+      (entry->second.acknowledged ? findings.lost : findings.unexpected).push_back(found.key);
+    }
+  });
   if (!read.ok()) return read;
   for (const auto& [key, entry] : entries_) {
-    if (entry.acknowledged && !present.contains(key))
-      findings.lost.push_back(key);
+    if (entry.acknowledged && !present.contains(key)) findings.lost.push_back(key);
   }
   return findings;
 }
 
-absl::StatusOr<Comparison> Compare(const Ledger& ledger,
-                                   const std::vector<DumpedNode>& nodes) {
+absl::StatusOr<Comparison> Compare(const Ledger& ledger, const std::vector<DumpedNode>& nodes) {
   Comparison result;
   std::set<std::string> lost;
   std::set<std::string> unexpected;

@@ -20,7 +20,7 @@ namespace vigil::demo {
 
 // What is missing from the data set of one node, or should not be there.
 struct Findings {
-  std::vector<std::string> lost;  // keys whose acknowledged value is not there
+  std::vector<std::string> lost;        // keys whose acknowledged value is not there
   std::vector<std::string> unexpected;  // keys with a value that was refused,
                                         // or that nobody wrote
 };
@@ -63,15 +63,14 @@ struct DumpedNode {
 };
 
 struct Comparison {
-  size_t lost = 0;        // keys whose acknowledged value some node lacks
-  size_t unexpected = 0;  // keys with a value that no write explains
-  bool equal = true;      // versions and expiry times included
+  size_t lost = 0;                   // keys whose acknowledged value some node lacks
+  size_t unexpected = 0;             // keys with a value that no write explains
+  bool equal = true;                 // versions and expiry times included
   std::vector<std::string> details;  // some of what is wrong, in words
 };
 
 // Compares the final data sets of the nodes with the ledger and each other.
-absl::StatusOr<Comparison> Compare(const Ledger& ledger,
-                                   const std::vector<DumpedNode>& nodes);
+absl::StatusOr<Comparison> Compare(const Ledger& ledger, const std::vector<DumpedNode>& nodes);
 
 }  // namespace vigil::demo
 

@@ -25,10 +25,8 @@ namespace vigil::demo {
 class Loader {
  public:
   // Starts at once. `node` must outlive the loader.
-  Loader(Node& node, std::vector<InputRecord> records)
-      : node_(node), records_(std::move(records)) {
-    for (int i = 0; i < kThreads; ++i)
-      threads_.emplace_back([this] { Work(); });
+  Loader(Node& node, std::vector<InputRecord> records) : node_(node), records_(std::move(records)) {
+    for (int i = 0; i < kThreads; ++i) threads_.emplace_back([this] { Work(); });
   }
   ~Loader() { stop_ = true; }
 
@@ -49,8 +47,7 @@ class Loader {
     if (--running_ > 0) return;
     if (!error_.ok()) {
       // Another master would refuse an invalid record, too.
-      const bool retry =
-          !absl::IsInvalidArgument(error_) && !absl::IsInternal(error_);
+      const bool retry = !absl::IsInvalidArgument(error_) && !absl::IsInternal(error_);
       process::SendReport(LoadFailed{retry, error_.ToString()});
     } else if (!stop_) {
       process::SendReport(Loaded{records_.size()});

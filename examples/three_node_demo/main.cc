@@ -34,8 +34,7 @@ constexpr int kInterrupted = 130;  // what a shell reports after Ctrl-C
 constexpr size_t kLogLines = 15;
 
 int Complain(const absl::Status& status, int exit_status) {
-  std::fprintf(stderr, "three_node_demo: %s\n",
-               std::string(status.message()).c_str());
+  std::fprintf(stderr, "three_node_demo: %s\n", std::string(status.message()).c_str());
   return exit_status;
 }
 
@@ -49,24 +48,20 @@ absl::Status CheckInput(DemoOptions& options) {
     options.input.clear();
     return absl::OkStatus();
   }
-  return absl::Status(input.status().code(),
-                      absl::StrCat("--input: ", input.status().message()));
+  return absl::Status(input.status().code(), absl::StrCat("--input: ", input.status().message()));
 }
 
-absl::StatusOr<Outcome> Play(const DemoOptions& options, Cluster& cluster,
-                             Screen& screen) {
+absl::StatusOr<Outcome> Play(const DemoOptions& options, Cluster& cluster, Screen& screen) {
   Scenario scenario(options, cluster, screen);
   if (absl::Status s = scenario.Begin(); !s.ok()) return s;
-  const absl::Status played = options.interactive
-                                  ? Interactive(cluster, screen).Play()
-                                  : scenario.PlayRounds();
+  const absl::Status played =
+      options.interactive ? Interactive(cluster, screen).Play() : scenario.PlayRounds();
   if (!played.ok()) return played;
   return scenario.End();
 }
 
 int Supervise(DemoOptions options) {
-  if (absl::Status s = CheckInput(options); !s.ok())
-    return Complain(s, kWrongOptions);
+  if (absl::Status s = CheckInput(options); !s.ok()) return Complain(s, kWrongOptions);
   if (options.seed == 0) options.seed = std::random_device()();
 
   std::unique_ptr<Console> console;
@@ -83,13 +78,11 @@ int Supervise(DemoOptions options) {
   const auto network = process::MakeLoopback(options.nodes);
   if (!network.ok()) return Complain(network.status(), EXIT_FAILURE);
   Screen screen(options.plain);
-  const WorkloadOptions workload{options.input,      options.down_after,
-                                 options.writers,    options.writes_per_second,
-                                 options.seed,       IsPlanned(options.fault),
-                                 options.memory_only};
+  const WorkloadOptions workload{
+      options.input, options.down_after,       options.writers,    options.writes_per_second,
+      options.seed,  IsPlanned(options.fault), options.memory_only};
   Cluster cluster(loop, **network,
-                  {.folder = (*workspace)->path(),
-                   .application = process::Encode(workload)},
+                  {.folder = (*workspace)->path(), .application = process::Encode(workload)},
                   screen);
 
   const absl::StatusOr<Outcome> outcome = Play(options, cluster, screen);
@@ -105,9 +98,8 @@ int Supervise(DemoOptions options) {
 
 int Main(const std::vector<std::string>& arguments) {
   if (process::IsNodeProcess(arguments)) {
-    return RunNodeProcess(
-        process::Decode<process::NodeConfig>(arguments[1]).value(),
-        process::Decode<WorkloadOptions>(arguments[2]).value());
+    return RunNodeProcess(process::Decode<process::NodeConfig>(arguments[1]).value(),
+                          process::Decode<WorkloadOptions>(arguments[2]).value());
   }
   auto options = ParseDemoOptions(arguments);
   if (!options.ok()) return Complain(options.status(), kWrongOptions);

@@ -23,8 +23,8 @@ struct WorkloadOptions {
   bool replicas_write = false;  // as the master does
   bool memory_only = false;
   auto Fields() {
-    return std::tie(input, down_after, writers, writes_per_second, seed,
-                    replicas_write, memory_only);
+    return std::tie(input, down_after, writers, writes_per_second, seed, replicas_write,
+                    memory_only);
   }
 };
 

@@ -24,9 +24,7 @@ enum class Fault {
 };
 
 // Then every node writes, and no write may fail.
-inline bool IsPlanned(Fault fault) {
-  return fault == Fault::kHandover || fault == Fault::kRolling;
-}
+inline bool IsPlanned(Fault fault) { return fault == Fault::kHandover || fault == Fault::kRolling; }
 
 inline constexpr char kPackageDatabase[] = "/var/lib/dpkg/status";
 
@@ -48,8 +46,7 @@ struct DemoOptions {
 };
 
 // kInvalidArgument names the option, the value and what is allowed.
-absl::StatusOr<DemoOptions> ParseDemoOptions(
-    const std::vector<std::string>& arguments);
+absl::StatusOr<DemoOptions> ParseDemoOptions(const std::vector<std::string>& arguments);
 
 // The text of --help.
 std::string DemoHelp();

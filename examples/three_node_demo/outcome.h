@@ -27,8 +27,7 @@ struct Outcome {
   std::vector<std::string> details;  // examples of what is wrong
 
   bool passed() const {
-    return lost == 0 && unexpected == 0 && data_equal &&
-           failovers >= failovers_expected &&
+    return lost == 0 && unexpected == 0 && data_equal && failovers >= failovers_expected &&
            (errors_expected || unknown + refused == 0);
   }
 };

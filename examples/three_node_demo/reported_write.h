@@ -24,12 +24,10 @@ inline bool OutcomeIsUnknown(const absl::Status& status) {
   return absl::IsDeadlineExceeded(status) || absl::IsInternal(status);
 }
 
-inline absl::Status ReportedSet(Node& node, const std::string& key,
-                                const std::string& value) {
+inline absl::Status ReportedSet(Node& node, const std::string& key, const std::string& value) {
   process::SendReport(WriteTried{key, value});
   const absl::Status status =
-      node.Set(key, value, {.ack = Ack::kQuorum, .timeout = kWriteTimeout})
-          .status();
+      node.Set(key, value, {.ack = Ack::kQuorum, .timeout = kWriteTimeout}).status();
   if (status.ok()) {
     process::SendReport(WriteAcknowledged{process::MonoNs(), key});
   } else if (!OutcomeIsUnknown(status)) {

@@ -21,27 +21,20 @@ constexpr absl::Duration kRejoinTimeout = absl::Seconds(60);
 constexpr absl::Duration kConvergeTimeout = absl::Seconds(30);
 constexpr absl::Duration kDumpTimeout = absl::Minutes(5);
 
-bool StopsTheMaster(Fault fault) {
-  return fault != Fault::kReplica && fault != Fault::kNone;
-}
+bool StopsTheMaster(Fault fault) { return fault != Fault::kReplica && fault != Fault::kNone; }
 
 }  // namespace
 
 Scenario::Scenario(const DemoOptions& options, Cluster& cluster, Screen& screen)
-    : options_(options),
-      cluster_(cluster),
-      screen_(screen),
-      random_(options.seed) {}
+    : options_(options), cluster_(cluster), screen_(screen), random_(options.seed) {}
 
 absl::Duration Scenario::Between(absl::Duration low, absl::Duration high) {
   const int64_t span = absl::ToInt64Microseconds(high - low) + 1;
-  return low + absl::Microseconds(static_cast<int64_t>(
-                   random_() % static_cast<uint64_t>(span)));
+  return low + absl::Microseconds(static_cast<int64_t>(random_() % static_cast<uint64_t>(span)));
 }
 
 absl::Status Scenario::AwaitMaster() {
-  return cluster_.Await("master", kMasterTimeout,
-                        [&] { return cluster_.master().has_value(); });
+  return cluster_.Await("master", kMasterTimeout, [&] { return cluster_.master().has_value(); });
 }
 
 absl::Status Scenario::AwaitInSync() {
@@ -52,15 +45,13 @@ absl::Status Scenario::AwaitInSync() {
 // ---- from nothing to a running load -----------------------------------------
 
 absl::Status Scenario::Begin() {
-  screen_.Headline(
-      absl::StrFormat("%d nodes start with empty directories (seed %d)",
-                      cluster_.size(), options_.seed));
+  screen_.Headline(absl::StrFormat("%d nodes start with empty directories (seed %d)",
+                                   cluster_.size(), options_.seed));
   for (int node = 0; node < cluster_.size(); ++node) {
     if (absl::Status s = cluster_.Start(node); !s.ok()) return s;
   }
-  if (absl::Status s =
-          cluster_.AwaitAll("opened nodes", kProcessTimeout,
-                            [](const auto& n) { return n.opened; });
+  if (absl::Status s = cluster_.AwaitAll("opened nodes", kProcessTimeout,
+                                         [](const auto& n) { return n.opened; });
       !s.ok()) {
     return s;
   }
@@ -76,8 +67,7 @@ absl::Status Scenario::LoadInput() {
     const absl::StatusOr<bool> loaded = LoadAtMaster();
     if (!loaded.ok()) return loaded.status();
     if (*loaded) return absl::OkStatus();
-    if (absl::Status s = cluster_.RunFor(absl::Milliseconds(500)); !s.ok())
-      return s;
+    if (absl::Status s = cluster_.RunFor(absl::Milliseconds(500)); !s.ok()) return s;
   }
 }
 
@@ -85,13 +75,11 @@ absl::StatusOr<bool> Scenario::LoadAtMaster() {
   const int node = *cluster_.master();
   const Member& member = cluster_.member(node);
   const std::string& name = cluster_.at(node).name;
-  screen_.Headline(
-      absl::StrCat("the master, ", name, ", loads ",
-                   options_.input.empty() ? "nothing" : options_.input));
+  screen_.Headline(absl::StrCat("the master, ", name, ", loads ",
+                                options_.input.empty() ? "nothing" : options_.input));
   if (absl::Status s = cluster_.LoadInput(node); !s.ok()) return s;
-  if (absl::Status s =
-          cluster_.Await("end of the load", kLoadTimeout,
-                         [&] { return member.loaded || member.load_failed; });
+  if (absl::Status s = cluster_.Await("end of the load", kLoadTimeout,
+                                      [&] { return member.loaded || member.load_failed; });
       !s.ok()) {
     return s;
   }
@@ -103,18 +91,15 @@ absl::StatusOr<bool> Scenario::LoadAtMaster() {
   const LoadFailed& failed = *member.load_failed;
   screen_.Event(absl::StrCat(name, "  ", failed.why));
   if (failed.retry) return false;
-  return absl::FailedPreconditionError(
-      absl::StrCat("cannot load: ", failed.why));
+  return absl::FailedPreconditionError(absl::StrCat("cannot load: ", failed.why));
 }
 
 // ---- rounds -----------------------------------------------------------------
 
 absl::Status Scenario::PlayRounds() {
   for (int round = 1; round <= options_.rounds; ++round) {
-    screen_.Headline(
-        absl::StrFormat("round %d of %d: all is well", round, options_.rounds));
-    const absl::Duration time =
-        Between(options_.round_time, options_.round_time * 1.2);
+    screen_.Headline(absl::StrFormat("round %d of %d: all is well", round, options_.rounds));
+    const absl::Duration time = Between(options_.round_time, options_.round_time * 1.2);
     if (absl::Status s = cluster_.RunFor(time); !s.ok()) return s;
     if (absl::Status s = PlayRound(round); !s.ok()) return s;
   }
@@ -123,16 +108,14 @@ absl::Status Scenario::PlayRounds() {
 
 absl::Status Scenario::PlayRound(int round) {
   if (absl::Status s = AwaitMaster(); !s.ok()) return s;
-  const std::string title =
-      absl::StrFormat("round %d of %d: ", round, options_.rounds);
+  const std::string title = absl::StrFormat("round %d of %d: ", round, options_.rounds);
   if (options_.fault == Fault::kNone) return absl::OkStatus();
   if (options_.fault == Fault::kHandover) return HandOver(title);
   if (options_.fault == Fault::kRolling) return RestartInTurn(title);
   const std::vector<int> victims = ChooseVictims();
-  const std::string names =
-      absl::StrJoin(victims, " and ", [&](std::string* out, int node) {
-        absl::StrAppend(out, cluster_.at(node).name);
-      });
+  const std::string names = absl::StrJoin(victims, " and ", [&](std::string* out, int node) {
+    absl::StrAppend(out, cluster_.at(node).name);
+  });
   const auto headline = [&](const char* what) {
     screen_.Headline(absl::StrCat(title, names, " ", what));
   };
@@ -145,8 +128,7 @@ absl::Status Scenario::PlayRound(int round) {
   }
   // Long enough for the other nodes to notice, and for the stopped ones to miss
   // some writes.
-  const absl::Duration away =
-      Between(options_.down_after, options_.down_after * 2);
+  const absl::Duration away = Between(options_.down_after, options_.down_after * 2);
   if (absl::Status s = cluster_.RunFor(away); !s.ok()) return s;
 
   headline(options_.fault == Fault::kPause ? "resumed" : "started again");
@@ -157,13 +139,12 @@ absl::Status Scenario::PlayRound(int round) {
 
 absl::Status Scenario::HandOver(const std::string& round) {
   const int node = static_cast<int>(random_() % cluster_.nodes().size());
-  screen_.Headline(
-      absl::StrCat(round, cluster_.at(node).name, " calls Failover()"));
+  screen_.Headline(absl::StrCat(round, cluster_.at(node).name, " calls Failover()"));
   cluster_.MarkFault({});
   if (absl::Status s = cluster_.HandOver(node); !s.ok()) return s;
   const auto& result = cluster_.member(node).handed_over;
-  if (absl::Status s = cluster_.Await("end of the handover", kMasterTimeout,
-                                      [&] { return result.has_value(); });
+  if (absl::Status s =
+          cluster_.Await("end of the handover", kMasterTimeout, [&] { return result.has_value(); });
       !s.ok()) {
     return s;
   }
@@ -175,8 +156,7 @@ absl::Status Scenario::HandOver(const std::string& round) {
 absl::Status Scenario::RestartInTurn(const std::string& round) {
   for (int node = 0; node < cluster_.size(); ++node) {
     const bool master = cluster_.master() == node;
-    screen_.Headline(
-        absl::StrCat(round, cluster_.at(node).name, " is restarted"));
+    screen_.Headline(absl::StrCat(round, cluster_.at(node).name, " is restarted"));
     if (master) cluster_.MarkFault({node});
     if (absl::Status s = cluster_.Quit(node); !s.ok()) return s;
     if (absl::Status s = cluster_.AwaitExits(); !s.ok()) return s;
@@ -249,8 +229,7 @@ absl::StatusOr<Outcome> Scenario::End() {
   if (absl::Status s = RecoverAll(); !s.ok()) return s;
   screen_.Headline("the load ends");
   if (absl::Status s = cluster_.SetRunning(false); !s.ok()) return s;
-  if (absl::Status s = cluster_.Await("group with all nodes at the same index",
-                                      kConvergeTimeout,
+  if (absl::Status s = cluster_.Await("group with all nodes at the same index", kConvergeTimeout,
                                       [&] { return cluster_.Converged(); });
       !s.ok()) {
     return s;
@@ -283,14 +262,13 @@ absl::Status Scenario::CloseAll() {
 }
 
 absl::StatusOr<Outcome> Scenario::Conclude() {
-  Outcome outcome{
-      .acknowledged = cluster_.ledger().acknowledged(),
-      .unknown = cluster_.ledger().unknown(),
-      .refused = cluster_.ledger().refused(),
-      .errors_expected = options_.interactive || !IsPlanned(options_.fault),
-      .failovers = cluster_.promotions() - 1,
-      .gaps_ms = cluster_.gaps().gaps_ms(),
-      .seed = options_.seed};
+  Outcome outcome{.acknowledged = cluster_.ledger().acknowledged(),
+                  .unknown = cluster_.ledger().unknown(),
+                  .refused = cluster_.ledger().refused(),
+                  .errors_expected = options_.interactive || !IsPlanned(options_.fault),
+                  .failovers = cluster_.promotions() - 1,
+                  .gaps_ms = cluster_.gaps().gaps_ms(),
+                  .seed = options_.seed};
   if (!options_.interactive && StopsTheMaster(options_.fault)) {
     outcome.failovers_expected = options_.rounds;
   }

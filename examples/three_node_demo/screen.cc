@@ -18,8 +18,7 @@ constexpr int64_t kAppendNs = 1'000'000'000;
 
 size_t TerminalColumns() {
   winsize size{};
-  if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
-    return 80;
+  if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) return 80;
   return size.ws_col;
 }
 
@@ -34,21 +33,19 @@ std::string StatesOf(const std::vector<NodeRow>& rows) {
 }  // namespace
 
 std::vector<std::string> RenderTable(const std::vector<NodeRow>& rows) {
-  std::vector<std::string> lines{
-      absl::StrFormat("%-4s %-8s %5s %10s %6s  %-15s %9s %9s", "node", "role",
-                      "epoch", "index", "lag", "state", "reads/s", "writes/s")};
+  std::vector<std::string> lines{absl::StrFormat("%-4s %-8s %5s %10s %6s  %-15s %9s %9s", "node",
+                                                 "role", "epoch", "index", "lag", "state",
+                                                 "reads/s", "writes/s")};
   for (const NodeRow& row : rows) {
-    lines.push_back(absl::StrFormat("%-4s %-8s %5d %10d %6d  %-15s %9d %9d",
-                                    row.name, row.role, row.epoch, row.index,
-                                    row.lag, row.state, row.reads_per_second,
+    lines.push_back(absl::StrFormat("%-4s %-8s %5d %10d %6d  %-15s %9d %9d", row.name, row.role,
+                                    row.epoch, row.index, row.lag, row.state, row.reads_per_second,
                                     row.writes_per_second));
   }
   return lines;
 }
 
 Screen::Screen(bool plain)
-    : redraws_(!plain && isatty(STDOUT_FILENO) == 1),
-      start_ns_(process::MonoNs()) {}
+    : redraws_(!plain && isatty(STDOUT_FILENO) == 1), start_ns_(process::MonoNs()) {}
 
 void Screen::Print(const std::string& line) {
   std::fwrite(line.data(), 1, line.size(), stdout);
@@ -57,9 +54,8 @@ void Screen::Print(const std::string& line) {
 }
 
 std::string Screen::Stamped(const std::string& text) const {
-  return absl::StrFormat(
-      "%8.3f  %s", static_cast<double>(process::MonoNs() - start_ns_) / 1e9,
-      text);
+  return absl::StrFormat("%8.3f  %s", static_cast<double>(process::MonoNs() - start_ns_) / 1e9,
+                         text);
 }
 
 void Screen::Headline(const std::string& text) {

@@ -47,8 +47,7 @@ std::string ValueFor(const std::string& key, int incarnation, uint64_t n) {
 
 }  // namespace
 
-int RunNodeProcess(const process::NodeConfig& config,
-                   const WorkloadOptions& options) {
+int RunNodeProcess(const process::NodeConfig& config, const WorkloadOptions& options) {
   Options o = process::ToOptions(config, "demo");
   o.sentinel.down_after = options.down_after;
   if (options.memory_only) o.data_dir.clear();
@@ -63,8 +62,7 @@ int RunNodeProcess(const process::NodeConfig& config,
   });
 }
 
-Workload::Workload(Node& node, int nodes, process::NodeConfig config,
-                   WorkloadOptions options)
+Workload::Workload(Node& node, int nodes, process::NodeConfig config, WorkloadOptions options)
     : node_(node),
       nodes_(nodes),
       config_(std::move(config)),
@@ -73,8 +71,7 @@ Workload::Workload(Node& node, int nodes, process::NodeConfig config,
 
 void Workload::Start() {
   for (int i = 0; i < options_.writers; ++i) {
-    threads_.emplace_back(
-        [this, i](const std::stop_token& stop) { Write(stop, i); });
+    threads_.emplace_back([this, i](const std::stop_token& stop) { Write(stop, i); });
   }
   threads_.emplace_back([this](const std::stop_token& stop) { Read(stop); });
 }
@@ -90,12 +87,9 @@ absl::Status Workload::Execute(std::string_view command) {
     process::SendReport(HandedOver{status.ok() ? "" : status.ToString()});
   };
   return process::Dispatch(command, hand_over, [this](const Load&) {
-    absl::StatusOr<std::vector<InputRecord>> records =
-        std::vector<InputRecord>();
+    absl::StatusOr<std::vector<InputRecord>> records = std::vector<InputRecord>();
     if (!options_.input.empty()) records = ReadInput(options_.input);
-    if (!records.ok())
-      return process::SendReport(
-          LoadFailed{false, records.status().ToString()});
+    if (!records.ok()) return process::SendReport(LoadFailed{false, records.status().ToString()});
     loader_.reset();  // the previous one ends first
     loader_ = std::make_unique<Loader>(node_, *std::move(records));
   });
@@ -118,29 +112,25 @@ void Workload::OnTick() {
 
 bool Workload::WaitUntilWriting(const std::stop_token& stop) {
   std::unique_lock lock(mu_);
-  return changed_.wait(lock, stop,
-                       [&] { return master_ || options_.replicas_write; });
+  return changed_.wait(lock, stop, [&] { return master_ || options_.replicas_write; });
 }
 
-bool Workload::SleepUntil(const std::stop_token& stop,
-                          SteadyClock::time_point until) {
+bool Workload::SleepUntil(const std::stop_token& stop, SteadyClock::time_point until) {
   std::unique_lock lock(mu_);
   changed_.wait_until(lock, stop, until, [] { return false; });
   return !stop.stop_requested();
 }
 
 void Workload::Write(const std::stop_token& stop, int thread) {
-  const SteadyClock::duration period = std::chrono::nanoseconds(
-      1'000'000'000LL * options_.writers / options_.writes_per_second);
+  const SteadyClock::duration period =
+      std::chrono::nanoseconds(1'000'000'000LL * options_.writers / options_.writes_per_second);
   uint64_t& n = next_[static_cast<size_t>(thread)];
   SteadyClock::time_point due = SteadyClock::now();
   while (WaitUntilWriting(stop) && SleepUntil(stop, due)) {
-    const std::string key =
-        n % 2 == 0 ? absl::StrCat("w:", config_.name(), ":",
-                                  config_.incarnation, ":", thread, ":", n)
-                   : HotKey(config_.name(), thread, n / 2 % kHotSlots);
-    const absl::Status status =
-        ReportedSet(node_, key, ValueFor(key, config_.incarnation, n));
+    const std::string key = n % 2 == 0 ? absl::StrCat("w:", config_.name(), ":",
+                                                      config_.incarnation, ":", thread, ":", n)
+                                       : HotKey(config_.name(), thread, n / 2 % kHotSlots);
+    const absl::Status status = ReportedSet(node_, key, ValueFor(key, config_.incarnation, n));
     // After a stall, do not catch up with a burst: the load should be steady.
     due = std::max(due + period, SteadyClock::now() - period);
     if (status.ok()) {
@@ -159,14 +149,12 @@ void Workload::Read(const std::stop_token& stop) {
   for (int node = 0; node < nodes_; ++node) {
     for (int thread = 0; thread < options_.writers; ++thread) {
       for (int slot = 0; slot < kHotSlots; ++slot) {
-        keys.push_back(HotKey(process::NodeName(node), thread,
-                              static_cast<uint64_t>(slot)));
+        keys.push_back(HotKey(process::NodeName(node), thread, static_cast<uint64_t>(slot)));
       }
     }
   }
   std::mt19937_64 random(options_.seed + static_cast<uint64_t>(config_.index));
-  for (SteadyClock::time_point due = SteadyClock::now();
-       SleepUntil(stop, due);) {
+  for (SteadyClock::time_point due = SteadyClock::now(); SleepUntil(stop, due);) {
     for (int i = 0; i < kReadsPerBurst; ++i) {
       const std::string& key = keys[random() % keys.size()];
       const int64_t begin = process::MonoNs();

@@ -43,8 +43,7 @@ class Latency {
   void Add(uint64_t ns) {
     auto& bucket = buckets_[std::min<size_t>(ns / kBucketNs, kBuckets - 1)];
     // One writer: no read-modify-write is needed.
-    bucket.store(bucket.load(std::memory_order_relaxed) + 1,
-                 std::memory_order_relaxed);
+    bucket.store(bucket.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
   }
 
   // The upper end of the bucket that holds the median; 0 if nothing was added.
@@ -70,8 +69,7 @@ class Latency {
 class Workload : public process::Application {
  public:
   // `node` must outlive the workload. `nodes` is the size of its group.
-  Workload(Node& node, int nodes, process::NodeConfig config,
-           WorkloadOptions options);
+  Workload(Node& node, int nodes, process::NodeConfig config, WorkloadOptions options);
   ~Workload() override { Stop(); }
 
   void Start() override;
@@ -85,8 +83,7 @@ class Workload : public process::Application {
   void Read(const std::stop_token& stop);
   // Returns false when it is time to stop.
   bool WaitUntilWriting(const std::stop_token& stop);
-  bool SleepUntil(const std::stop_token& stop,
-                  std::chrono::steady_clock::time_point until);
+  bool SleepUntil(const std::stop_token& stop, std::chrono::steady_clock::time_point until);
 
   Node& node_;
   const int nodes_;
@@ -111,8 +108,7 @@ class Workload : public process::Application {
 };
 
 // The main function of a node's process. Returns the exit status.
-int RunNodeProcess(const process::NodeConfig& config,
-                   const WorkloadOptions& options);
+int RunNodeProcess(const process::NodeConfig& config, const WorkloadOptions& options);
 
 }  // namespace vigil::demo
 

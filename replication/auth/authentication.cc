@@ -22,9 +22,7 @@ std::string Number(uint64_t n) {
   return out;
 }
 
-uint64_t ReadNumber(std::string_view s) {
-  return engine::LoadLittleEndian<kNumberBytes>(s.data());
-}
+uint64_t ReadNumber(std::string_view s) { return engine::LoadLittleEndian<kNumberBytes>(s.data()); }
 
 // Puts its length before each part, so that no two lists give the same bytes.
 std::string Joined(std::initializer_list<std::string_view> parts) {
@@ -36,11 +34,9 @@ std::string Joined(std::initializer_list<std::string_view> parts) {
   return out;
 }
 
-std::string MacOf(std::string_view secret, std::string_view side,
-                  const Proof& what) {
+std::string MacOf(std::string_view secret, std::string_view side, const Proof& what) {
   return Hmac(KeyOfSecret(secret),
-              Joined({"vigil admission 1", side, what.address, what.nonce,
-                      what.challenge}));
+              Joined({"vigil admission 1", side, what.address, what.nonce, what.challenge}));
 }
 
 std::string DialledMac(std::string_view secret, const Proof& what) {
@@ -54,8 +50,7 @@ std::string DiallerMac(std::string_view secret, const Proof& what) {
 bool Proves(const Proof& proof, std::string_view secret) {
   const std::string_view macs = proof.proof;
   const std::string mac = DiallerMac(secret, proof);
-  if (macs.size() % kMacBytes != 0 || macs.size() > kSecretsMax * kMacBytes)
-    return false;
+  if (macs.size() % kMacBytes != 0 || macs.size() > kSecretsMax * kMacBytes) return false;
   for (size_t at = 0; at < macs.size(); at += kMacBytes) {
     if (SameBytes(macs.substr(at, kMacBytes), mac)) return true;
   }
@@ -69,30 +64,27 @@ absl::Status NotAuthenticated(std::string why) {
 absl::Status CheckAccess(Access granted, Access needed) {
   if (granted == needed || granted == Access::kMember) return absl::OkStatus();
   if (granted == Access::kWitness)
-    return absl::PermissionDeniedError(
-        "this secret is a witness'; nothing was changed");
+    return absl::PermissionDeniedError("this secret is a witness'; nothing was changed");
   if (granted > needed) return absl::OkStatus();
-  return absl::PermissionDeniedError(absl::StrCat(
-      needed >= Access::kMember  ? "a client's secret does not make a member"
-      : granted == Access::kRead ? "this secret is read-only"
-                                 : "this secret does not allow administration",
-      "; nothing was changed"));
+  return absl::PermissionDeniedError(
+      absl::StrCat(needed >= Access::kMember  ? "a client's secret does not make a member"
+                   : granted == Access::kRead ? "this secret is read-only"
+                                              : "this secret does not allow administration",
+                   "; nothing was changed"));
 }
 
 }  // namespace
 
-absl::Status CheckToken(const std::vector<ClientCredential>& clients,
-                        std::string_view token, Access needed) {
+absl::Status CheckToken(const std::vector<ClientCredential>& clients, std::string_view token,
+                        Access needed) {
   for (const ClientCredential& client : clients) {
-    if (SameBytes(token, client.secret))
-      return CheckAccess(client.access, needed);
+    if (SameBytes(token, client.secret)) return CheckAccess(client.access, needed);
   }
   return NotAuthenticated("the token is no client's secret");
 }
 
 absl::Status WrongSecret(std::string why) {
-  return engine::WithReason(Reason::kWrongSecret,
-                            NotAuthenticated(std::move(why)));
+  return engine::WithReason(Reason::kWrongSecret, NotAuthenticated(std::move(why)));
 }
 
 std::string KeyOfSecret(std::string_view secret) {
@@ -108,15 +100,14 @@ bool IsOpen(const std::vector<std::string>& secrets) {
   return secrets.empty() || std::ranges::count(secrets, kOpenSecret) > 0;
 }
 
-std::string ProofOfDialler(const std::vector<std::string>& secrets,
-                           const Proof& what) {
+std::string ProofOfDialler(const std::vector<std::string>& secrets, const Proof& what) {
   std::string proof;
   for (const std::string& secret : secrets) proof += DiallerMac(secret, what);
   return proof;
 }
 
-bool IsProofOfDialled(const std::vector<std::string>& secrets,
-                      const Proof& what, std::string_view proof) {
+bool IsProofOfDialled(const std::vector<std::string>& secrets, const Proof& what,
+                      std::string_view proof) {
   if (proof.empty()) return IsOpen(secrets);
   return std::ranges::any_of(secrets, [&](const std::string& secret) {
     return SameBytes(proof, DialledMac(secret, what));
@@ -132,26 +123,22 @@ std::string Authentication::Stamp(MonoTime now) const {
   return Number(static_cast<uint64_t>(now.ns) + time_offset_);
 }
 
-bool Authentication::IsOver(std::string_view stamped, absl::Duration valid,
-                            MonoTime now) const {
+bool Authentication::IsOver(std::string_view stamped, absl::Duration valid, MonoTime now) const {
   const absl::Duration age =
       now - MonoTime{static_cast<int64_t>(ReadNumber(stamped) - time_offset_)};
   return age < absl::ZeroDuration() || age > valid;
 }
 
 std::string Authentication::Seal(std::string_view what, std::string_view peer,
-                                 std::string_view nonce,
-                                 std::string_view plain) const {
+                                 std::string_view nonce, std::string_view plain) const {
   return Hmac(key_, Joined({what, peer, nonce, plain}));
 }
 
-absl::StatusOr<std::string> Authentication::Challenge(std::string_view nonce,
-                                                      std::string_view peer,
-                                                      std::string_view random,
-                                                      MonoTime now) const {
+absl::StatusOr<std::string> Authentication::Challenge(std::string_view nonce, std::string_view peer,
+                                                      std::string_view random, MonoTime now) const {
   if (nonce.size() != kNonceBytes) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the nonce has ", nonce.size(), " bytes, not ", kNonceBytes));
+    return absl::InvalidArgumentError(
+        absl::StrCat("the nonce has ", nonce.size(), " bytes, not ", kNonceBytes));
   }
   std::string plain = Stamp(now);
   plain += random;
@@ -159,31 +146,24 @@ absl::StatusOr<std::string> Authentication::Challenge(std::string_view nonce,
 }
 
 absl::StatusOr<Authentication::Granted> Authentication::Prove(
-    const Proof& proof, std::string_view peer,
-    const std::vector<std::string>& secrets, uint64_t version,
-    std::string_view random, MonoTime now,
-    const std::vector<ClientCredential>& clients,
-    std::string_view endpoint) const {
+    const Proof& proof, std::string_view peer, const std::vector<std::string>& secrets,
+    uint64_t version, std::string_view random, MonoTime now,
+    const std::vector<ClientCredential>& clients, std::string_view endpoint) const {
   const std::string_view challenge = proof.challenge;
   if (challenge.size() != kNumberBytes + kNonceBytes + kMacBytes) {
     return NotAuthenticated("what it answers is no challenge of this node");
   }
-  const std::string_view plain =
-      challenge.substr(0, kNumberBytes + kNonceBytes);
-  if (!SameBytes(challenge.substr(plain.size()),
-                 Seal("challenge", peer, proof.nonce, plain)) ||
+  const std::string_view plain = challenge.substr(0, kNumberBytes + kNonceBytes);
+  if (!SameBytes(challenge.substr(plain.size()), Seal("challenge", peer, proof.nonce, plain)) ||
       IsOver(plain, kChallengeValid, now)) {
-    return NotAuthenticated(
-        "what it answers is no challenge of this connection");
+    return NotAuthenticated("what it answers is no challenge of this connection");
   }
   Granted granted;
   if (secrets.empty()) {
     if (!proof.proof.empty() && !Proves(proof, kOpenSecret))
-      return WrongSecret(
-          "the other side has a shared secret, and this node none");
+      return WrongSecret("the other side has a shared secret, and this node none");
   } else if (proof.proof.empty()) {
-    if (!IsOpen(secrets))
-      return WrongSecret("this node needs a shared secret, but none was shown");
+    if (!IsOpen(secrets)) return WrongSecret("this node needs a shared secret, but none was shown");
   } else {
     std::vector<ClientCredential> restricted = clients;
     for (const std::string& secret : secrets) {
@@ -196,12 +176,10 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
       granted.proof = DialledMac(client.secret, proof);
       granted.access = client.access;
     }
-    if (granted.proof.empty())
-      return WrongSecret("the shared secret does not match");
-    if (proof.address != address_ &&
-        (endpoint.empty() || proof.address != endpoint)) {
-      return NotAuthenticated(absl::StrCat("it means to reach '", proof.address,
-                                           "', and this is '", address_, "'"));
+    if (granted.proof.empty()) return WrongSecret("the shared secret does not match");
+    if (proof.address != address_ && (endpoint.empty() || proof.address != endpoint)) {
+      return NotAuthenticated(
+          absl::StrCat("it means to reach '", proof.address, "', and this is '", address_, "'"));
     }
   }
   std::string pass = Stamp(now) + Number(version);
@@ -212,18 +190,15 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
   return granted;
 }
 
-absl::Status Authentication::Check(std::string_view pass, std::string_view peer,
-                                   uint64_t version, MonoTime now,
-                                   Access needed) const {
+absl::Status Authentication::Check(std::string_view pass, std::string_view peer, uint64_t version,
+                                   MonoTime now, Access needed) const {
   if (pass.empty()) return NotAuthenticated("this connection was not admitted");
   constexpr size_t kPlainBytes = 2 * kNumberBytes + kNonceBytes + 1;
   if (pass.size() != kPlainBytes + kMacBytes ||
-      !SameBytes(pass.substr(kPlainBytes),
-                 Seal("pass", peer, {}, pass.substr(0, kPlainBytes)))) {
+      !SameBytes(pass.substr(kPlainBytes), Seal("pass", peer, {}, pass.substr(0, kPlainBytes)))) {
     return NotAuthenticated("the pass belongs to another connection");
   }
-  if (ReadNumber(pass.substr(kNumberBytes)) != version ||
-      IsOver(pass, kPassValid, now)) {
+  if (ReadNumber(pass.substr(kNumberBytes)) != version || IsOver(pass, kPassValid, now)) {
     return NotAuthenticated("the pass has expired");
   }
   return CheckAccess(static_cast<Access>(pass[kPlainBytes - 1]), needed);

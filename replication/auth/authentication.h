@@ -86,16 +86,15 @@ absl::Status WrongSecret(std::string why);
 bool IsOpen(const std::vector<std::string>& secrets);
 
 // The proof of the dialling node. Empty without a secret.
-std::string ProofOfDialler(const std::vector<std::string>& secrets,
-                           const Proof& what);
+std::string ProofOfDialler(const std::vector<std::string>& secrets, const Proof& what);
 // Whether `proof` is the dialled node's proof. `what` is as it was sent.
-bool IsProofOfDialled(const std::vector<std::string>& secrets,
-                      const Proof& what, std::string_view proof);
+bool IsProofOfDialled(const std::vector<std::string>& secrets, const Proof& what,
+                      std::string_view proof);
 
 // For a client that shows its secret itself, because it cannot answer a challenge.
 // Errors: as Authentication::Check. A member's secret is never accepted this way.
-absl::Status CheckToken(const std::vector<ClientCredential>& clients,
-                        std::string_view token, Access needed);
+absl::Status CheckToken(const std::vector<ClientCredential>& clients, std::string_view token,
+                        Access needed);
 
 // The dialled node's side. `peer` is the other end of the connection.
 class Authentication {
@@ -114,33 +113,28 @@ class Authentication {
 
   // REQUIRES: `random` has kNonceBytes. kInvalidArgument: the nonce has another
   // length.
-  absl::StatusOr<std::string> Challenge(std::string_view nonce,
-                                        std::string_view peer,
-                                        std::string_view random,
-                                        MonoTime now) const;
+  absl::StatusOr<std::string> Challenge(std::string_view nonce, std::string_view peer,
+                                        std::string_view random, MonoTime now) const;
 
   // kUnauthenticated: the message tells the dialling node why. `endpoint` is this
   // node's end of the connection; empty: it is not known.
-  absl::StatusOr<Granted> Prove(
-      const Proof& proof, std::string_view peer,
-      const std::vector<std::string>& secrets, uint64_t version,
-      std::string_view random, MonoTime now,
-      const std::vector<ClientCredential>& clients = {},
-      std::string_view endpoint = {}) const;
+  absl::StatusOr<Granted> Prove(const Proof& proof, std::string_view peer,
+                                const std::vector<std::string>& secrets, uint64_t version,
+                                std::string_view random, MonoTime now,
+                                const std::vector<ClientCredential>& clients = {},
+                                std::string_view endpoint = {}) const;
 
   // kUnauthenticated: the pass is not valid, or no longer. kPermissionDenied: it
   // grants less than `needed`.
-  absl::Status Check(std::string_view pass, std::string_view peer,
-                     uint64_t version, MonoTime now,
+  absl::Status Check(std::string_view pass, std::string_view peer, uint64_t version, MonoTime now,
                      Access needed = Access::kMember) const;
 
  private:
   std::string Stamp(MonoTime now) const;
   // `stamped` begins with a Stamp().
-  bool IsOver(std::string_view stamped, absl::Duration valid,
-              MonoTime now) const;
-  std::string Seal(std::string_view what, std::string_view peer,
-                   std::string_view nonce, std::string_view plain) const;
+  bool IsOver(std::string_view stamped, absl::Duration valid, MonoTime now) const;
+  std::string Seal(std::string_view what, std::string_view peer, std::string_view nonce,
+                   std::string_view plain) const;
 
   const std::string key_;
   const std::string address_;

@@ -31,8 +31,7 @@ class Credentials {
 
   void Replace(Security security) {
     MutexLock lock(mu_);
-    now_ = std::make_shared<Version>(
-        Version{now_->number + 1, std::move(security)});
+    now_ = std::make_shared<Version>(Version{now_->number + 1, std::move(security)});
   }
 
   // Replaces only the TLS material.

@@ -32,9 +32,7 @@ using Key = std::unique_ptr<EVP_PKEY, Freer<EVP_PKEY_free>>;
 using Store = std::unique_ptr<X509_STORE, Freer<X509_STORE_free>>;
 using Context = std::unique_ptr<X509_STORE_CTX, Freer<X509_STORE_CTX_free>>;
 struct FreeStack {
-  void operator()(STACK_OF(X509) * stack) const {
-    sk_X509_pop_free(stack, X509_free);
-  }
+  void operator()(STACK_OF(X509) * stack) const { sk_X509_pop_free(stack, X509_free); }
 };
 using Stack = std::unique_ptr<STACK_OF(X509), FreeStack>;
 
@@ -56,8 +54,7 @@ std::vector<Certificate> ReadCertificates(std::string_view pem) {
   std::vector<Certificate> out;
   const Bio bio = BioOf(pem);
   ERR_clear_error();
-  while (X509* read =
-             PEM_read_bio_X509(bio.get(), nullptr, NoPassPhrase, nullptr)) {
+  while (X509* read = PEM_read_bio_X509(bio.get(), nullptr, NoPassPhrase, nullptr)) {
     out.emplace_back(read);
   }
   const unsigned long why = ERR_peek_last_error();
@@ -68,24 +65,23 @@ std::vector<Certificate> ReadCertificates(std::string_view pem) {
 
 std::string SubjectOf(X509* certificate) {
   const Bio out(BIO_new(BIO_s_mem()));
-  X509_NAME_print_ex(out.get(), X509_get_subject_name(certificate), 0,
-                     XN_FLAG_RFC2253);
+  X509_NAME_print_ex(out.get(), X509_get_subject_name(certificate), 0, XN_FLAG_RFC2253);
   char* data = nullptr;
   const long size = BIO_get_mem_data(out.get(), &data);
   return {data, static_cast<size_t>(size)};
 }
 
 absl::Status Untrusted(X509* certificate, std::string_view why) {
-  return absl::UnauthenticatedError(absl::StrCat(
-      "the certificate of '", SubjectOf(certificate), "': ", std::string(why)));
+  return absl::UnauthenticatedError(
+      absl::StrCat("the certificate of '", SubjectOf(certificate), "': ", std::string(why)));
 }
 
 // By default OpenSSL takes the common name if there is no DNS name. But an
 // authority may not have checked that it is a host of the owner.
 absl::Status CheckHost(X509* certificate, const std::string& host) {
   if (X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
-      X509_check_host(certificate, host.data(), host.size(),
-                      X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr) == 1) {
+      X509_check_host(certificate, host.data(), host.size(), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
+                      nullptr) == 1) {
     return absl::OkStatus();
   }
   return Untrusted(certificate, absl::StrCat("it is not for '", host, "'"));
@@ -102,13 +98,10 @@ absl::Time EarliestEnd(const STACK_OF(X509) * chain) {
 }
 
 // Returns until when `leaf` is trusted.
-absl::StatusOr<absl::Time> Verify(X509* leaf,
-                                  const std::vector<Certificate>& between,
-                                  const std::vector<Certificate>& authority,
-                                  Side side) {
+absl::StatusOr<absl::Time> Verify(X509* leaf, const std::vector<Certificate>& between,
+                                  const std::vector<Certificate>& authority, Side side) {
   const Store store(X509_STORE_new());
-  for (const Certificate& root : authority)
-    X509_STORE_add_cert(store.get(), root.get());
+  for (const Certificate& root : authority) X509_STORE_add_cert(store.get(), root.get());
   const Stack chain(sk_X509_new_null());
   for (const Certificate& one : between) {
     // An authority that the peer itself sends proves nothing. Without it, the
@@ -121,11 +114,9 @@ absl::StatusOr<absl::Time> Verify(X509* leaf,
   if (X509_STORE_CTX_init(context.get(), store.get(), leaf, chain.get()) != 1) {
     return Untrusted(leaf, "there is no memory to check it");
   }
-  X509_STORE_CTX_set_default(
-      context.get(), side == Side::kDials ? "ssl_client" : "ssl_server");
+  X509_STORE_CTX_set_default(context.get(), side == Side::kDials ? "ssl_client" : "ssl_server");
   // Accept an authority that is itself signed by another one.
-  X509_VERIFY_PARAM_set_flags(X509_STORE_CTX_get0_param(context.get()),
-                              X509_V_FLAG_PARTIAL_CHAIN);
+  X509_VERIFY_PARAM_set_flags(X509_STORE_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
   // At least 112 bits of security: no SHA-1, no RSA below 2048 bits. gRPC refuses
   // to use a weaker certificate, without telling the caller.
   X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context.get()), 2);
@@ -135,21 +126,16 @@ absl::StatusOr<absl::Time> Verify(X509* leaf,
   return Untrusted(leaf, X509_verify_cert_error_string(why));
 }
 
-absl::Status Wrong(std::string why) {
-  return absl::InvalidArgumentError(std::move(why));
-}
+absl::Status Wrong(std::string why) { return absl::InvalidArgumentError(std::move(why)); }
 
-absl::StatusOr<absl::Time> CheckForSide(const TlsMaterial& material,
-                                        Side side) {
+absl::StatusOr<absl::Time> CheckForSide(const TlsMaterial& material, Side side) {
   const NoErrorsLeft at_the_end;
   const auto chain = ReadCertificates(material.certificate);
   if (chain.empty()) return Wrong("the certificate is not PEM");
   const auto authority = ReadCertificates(material.authority);
   if (authority.empty()) return Wrong("the authority's certificate is not PEM");
-  const Key key(PEM_read_bio_PrivateKey(BioOf(material.key).get(), nullptr,
-                                        NoPassPhrase, nullptr));
-  if (key == nullptr)
-    return Wrong("the key is not PEM, or asks for a pass phrase");
+  const Key key(PEM_read_bio_PrivateKey(BioOf(material.key).get(), nullptr, NoPassPhrase, nullptr));
+  if (key == nullptr) return Wrong("the key is not PEM, or asks for a pass phrase");
   X509* const leaf = chain.front().get();
   const bool fits = X509_check_private_key(leaf, key.get()) == 1;
   if (!fits) return Wrong("the key is not the certificate's");
@@ -157,8 +143,7 @@ absl::StatusOr<absl::Time> CheckForSide(const TlsMaterial& material,
   return until.ok() ? until : Wrong(std::string(until.status().message()));
 }
 
-absl::StatusOr<absl::Time> CheckForNode(const TlsMaterial& material,
-                                        bool dials) {
+absl::StatusOr<absl::Time> CheckForNode(const TlsMaterial& material, bool dials) {
   const auto dialled = CheckForSide(material, Side::kIsDialled);
   if (!dialled.ok() || !dials) return dialled;
   const auto dialling = CheckForSide(material.ForDialling(), Side::kDials);
@@ -185,17 +170,15 @@ absl::Status CheckClientMaterial(const TlsMaterial& material) {
              : absl::OkStatus();
 }
 
-absl::Status VerifyPeer(const PeerCertificate& peer, std::string_view authority,
-                        Side side, std::optional<std::string> host) {
+absl::Status VerifyPeer(const PeerCertificate& peer, std::string_view authority, Side side,
+                        std::optional<std::string> host) {
   const NoErrorsLeft at_the_end;
   const auto leaf = ReadCertificates(peer.certificate);
-  if (leaf.empty())
-    return absl::UnauthenticatedError("no certificate was shown");
+  if (leaf.empty()) return absl::UnauthenticatedError("no certificate was shown");
   const auto roots = ReadCertificates(authority);
   const auto between = ReadCertificates(peer.chain);
   X509* const shown = leaf.front().get();
-  if (absl::Status s = Verify(shown, between, roots, side).status(); !s.ok())
-    return s;
+  if (absl::Status s = Verify(shown, between, roots, side).status(); !s.ok()) return s;
   return host ? CheckHost(shown, *host) : absl::OkStatus();
 }
 

@@ -40,8 +40,8 @@ struct PeerCertificate {
 
 // kUnauthenticated: the message names the subject and says why it is not
 // trusted. `host` is a name or an IP address that the certificate must be for.
-absl::Status VerifyPeer(const PeerCertificate& peer, std::string_view authority,
-                        Side side, std::optional<std::string> host);
+absl::Status VerifyPeer(const PeerCertificate& peer, std::string_view authority, Side side,
+                        std::optional<std::string> host);
 
 }  // namespace vigil::replication
 

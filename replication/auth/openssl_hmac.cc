@@ -20,16 +20,15 @@ std::string Hmac(std::string_view key, std::string_view message) {
   unsigned int size = 0;
   // Fails only when memory runs out. Continuing without a hash would let
   // anybody in.
-  if (HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-           Bytes(message), message.size(), out, &size) == nullptr) {
+  if (HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), Bytes(message), message.size(),
+           out, &size) == nullptr) {
     std::abort();
   }
   return {reinterpret_cast<const char*>(out), size};
 }
 
 bool SameBytes(std::string_view a, std::string_view b) {
-  return a.size() == b.size() &&
-         CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
 }  // namespace vigil::replication

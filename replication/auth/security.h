@@ -19,22 +19,15 @@ struct TlsMaterial {
   std::string client_key = {};
 
   TlsMaterial ForDialling() const {
-    return client_certificate.empty()
-               ? *this
-               : TlsMaterial{client_certificate, client_key, authority};
+    return client_certificate.empty() ? *this
+                                      : TlsMaterial{client_certificate, client_key, authority};
   }
   friend bool operator==(const TlsMaterial&, const TlsMaterial&) = default;
 };
 
 // What a caller may do. Up to kMember, each level includes those before it. kWitness stands
 // aside: it includes none, and only kMember includes it.
-enum class Access : uint8_t {
-  kRead = 0,
-  kWrite = 1,
-  kAdmin = 2,
-  kMember = 3,
-  kWitness = 4
-};
+enum class Access : uint8_t { kRead = 0, kWrite = 1, kAdmin = 2, kMember = 3, kWitness = 4 };
 
 struct ClientCredential {
   std::string secret;
@@ -49,16 +42,12 @@ struct Security {
   // Each is shown, and each is accepted. Empty: no secret is needed.
   std::vector<std::string> secrets;
   std::vector<ClientCredential> clients = {};  // accepted, never used
-  bool tls_is_optional = false;  // with `tls`: plain connections work, too
+  bool tls_is_optional = false;                // with `tls`: plain connections work, too
 
   // Where a plain connection gets in, a certificate counts for nothing.
-  bool requires_certificate() const {
-    return tls && client_certificates && !tls_is_optional;
-  }
+  bool requires_certificate() const { return tls && client_certificates && !tls_is_optional; }
   // Whether a dialling node must authenticate first (authentication.h).
-  bool requires_authentication() const {
-    return !secrets.empty() || requires_certificate();
-  }
+  bool requires_authentication() const { return !secrets.empty() || requires_certificate(); }
 };
 
 }  // namespace vigil::replication

@@ -19,8 +19,7 @@ struct Site {
 };
 
 // How many of `voters` besides `except` are in the zone of `site`, and how many on its host.
-std::pair<int, int> CrowdAt(const Site& site, const std::vector<Site>& voters,
-                            NodeId except) {
+std::pair<int, int> CrowdAt(const Site& site, const std::vector<Site>& voters, NodeId except) {
   std::pair<int, int> crowd;
   for (const Site& voter : voters) {
     if (voter.id == except) continue;
@@ -32,8 +31,7 @@ std::pair<int, int> CrowdAt(const Site& site, const std::vector<Site>& voters,
 
 }  // namespace
 
-std::vector<ConfigurationChange> Autopilot::Propose(
-    const Configuration& members, MonoTime now) {
+std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members, MonoTime now) {
   assert(!members.joint());
   std::vector<ConfigurationChange> changes;
   const auto propose = [&](const ChangeRequest& request, const Member& node) {
@@ -41,51 +39,41 @@ std::vector<ConfigurationChange> Autopilot::Propose(
       changes.push_back(*std::move(change));
   };
   for (const auto& [link, node] : links_) {
-    if (const auto request = Reinstatement(members, node))
-      propose(*request, node);
+    if (const auto request = Reinstatement(members, node)) propose(*request, node);
   }
   if (!options_.autopilot) return changes;
 
-  if (auto change = NewAddresses(members))
-    changes.push_back(*std::move(change));
-  std::erase_if(probations_,
-                [&](const auto& each) { return !links_.contains(each.first); });
+  if (auto change = NewAddresses(members)) changes.push_back(*std::move(change));
+  std::erase_if(probations_, [&](const auto& each) { return !links_.contains(each.first); });
   const bool awaits = options_.await_witness;
   // A member that has only just left may be the very node that is back under a new name. With
   // both, the quorum would grow, and the next restart would break it.
   const bool may_be_replaced =
       members.size() >= options_.autopilot->min_members &&
       std::ranges::any_of(members.members, [&](const Member& member) {
-        return !IsConnected(member) &&
-               DownFor(member, now) <= options_.link_timeout;
+        return !IsConnected(member) && DownFor(member, now) <= options_.link_timeout;
       });
-  const bool gives_votes =
-      (!awaits || watched_ || members.size() > 1) && !may_be_replaced;
+  const bool gives_votes = (!awaits || watched_ || members.size() > 1) && !may_be_replaced;
   for (const auto& [link, node] : links_) {
     if (!node.opened.autopilot || members.Find(node.id) != nullptr) continue;
-    if (KeepsUp(link, now) && gives_votes)
-      propose(Promotion(members, node, now), node);
-    if (awaits)
-      propose({.kind = ChangeRequest::Kind::kAddReader, .name = node.name},
-              node);
+    if (KeepsUp(link, now) && gives_votes) propose(Promotion(members, node, now), node);
+    if (awaits) propose({.kind = ChangeRequest::Kind::kAddReader, .name = node.name}, node);
   }
   if (const Member* dead = awaits ? DeadReader(members, now) : nullptr)
     propose({.kind = ChangeRequest::Kind::kRemove, .name = dead->name}, *dead);
   if (members.size() <= options_.autopilot->min_members) return changes;
   for (const Member& member : members.members) {
     if (DownFor(member, now) >= options_.autopilot->remove_after)
-      propose({.kind = ChangeRequest::Kind::kRemove, .name = member.name},
-              member);
+      propose({.kind = ChangeRequest::Kind::kRemove, .name = member.name}, member);
   }
   return changes;
 }
 
 // Name and address identify a wiped member: two processes cannot share an address.
-std::optional<ChangeRequest> Autopilot::Reinstatement(
-    const Configuration& members, const Follower& node) const {
+std::optional<ChangeRequest> Autopilot::Reinstatement(const Configuration& members,
+                                                      const Follower& node) const {
   const auto is_old_identity = [&](const Member& member) {
-    return member.name == node.name && member.address == node.address &&
-           !IsConnected(member);
+    return member.name == node.name && member.address == node.address && !IsConnected(member);
   };
   if (std::ranges::any_of(members.members, is_old_identity))
     return ChangeRequest{ChangeRequest::Kind::kReplace, node.name, node.name};
@@ -95,15 +83,13 @@ std::optional<ChangeRequest> Autopilot::Reinstatement(
 }
 
 // All in one record, because members may have swapped their addresses.
-std::optional<ConfigurationChange> Autopilot::NewAddresses(
-    const Configuration& members) const {
+std::optional<ConfigurationChange> Autopilot::NewAddresses(const Configuration& members) const {
   Configuration next = members;
   for (std::vector<Member>* list : {&next.members, &next.readers}) {
     for (Member& member : *list) {
       if (member.id == self_) member.address = options_.address;
       for (const auto& [link, node] : links_) {
-        if (node.id == member.id && node.opened.autopilot)
-          member.address = node.address;
+        if (node.id == member.id && node.opened.autopilot) member.address = node.address;
       }
     }
   }
@@ -113,14 +99,11 @@ std::optional<ConfigurationChange> Autopilot::NewAddresses(
 }
 
 // Names are unique, so a namesake is the only member that `node` can replace.
-ChangeRequest Autopilot::Promotion(const Configuration& members,
-                                   const Follower& node, MonoTime now) const {
-  const auto down_for = [&](const Member& member) {
-    return DownFor(member, now);
-  };
+ChangeRequest Autopilot::Promotion(const Configuration& members, const Follower& node,
+                                   MonoTime now) const {
+  const auto down_for = [&](const Member& member) { return DownFor(member, now); };
   const Member* replaced = members.Find(node.name);
-  if (replaced == nullptr)
-    replaced = &*std::ranges::max_element(members.members, {}, down_for);
+  if (replaced == nullptr) replaced = &*std::ranges::max_element(members.members, {}, down_for);
   if (down_for(*replaced) > options_.link_timeout)
     return {ChangeRequest::Kind::kReplace, replaced->name, node.name};
   if (const Member* crowded = Crowded(members, node))
@@ -130,10 +113,8 @@ ChangeRequest Autopilot::Promotion(const Configuration& members,
 
 // The member whose vote is better placed with `spare`; nullptr: none, or a vote is still free.
 // The master keeps its vote, and so does a member that would never ask for one again.
-const Member* Autopilot::Crowded(const Configuration& members,
-                                 const Follower& spare) const {
-  std::vector<Site> voters = {{self_, options_.address, options_.zone}},
-                    movable;
+const Member* Autopilot::Crowded(const Configuration& members, const Follower& spare) const {
+  std::vector<Site> voters = {{self_, options_.address, options_.zone}}, movable;
   for (const auto& [link, node] : links_) {
     if (members.Find(node.id) == nullptr) continue;
     voters.emplace_back(node.id, node.address, node.opened.zone);
@@ -153,11 +134,8 @@ const Member* Autopilot::Crowded(const Configuration& members,
   return crowded;
 }
 
-const Member* Autopilot::DeadReader(const Configuration& members,
-                                    MonoTime now) {
-  std::erase_if(readers_seen_, [&](const auto& each) {
-    return !members.IsReader(each.first);
-  });
+const Member* Autopilot::DeadReader(const Configuration& members, MonoTime now) {
+  std::erase_if(readers_seen_, [&](const auto& each) { return !members.IsReader(each.first); });
   for (const Member& reader : members.readers) {
     MonoTime& seen = readers_seen_.try_emplace(reader.id, now).first->second;
     if (IsConnected(reader)) seen = now;
@@ -171,8 +149,7 @@ bool Autopilot::KeepsUp(LinkId link, MonoTime now) {
   const Probation fresh{now, master_.commit()};
   Probation& probation = probations_.try_emplace(link, fresh).first->second;
   if (progress.formed) {
-    if (now - probation.since < options_.autopilot->stabilization_time)
-      return false;
+    if (now - probation.since < options_.autopilot->stabilization_time) return false;
     if (progress.held >= probation.commit) return true;
   }
   probation = fresh;
@@ -181,15 +158,13 @@ bool Autopilot::KeepsUp(LinkId link, MonoTime now) {
 
 bool Autopilot::IsConnected(const Member& member) const {
   const auto replica = master_.replicas().find(member.id);
-  return member.id == self_ ||
-         (replica != master_.replicas().end() && replica->second.linked);
+  return member.id == self_ || (replica != master_.replicas().end() && replica->second.linked);
 }
 
 // REQUIRES: it votes.
 absl::Duration Autopilot::DownFor(const Member& member, MonoTime now) const {
   assert(master_.Votes(member.id));
-  return IsConnected(member) ? absl::ZeroDuration()
-                             : now - master_.replicas().at(member.id).heard;
+  return IsConnected(member) ? absl::ZeroDuration() : now - master_.replicas().at(member.id).heard;
 }
 
 }  // namespace vigil::replication

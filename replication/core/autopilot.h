@@ -44,8 +44,7 @@ class Autopilot {
       : options_(options), self_(self), master_(master), links_(links) {}
 
   // The changes that are due, the most urgent first. REQUIRES: `members` is in force, and not joint.
-  std::vector<ConfigurationChange> Propose(const Configuration& members,
-                                           MonoTime now);
+  std::vector<ConfigurationChange> Propose(const Configuration& members, MonoTime now);
 
   void OnWatched() { watched_ = true; }
 
@@ -56,14 +55,11 @@ class Autopilot {
     uint64_t commit = 0;
   };
 
-  std::optional<ConfigurationChange> NewAddresses(
-      const Configuration& members) const;
+  std::optional<ConfigurationChange> NewAddresses(const Configuration& members) const;
   std::optional<ChangeRequest> Reinstatement(const Configuration& members,
                                              const Follower& node) const;
-  ChangeRequest Promotion(const Configuration& members, const Follower& node,
-                          MonoTime now) const;
-  const Member* Crowded(const Configuration& members,
-                        const Follower& spare) const;
+  ChangeRequest Promotion(const Configuration& members, const Follower& node, MonoTime now) const;
+  const Member* Crowded(const Configuration& members, const Follower& spare) const;
   const Member* DeadReader(const Configuration& members, MonoTime now);
   bool KeepsUp(LinkId link, MonoTime now);
   bool IsConnected(const Member& member) const;

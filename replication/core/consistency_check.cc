@@ -21,50 +21,41 @@ void ConsistencyCheck::OnOwnDigest(engine::TakenDigest taken, MonoTime now) {
   round_->index = taken.index;
   round_->digests[state_.id] = std::move(taken.digest);
   if (state_.unverified) round_->unverified.insert(state_.id);
-  round_->deadline =
-      now + std::max(5 * options_.link_timeout, 2 * (now - round_->began));
+  round_->deadline = now + std::max(5 * options_.link_timeout, 2 * (now - round_->began));
 }
 
 // Only a read replica may follow through another node.
 void ConsistencyCheck::OnReport(NodeId sender, const DigestReport& report) {
-  if (!round_ || report.epoch != master_.epoch() ||
-      report.round != round_->request.round || report.id == state_.id)
+  if (!round_ || report.epoch != master_.epoch() || report.round != round_->request.round ||
+      report.id == state_.id)
     return;
-  if (!group().IsReader(report.id) &&
-      (report.id != sender || !master_.Votes(sender)))
-    return;
+  if (!group().IsReader(report.id) && (report.id != sender || !master_.Votes(sender))) return;
   engine::Digest digest = engine::DecodeDigest(report.digest);
   if (digest.algorithm != round_->request.algorithm) return;
   round_->digests[report.id] = std::move(digest);
   if (report.unverified) round_->unverified.insert(report.id);
 }
 
-std::optional<CheckReport> ConsistencyCheck::Advance(
-    uint64_t last, const CheckReport& previous, MonoTime now,
-    Actions& actions) {
-  const bool is_asked =
-      !waiting_.empty() && !(round_ && round_->request.urgent);
+std::optional<CheckReport> ConsistencyCheck::Advance(uint64_t last, const CheckReport& previous,
+                                                     MonoTime now, Actions& actions) {
+  const bool is_asked = !waiting_.empty() && !(round_ && round_->request.urgent);
   if (is_asked || (!round_ && IsDue(last, previous, now))) {
     served_.swap(waiting_);
-    std::erase_if(to_verify_, [&](NodeId id) {
-      return IsReady(id) || !master_.replicas().contains(id);
-    });
+    std::erase_if(to_verify_,
+                  [&](NodeId id) { return IsReady(id) || !master_.replicas().contains(id); });
     BeginRound({.urgent = is_asked || AwaitsRepair(previous)}, now, actions);
   }
   if (!round_ || !HasEnded(now)) return std::nullopt;
   if (!report_ && round_->index == 0) {
-    End(absl::AbortedError("the master could not take its digest; try again"),
-        now, actions);
+    End(absl::AbortedError("the master could not take its digest; try again"), now, actions);
     return std::nullopt;
   }
   if (!report_) {
-    report_ = Judge(group(), round_->index, round_->digests, round_->unverified,
-                    previous);
+    report_ = Judge(group(), round_->index, round_->digests, round_->unverified, previous);
     quiet_upto_ = round_->index + 1;
     repeated_ = DifferingCopies(*report_) == DifferingCopies(previous);
   }
-  if ((!repeated_ || !served_.empty()) && Locate(now, actions))
-    return std::nullopt;
+  if ((!repeated_ || !served_.empty()) && Locate(now, actions)) return std::nullopt;
   const CheckReport report = *report_;
   actions.push_back(AppendVerdict{EncodeVerdict(report)});
   End(report, now, actions);
@@ -74,26 +65,23 @@ std::optional<CheckReport> ConsistencyCheck::Advance(
 // Whether it would take part in a check.
 bool ConsistencyCheck::IsReady(NodeId id) const {
   const auto it = master_.replicas().find(id);
-  return it != master_.replicas().end() && it->second.linked &&
-         it->second.formed && group().Names(id);
+  return it != master_.replicas().end() && it->second.linked && it->second.formed &&
+         group().Names(id);
 }
 
 bool ConsistencyCheck::AwaitsRepair(const CheckReport& previous) const {
   return !repeated_ && previous.majority && !DifferingCopies(previous).empty();
 }
 
-bool ConsistencyCheck::IsDue(uint64_t last, const CheckReport& previous,
-                             MonoTime now) const {
+bool ConsistencyCheck::IsDue(uint64_t last, const CheckReport& previous, MonoTime now) const {
   const bool is_idle = last <= quiet_upto_ && DifferingCopies(previous).empty();
   const absl::Duration period =
-      is_idle ? std::max(options_.check_period, kIdlePeriod)
-              : options_.check_period;
+      is_idle ? std::max(options_.check_period, kIdlePeriod) : options_.check_period;
   const auto is_syncing = [](const auto& each) {
     return each.second.linked && !each.second.formed;
   };
   const bool may_be_repaired =
-      AwaitsRepair(previous) &&
-      std::ranges::none_of(master_.replicas(), is_syncing);
+      AwaitsRepair(previous) && std::ranges::none_of(master_.replicas(), is_syncing);
   const bool may_be_verified =
       options_.check_period != absl::InfiniteDuration() &&
       std::ranges::any_of(to_verify_, [&](NodeId id) { return IsReady(id); });
@@ -102,8 +90,7 @@ bool ConsistencyCheck::IsDue(uint64_t last, const CheckReport& previous,
          group().everybody().size() > 1;
 }
 
-void ConsistencyCheck::BeginRound(DigestRequest request, MonoTime now,
-                                  Actions& actions) {
+void ConsistencyCheck::BeginRound(DigestRequest request, MonoTime now, Actions& actions) {
   request.round = ++rounds_;
   round_ = {.request = request, .began = now};
   actions.push_back(TakeDigest{std::move(request)});
@@ -143,8 +130,8 @@ bool ConsistencyCheck::Locate(MonoTime now, Actions& actions) {
   return true;
 }
 
-void ConsistencyCheck::End(const absl::StatusOr<CheckReport>& result,
-                           MonoTime now, Actions& actions) {
+void ConsistencyCheck::End(const absl::StatusOr<CheckReport>& result, MonoTime now,
+                           Actions& actions) {
   for (const Token token : std::exchange(served_, {}))
     actions.push_back(AnswerCheck{token, result});
   round_.reset();
@@ -154,8 +141,7 @@ void ConsistencyCheck::End(const absl::StatusOr<CheckReport>& result,
 
 void ConsistencyCheck::Abandon(Actions& actions) {
   served_.insert(served_.end(), waiting_.begin(), waiting_.end());
-  End(absl::AbortedError("the master changed during the check; try again"),
-      ended_, actions);
+  End(absl::AbortedError("the master changed during the check; try again"), ended_, actions);
 }
 
 }  // namespace vigil::replication

@@ -29,8 +29,8 @@ namespace vigil::replication {
 class ConsistencyCheck {
  public:
   // The references must outlive this object.
-  ConsistencyCheck(const Options& options, const MemberState& state,
-                   const MasterCore& master, MonoTime now)
+  ConsistencyCheck(const Options& options, const MemberState& state, const MasterCore& master,
+                   MonoTime now)
       : options_(options), state_(state), master_(master), ended_(now) {}
 
   // The caller gets the report of a check that begins after this call.
@@ -42,8 +42,8 @@ class ConsistencyCheck {
   void OnReport(NodeId sender, const DigestReport& report);
   // With each tick while the gate is open. `last` is the end of the log, and `previous` the newest
   // verdict in it. Returns a new verdict.
-  std::optional<CheckReport> Advance(uint64_t last, const CheckReport& previous,
-                                     MonoTime now, Actions& actions);
+  std::optional<CheckReport> Advance(uint64_t last, const CheckReport& previous, MonoTime now,
+                                     Actions& actions);
   // The last call.
   void Abandon(Actions& actions);
 
@@ -62,12 +62,10 @@ class ConsistencyCheck {
   bool IsReady(NodeId id) const;
   bool AwaitsRepair(const CheckReport& previous) const;
   bool IsDue(uint64_t last, const CheckReport& previous, MonoTime now) const;
-  void BeginRound(engine::DigestRequest request, MonoTime now,
-                  Actions& actions);
+  void BeginRound(engine::DigestRequest request, MonoTime now, Actions& actions);
   bool HasEnded(MonoTime now) const;
   bool Locate(MonoTime now, Actions& actions);
-  void End(const absl::StatusOr<CheckReport>& result, MonoTime now,
-           Actions& actions);
+  void End(const absl::StatusOr<CheckReport>& result, MonoTime now, Actions& actions);
 
   const Options& options_;
   const MemberState& state_;
@@ -79,9 +77,8 @@ class ConsistencyCheck {
   std::optional<Round> round_;
   std::optional<CheckReport> report_;  // once its first round has ended
   MonoTime ended_;                     // the last check
-  uint64_t quiet_upto_ =
-      0;  // where the log ends if there was no write since it began
-  bool repeated_ = false;  // it has found what the one before had
+  uint64_t quiet_upto_ = 0;            // where the log ends if there was no write since it began
+  bool repeated_ = false;              // it has found what the one before had
 };
 
 }  // namespace vigil::replication

@@ -6,16 +6,13 @@
 
 namespace vigil::replication {
 
-void ConsistentReads::Add(const ReadAsked& event, const Source& source,
-                          MonoTime now) {
+void ConsistentReads::Add(const ReadAsked& event, const Source& source, MonoTime now) {
   source_ = source;
-  const uint64_t read =
-      AwaitReadIndex(kOwnReads, event.token, now, event.deadline);
+  const uint64_t read = AwaitReadIndex(kOwnReads, event.token, now, event.deadline);
   if (source_.epoch) request_(read, now);
 }
 
-void ConsistentReads::Add(const CommitAsked& event, const Source& source,
-                          Actions& actions) {
+void ConsistentReads::Add(const CommitAsked& event, const Source& source, Actions& actions) {
   source_ = source;
   if (source_.epoch != event.epoch)
     return actions.push_back(AnswerRead{event.token, ReadOutcome::kChanged});
@@ -37,12 +34,11 @@ void ConsistentReads::Add(const RecordAsked& event, const Source& source) {
 // No deadline: the replica itself gives up.
 void ConsistentReads::AddChained(LinkId link, MonoTime now) {
   if (relay_.TakeReads(link))
-    request_(AwaitReadIndex(link, Token{0}, now, MonoTime::InfiniteFuture()),
-             now);
+    request_(AwaitReadIndex(link, Token{0}, now, MonoTime::InfiniteFuture()), now);
 }
 
-uint64_t ConsistentReads::AwaitReadIndex(LinkId reader, Token token,
-                                         MonoTime now, MonoTime deadline) {
+uint64_t ConsistentReads::AwaitReadIndex(LinkId reader, Token token, MonoTime now,
+                                         MonoTime deadline) {
   Await({.what = For::kReadIndex,
          .token = token,
          .deadline = deadline,
@@ -61,14 +57,12 @@ void ConsistentReads::UpdateBounds(const Waiter& waiter) {
   earliest_deadline_ = std::min(earliest_deadline_, waiter.deadline);
   if (waiter.what == For::kReadIndex && waiter.index)
     least_last_ = std::min(least_last_, *waiter.index);
-  if (waiter.what == For::kCommit)
-    least_commit_ = std::min(least_commit_, *waiter.index);
+  if (waiter.what == For::kCommit) least_commit_ = std::min(least_commit_, *waiter.index);
   if (waiter.what == For::kRecord) ++records_;
 }
 
 void ConsistentReads::Cancel(Token token) {
-  std::erase_if(waiters_,
-                [token](const Waiter& w) { return w.token == token; });
+  std::erase_if(waiters_, [token](const Waiter& w) { return w.token == token; });
 }
 
 std::vector<ConsistentReads::Waiter> ConsistentReads::Take(
@@ -88,8 +82,7 @@ std::vector<ConsistentReads::Waiter> ConsistentReads::Take(
   return taken;
 }
 
-void ConsistentReads::SetSource(const Source& source, MonoTime now,
-                                Actions& actions) {
+void ConsistentReads::SetSource(const Source& source, MonoTime now, Actions& actions) {
   if (std::exchange(source_, source) == source) return;
   Answer(ReadOutcome::kChanged, now, actions,
          [](const Waiter& waiter) { return waiter.what == For::kCommit; });
@@ -108,26 +101,22 @@ void ConsistentReads::OnReadIndex(uint64_t read, uint64_t index) {
   if (read == answered_) return;  // each message repeats the last answer
   answered_ = read;
   for (Waiter& waiter : waiters_) {
-    if (waiter.what != For::kReadIndex || waiter.read > read || waiter.index)
-      continue;
+    if (waiter.what != For::kReadIndex || waiter.read > read || waiter.index) continue;
     waiter.index = index;
     UpdateBounds(waiter);
   }
 }
 
-void ConsistentReads::Advance(uint64_t last, uint64_t commit, bool isolated,
-                              MonoTime now, Actions& actions) {
-  const bool may_end = now >= earliest_deadline_ || last >= least_last_ ||
-                       commit >= least_commit_;
+void ConsistentReads::Advance(uint64_t last, uint64_t commit, bool isolated, MonoTime now,
+                              Actions& actions) {
+  const bool may_end = now >= earliest_deadline_ || last >= least_last_ || commit >= least_commit_;
   if (!isolated && !may_end) return;
   Answer(ReadOutcome::kConfirmed, now, actions, [&](const Waiter& waiter) {
     if (waiter.what == For::kCommit) return *waiter.index <= commit;
-    return waiter.what == For::kReadIndex && waiter.index &&
-           *waiter.index <= last;
+    return waiter.what == For::kReadIndex && waiter.index && *waiter.index <= last;
   });
-  Answer(ReadOutcome::kIsolated, now, actions, [&](const Waiter& waiter) {
-    return isolated && waiter.what != For::kRecord;
-  });
+  Answer(ReadOutcome::kIsolated, now, actions,
+         [&](const Waiter& waiter) { return isolated && waiter.what != For::kRecord; });
   if (!source_.epoch) {
     Answer(ReadOutcome::kNoMaster, now, actions, [&](const Waiter& waiter) {
       return waiter.deadline <= now && waiter.what == For::kReadIndex;
@@ -137,13 +126,11 @@ void ConsistentReads::Advance(uint64_t last, uint64_t commit, bool isolated,
          [&](const Waiter& waiter) { return waiter.deadline <= now; });
 }
 
-void ConsistentReads::Answer(ReadOutcome outcome, MonoTime now,
-                             Actions& actions,
+void ConsistentReads::Answer(ReadOutcome outcome, MonoTime now, Actions& actions,
                              absl::FunctionRef<bool(const Waiter&)> which) {
   for (const Waiter& waiter : Take(which)) {
     if (waiter.reader == kOwnReads) {
-      actions.push_back(
-          AnswerRead{waiter.token, outcome, source_.epoch, waiter.asked});
+      actions.push_back(AnswerRead{waiter.token, outcome, source_.epoch, waiter.asked});
     } else if (outcome == ReadOutcome::kConfirmed) {
       relay_.OnReadIndex(waiter.reader, *waiter.index, actions);
       AddChained(waiter.reader, now);
@@ -151,20 +138,17 @@ void ConsistentReads::Answer(ReadOutcome outcome, MonoTime now,
   }
 }
 
-void ConsistentReads::FailLostRecords(const History& history,
-                                      Actions& actions) {
+void ConsistentReads::FailLostRecords(const History& history, Actions& actions) {
   const auto is_lost = [&](const Waiter& waiter) {
     // The record in its place may be of an older epoch, too.
-    return waiter.what == For::kRecord &&
-           history.EpochAt(*waiter.index) != waiter.epoch &&
+    return waiter.what == For::kRecord && history.EpochAt(*waiter.index) != waiter.epoch &&
            history.last_epoch() > waiter.epoch;
   };
   for (const Waiter& waiter : Take(is_lost))
     actions.push_back(AnswerRead{waiter.token, ReadOutcome::kLost});
 }
 
-void ConsistentReads::ConfirmRecords(const History& history, uint64_t last,
-                                     Actions& actions) {
+void ConsistentReads::ConfirmRecords(const History& history, uint64_t last, Actions& actions) {
   const auto is_present = [&](const Waiter& waiter) {
     return waiter.what == For::kRecord && *waiter.index <= last &&
            history.EpochAt(*waiter.index) == waiter.epoch;

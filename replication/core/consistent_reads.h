@@ -56,8 +56,7 @@ class ConsistentReads {
   void OnReadIndex(uint64_t read, uint64_t index);
   // Answers the linearizable reads that may proceed, and all reads that are
   // late. `isolated`: this node is a master without a quorum.
-  void Advance(uint64_t last, uint64_t commit, bool isolated, MonoTime now,
-               Actions& actions);
+  void Advance(uint64_t last, uint64_t commit, bool isolated, MonoTime now, Actions& actions);
 
   bool awaits_records() const { return records_ > 0; }
   // Answers the reads by receipt whose record the group does not have.
@@ -84,8 +83,7 @@ class ConsistentReads {
   };
 
   // Returns the number of the read; numbers rise.
-  uint64_t AwaitReadIndex(LinkId reader, Token token, MonoTime now,
-                          MonoTime deadline);
+  uint64_t AwaitReadIndex(LinkId reader, Token token, MonoTime now, MonoTime deadline);
   void Await(const Waiter& waiter);
   void UpdateBounds(const Waiter& waiter);
   // Removes and returns the reads for which `which` is true, in order.

@@ -41,16 +41,12 @@ void Drain::Advance(MonoTime now, Actions& actions) {
   }
   state_ = DrainState::kDrained;
   actions.push_back(Report{
-      .step = true,
-      .line =
-          absl::StrCat("writes are paused for a handover, at index ", last)});
+      .step = true, .line = absl::StrCat("writes are paused for a handover, at index ", last)});
 }
 
 bool Drain::IsEverywhere(uint64_t index) const {
   // A member without a disk has never synced anything.
-  const auto synced = [index](uint64_t durable) {
-    return durable == 0 || durable >= index;
-  };
+  const auto synced = [index](uint64_t durable) { return durable == 0 || durable >= index; };
   return synced(master_.local_durable()) &&
          absl::c_all_of(master_.replicas(), [&](const auto& each) {
            const auto& [id, replica] = each;

@@ -10,15 +10,13 @@ namespace {
 
 // A lineage without a record has no data, and may be given up for another.
 bool HoldsOtherData(const Hello& hello, const MemberState& mine) {
-  return hello.lineage && hello.position.index > 0 &&
-         hello.lineage != mine.lineage;
+  return hello.lineage && hello.position.index > 0 && hello.lineage != mine.lineage;
 }
 
 // Why this replica may not follow, or empty.
 std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   const MemberState& mine = facts.state;
-  if (std::string why = ProtocolRefusal(hello.protocol); !why.empty())
-    return why;
+  if (std::string why = ProtocolRefusal(hello.protocol); !why.empty()) return why;
   if (hello.group != mine.group) {
     return absl::StrCat("group '", hello.group, "' is not '", mine.group, "'");
   }
@@ -27,12 +25,10 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   }
   const bool serves = facts.is_master || (facts.relays && hello.chained);
   if (!serves || hello.epoch != facts.epoch) {
-    return absl::StrCat("'", mine.name, "' is not master of epoch ",
-                        hello.epoch.number,
+    return absl::StrCat("'", mine.name, "' is not master of epoch ", hello.epoch.number,
                         hello.chained ? ", and has no stream from it" : "");
   }
-  if (std::string why = TooOld(hello.name, hello.protocol,
-                               mine.configurations.newest().protocol);
+  if (std::string why = TooOld(hello.name, hello.protocol, mine.configurations.newest().protocol);
       !why.empty())
     return why;
   // It may have been a member that acknowledged more than this node has.
@@ -42,27 +38,23 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   if (const Member* recorded = mine.configurations.newest().Find(hello.id);
       facts.is_master && recorded != nullptr && !hello.address.empty() &&
       hello.address != recorded->address && !facts.may_move) {
-    return absl::StrCat("the group knows '", hello.name, "' at ",
-                        recorded->address, ", not at ", hello.address,
-                        ": open it there, or call MoveMember");
+    return absl::StrCat("the group knows '", hello.name, "' at ", recorded->address, ", not at ",
+                        hello.address, ": open it there, or call MoveMember");
   }
   const auto is_sender = [&](const Member& node) {
-    return node.id == hello.id ||
-           (node.name == hello.name && node.address == hello.address);
+    return node.id == hello.id || (node.name == hello.name && node.address == hello.address);
   };
   if (facts.refuses_newcomers &&
-      std::ranges::none_of(mine.configurations.newest().everybody(),
-                           is_sender)) {
+      std::ranges::none_of(mine.configurations.newest().everybody(), is_sender)) {
     return absl::StrCat("'", mine.name,
-                        "' takes no new nodes until the other member is back. "
-                        "If that is gone for good, call Recover");
+                        "' takes no new nodes until the other member is back. If that is gone for "
+                        "good, call Recover");
   }
   if (HoldsOtherData(hello, mine)) {
     return absl::StrCat("'", hello.name, "' holds data of another lineage (",
-                        ToString(hello.lineage), ", here ",
-                        ToString(mine.lineage),
-                        "), which are never dropped for others: to have it "
-                        "join this group, give it an empty data_dir");
+                        ToString(hello.lineage), ", here ", ToString(mine.lineage),
+                        "), which are never dropped for others: to have it join this group, give "
+                        "it an empty data_dir");
   }
   return {};
 }
@@ -73,61 +65,52 @@ bool IsOfThisGroup(const Hello& hello, const MemberState& mine) {
   return hello.group == mine.group && !HoldsOtherData(hello, mine);
 }
 
-std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
-                                               const HandshakeFacts& facts) {
+std::variant<Welcome, Refused> DecideHandshake(const Hello& hello, const HandshakeFacts& facts) {
   const MemberState& mine = facts.state;
   if (std::string why = RefusalOf(hello, facts); !why.empty()) {
-    return Refused{
-        .promise = IsOfThisGroup(hello, mine) ? mine.promise : Epoch{},
-        .why = std::move(why)};
+    return Refused{.promise = IsOfThisGroup(hello, mine) ? mine.promise : Epoch{},
+                   .why = std::move(why)};
   }
   // A member that crashed may return with less, but then it is not formed.
   if (hello.formed && hello.position.index < facts.acknowledged) {
-    return Refused{
-        .promise = mine.promise,
-        .why = absl::StrCat("'", hello.name, "' ends at ", hello.position.index,
-                            " and had acknowledged ", facts.acknowledged,
-                            ": an old copy of its data_dir was put back"),
-        .old_copy = true};
+    return Refused{.promise = mine.promise,
+                   .why = absl::StrCat("'", hello.name, "' ends at ", hello.position.index,
+                                       " and had acknowledged ", facts.acknowledged,
+                                       ": an old copy of its data_dir was put back"),
+                   .old_copy = true};
   }
-  const uint64_t common = CommonIndex(hello.history, hello.position.index,
-                                      mine.history, facts.last_index);
+  const uint64_t common =
+      CommonIndex(hello.history, hello.position.index, mine.history, facts.last_index);
   // This node has other records in their place, and the replica reaches no master to rewind from.
   const bool must_resync = hello.no_rewind && common < facts.last_index;
   if (!facts.is_master && common < hello.position.index && !must_resync) {
     return Refused{.promise = mine.promise,
-                   .why = absl::StrCat("'", mine.name,
-                                       "' has the log only up to ", common)};
+                   .why = absl::StrCat("'", mine.name, "' has the log only up to ", common)};
   }
   const bool held = facts.log_holds_from <= common + 1 && !hello.damaged;
-  const bool replays_much =
-      hello.position.index == 0 && facts.last_index > kReplayedMax;
-  const bool continues =
-      held && common == hello.position.index && !replays_much;
+  const bool replays_much = hello.position.index == 0 && facts.last_index > kReplayedMax;
+  const bool continues = held && common == hello.position.index && !replays_much;
   // Only with the same master in the same epoch: a snapshot resumes only over the
   // same data set.
-  const bool resumed =
-      facts.is_master && !continues && hello.staged.has_value() &&
-      hello.staged->epoch == facts.epoch &&
-      hello.staged->last <= facts.last_index && facts.log_follows_staged;
+  const bool resumed = facts.is_master && !continues && hello.staged.has_value() &&
+                       hello.staged->epoch == facts.epoch &&
+                       hello.staged->last <= facts.last_index && facts.log_follows_staged;
   // With nothing in common, a rewind has nothing to keep.
-  const bool rewind =
-      held && !continues && !resumed && common > 0 && !hello.no_rewind;
+  const bool rewind = held && !continues && !resumed && common > 0 && !hello.no_rewind;
   const bool full = !continues && !rewind;
-  return Welcome{
-      .epoch = facts.epoch,
-      .lineage = mine.lineage,
-      .history = mine.history,
-      .configurations = mine.configurations,
-      .full = full,
-      .resumed = resumed,
-      .rewind = rewind,
-      .from = resumed ? hello.staged->last : common,
-      .target = facts.last_index,
-      .nonce = hello.nonce,
-      // A replica of version 0.4 without a disk may refuse a full sync for lack of
-      // memory, but only if this is true. If it is false, that replica sends no digests.
-      .takes_digests = !(full && hello.opened.memory_only)};
+  return Welcome{.epoch = facts.epoch,
+                 .lineage = mine.lineage,
+                 .history = mine.history,
+                 .configurations = mine.configurations,
+                 .full = full,
+                 .resumed = resumed,
+                 .rewind = rewind,
+                 .from = resumed ? hello.staged->last : common,
+                 .target = facts.last_index,
+                 .nonce = hello.nonce,
+                 // A replica of version 0.4 without a disk may refuse a full sync for lack of
+                 // memory, but only if this is true. If it is false, that replica sends no digests.
+                 .takes_digests = !(full && hello.opened.memory_only)};
 }
 
 }  // namespace vigil::replication

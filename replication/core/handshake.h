@@ -61,8 +61,7 @@ struct HandshakeFacts {
 // forgotten node of an older group with the same name could depose the master.
 bool IsOfThisGroup(const Hello& hello, const MemberState& mine);
 
-std::variant<Welcome, Refused> DecideHandshake(const Hello& hello,
-                                               const HandshakeFacts& facts);
+std::variant<Welcome, Refused> DecideHandshake(const Hello& hello, const HandshakeFacts& facts);
 
 }  // namespace vigil::replication
 

@@ -6,9 +6,8 @@
 
 namespace vigil::replication {
 
-MasterCore::MasterCore(const Configuration& configuration, NodeId self,
-                       const Epoch& epoch, uint64_t first_index, MonoTime now,
-                       uint64_t bytes)
+MasterCore::MasterCore(const Configuration& configuration, NodeId self, const Epoch& epoch,
+                       uint64_t first_index, MonoTime now, uint64_t bytes)
     : self_(self),
       configuration_(configuration),
       first_index_(first_index),
@@ -21,13 +20,11 @@ MasterCore::MasterCore(const Configuration& configuration, NodeId self,
   SetConfiguration(configuration, now);
 }
 
-bool MasterCore::SetConfiguration(const Configuration& configuration,
-                                  MonoTime now) {
+bool MasterCore::SetConfiguration(const Configuration& configuration, MonoTime now) {
   configuration_ = configuration;
   reads_.SetConfiguration(configuration);
-  std::erase_if(replicas_, [this](const auto& each) {
-    return !each.second.linked && !Votes(each.first);
-  });
+  std::erase_if(replicas_,
+                [this](const auto& each) { return !each.second.linked && !Votes(each.first); });
   point_.replicas = 0;
   for (const Member& member : configuration_.voters()) {
     if (member.id == self_) continue;
@@ -37,8 +34,7 @@ bool MasterCore::SetConfiguration(const Configuration& configuration,
   }
   // While one of seven members is replaced, there is one replica more than
   // held_by has places.
-  point_.replicas =
-      std::min(point_.replicas, static_cast<int>(point_.held_by.size()));
+  point_.replicas = std::min(point_.replicas, static_cast<int>(point_.held_by.size()));
   return Recompute();
 }
 
@@ -63,13 +59,11 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   if (it == replicas_.end() || ack.epoch != epoch()) return false;
   ReplicaProgress& replica = it->second;
   replica.heard = now;
-  if (!replica.formed)
-    replica.caught_up_at = std::max(point_.index, first_index_);
+  if (!replica.formed) replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
   // In a full sync, the first Records message comes after the first entries.
-  const bool receives = ack.formed
-                            ? ack.held > replica.held || ack.held >= local_held_
-                            : ack.seen > 0;
+  const bool receives =
+      ack.formed ? ack.held > replica.held || ack.held >= local_held_ : ack.seen > 0;
   if (receives) replica.fruitless_streams = 0;
   if (!ack.formed) return false;
   reads_.OnEcho(from, ack.round);
@@ -91,8 +85,7 @@ void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
   replica.heard = now;
 }
 
-void MasterCore::CountStream(NodeId id, bool formed, absl::Duration patience,
-                             MonoTime now) {
+void MasterCore::CountStream(NodeId id, bool formed, absl::Duration patience, MonoTime now) {
   ReplicaProgress& replica = replicas_.at(id);
   const absl::Duration lasted = now - std::exchange(replica.linked_at, now);
   // A replica that is not formed could not help to elect another master.
@@ -128,8 +121,7 @@ bool MasterCore::StreamsToQuorum() const {
   });
 }
 
-bool MasterCore::StreamsFailToMajority(MonoTime now,
-                                       absl::Duration timeout) const {
+bool MasterCore::StreamsFailToMajority(MonoTime now, absl::Duration timeout) const {
   return configuration_.IsCommitQuorum([&](const Member& member) {
     if (member.id == self_) return false;
     const ReplicaProgress& replica = replicas_.at(member.id);
@@ -143,18 +135,15 @@ uint64_t MasterCore::HeldBy(NodeId id) const {
 }
 
 int MasterCore::Holders(uint64_t index) const {
-  return static_cast<int>(
-      std::ranges::count_if(replicas_, [&](const auto& each) {
-        return each.second.held >= index && Votes(each.first);
-      }));
+  return static_cast<int>(std::ranges::count_if(
+      replicas_, [&](const auto& each) { return each.second.held >= index && Votes(each.first); }));
 }
 
 std::vector<NodeId> MasterCore::QuickReplicas() const {
   if (configuration_.joint()) return {};
   std::vector<std::pair<uint64_t, NodeId>> replicas;
   for (const auto& [id, replica] : replicas_) {
-    if (replica.linked && replica.formed && Votes(id))
-      replicas.emplace_back(replica.first_at, id);
+    if (replica.linked && replica.formed && Votes(id)) replicas.emplace_back(replica.first_at, id);
   }
   const auto needed = static_cast<size_t>(configuration_.commit_quorum() - 1);
   if (replicas.size() < needed) return {};
@@ -165,16 +154,14 @@ std::vector<NodeId> MasterCore::QuickReplicas() const {
 }
 
 int MasterCore::GoodReplicas(MonoTime now, absl::Duration max_lag) const {
-  return static_cast<int>(
-      std::ranges::count_if(replicas_, [&](const auto& each) {
-        const ReplicaProgress& replica = each.second;
-        return replica.formed && now - replica.heard <= max_lag &&
-               (Votes(each.first) || all_may_be_good_);
-      }));
+  return static_cast<int>(std::ranges::count_if(replicas_, [&](const auto& each) {
+    const ReplicaProgress& replica = each.second;
+    return replica.formed && now - replica.heard <= max_lag &&
+           (Votes(each.first) || all_may_be_good_);
+  }));
 }
 
-bool MasterCore::LacksReplicas(int needed, absl::Duration max_lag,
-                               MonoTime now) {
+bool MasterCore::LacksReplicas(int needed, absl::Duration max_lag, MonoTime now) {
   if (GoodReplicas(now, max_lag) >= needed) {
     had_enough_ = true;
     return false;
@@ -182,9 +169,7 @@ bool MasterCore::LacksReplicas(int needed, absl::Duration max_lag,
   return had_enough_ || now - begun_ > max_lag;
 }
 
-uint64_t MasterCore::OfThisEpoch(uint64_t index) const {
-  return index < first_index_ ? 0 : index;
-}
+uint64_t MasterCore::OfThisEpoch(uint64_t index) const { return index < first_index_ ? 0 : index; }
 
 bool MasterCore::Recompute() {
   std::vector<uint64_t> held;
@@ -193,17 +178,14 @@ bool MasterCore::Recompute() {
   }
   std::sort(held.begin(), held.end(), std::greater<>());
   point_.held_by = {};
-  std::copy_n(held.begin(), std::min(held.size(), point_.held_by.size()),
-              point_.held_by.begin());
+  std::copy_n(held.begin(), std::min(held.size(), point_.held_by.size()), point_.held_by.begin());
   const uint64_t durable = configuration_.Agreed([&](const Member& member) {
-    return member.id == self_ ? local_durable_
-                              : replicas_.at(member.id).durable;
+    return member.id == self_ ? local_durable_ : replicas_.at(member.id).durable;
   });
   point_.durable = std::max(point_.durable, OfThisEpoch(durable));
-  const uint64_t commit =
-      OfThisEpoch(configuration_.Agreed([&](const Member& member) {
-        return member.id == self_ ? local_held_ : replicas_.at(member.id).held;
-      }));
+  const uint64_t commit = OfThisEpoch(configuration_.Agreed([&](const Member& member) {
+    return member.id == self_ ? local_held_ : replicas_.at(member.id).held;
+  }));
   if (commit <= point_.index) return false;
   point_.index = commit;
   unreplicated_.OnCommitted(commit);

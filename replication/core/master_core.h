@@ -56,9 +56,8 @@ class MasterCore {
   // `first_index` is the index of the epoch record; `bytes` is what writers had
   // appended before it. Every member counts as heard at `now`, so that a new
   // master is not isolated before anyone could reach it.
-  MasterCore(const Configuration& configuration, NodeId self,
-             const Epoch& epoch, uint64_t first_index, MonoTime now,
-             uint64_t bytes = 0);
+  MasterCore(const Configuration& configuration, NodeId self, const Epoch& epoch,
+             uint64_t first_index, MonoTime now, uint64_t bytes = 0);
 
   // `configuration` is in the log now. Returns whether the commit index moved.
   bool SetConfiguration(const Configuration& configuration, MonoTime now);
@@ -76,8 +75,7 @@ class MasterCore {
   // Counts the stream that OnLinked() has just added, of a replica that is formed or not. The
   // stream before it counts as failed only if it lasted for `patience`. A replica that gives up
   // sooner has a fault of its own, such as a full disk.
-  void CountStream(NodeId id, bool formed, absl::Duration patience,
-                   MonoTime now);
+  void CountStream(NodeId id, bool formed, absl::Duration patience, MonoTime now);
   // `silent`: the link was closed because nothing was heard for long. The
   // replica may still be up, and remains a good replica until its lag is too
   // long.
@@ -123,9 +121,7 @@ class MasterCore {
   const CommitPoint& commit_point() const { return point_; }
   const UnreplicatedFrom& unreplicated() const { return unreplicated_.from(); }
   // The other members, and all other replicas.
-  const std::map<NodeId, ReplicaProgress>& replicas() const {
-    return replicas_;
-  }
+  const std::map<NodeId, ReplicaProgress>& replicas() const { return replicas_; }
 
  private:
   bool Recompute();

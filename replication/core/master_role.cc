@@ -9,31 +9,27 @@
 
 namespace vigil::replication {
 
-MasterRole::MasterRole(const Options& options, MemberState& state,
-                       const PromoteRequest& promotion,
+MasterRole::MasterRole(const Options& options, MemberState& state, const PromoteRequest& promotion,
                        const LogProgressed& log, MonoTime now)
     : options_(options),
-      core_(state.configurations.newest(), state.id, state.history.last_epoch(),
-            log.last + 1, now, log.bytes),
+      core_(state.configurations.newest(), state.id, state.history.last_epoch(), log.last + 1, now,
+            log.bytes),
       membership_(options, state, core_, links_),
       check_(options, state, core_, now),
       interim_(promotion.interim),
       preferred_(promotion.preferred),
       witnessed_(promotion.witnessed) {
-  if (options.autopilot && options.await_witness)
-    core_.CountReadReplicasAsGood();
+  if (options.autopilot && options.await_witness) core_.CountReadReplicasAsGood();
 }
 
 void MasterRole::StepDown(std::string_view why, Actions& actions) {
   actions.push_back(CloseGate{});
-  for (const auto& [link, replica] : links_)
-    actions.push_back(CloseLink{link, "no longer master"});
-  actions.push_back(Report{
-      .warning = true,
-      .about_role = true,
-      .step = drain_.state() == DrainState::kDrained,
-      .line = absl::StrCat("no longer master of epoch ", core_.epoch().number,
-                           ": ", std::string(why))});
+  for (const auto& [link, replica] : links_) actions.push_back(CloseLink{link, "no longer master"});
+  actions.push_back(Report{.warning = true,
+                           .about_role = true,
+                           .step = drain_.state() == DrainState::kDrained,
+                           .line = absl::StrCat("no longer master of epoch ", core_.epoch().number,
+                                                ": ", std::string(why))});
   membership_.Abandon(actions);
   check_.Abandon(actions);
 }
@@ -60,34 +56,30 @@ void MasterRole::OnProgress(const LogProgressed& log, MonoTime now) {
 
 void MasterRole::OnTick(MonoTime now, Actions& actions) {
   // As of the next tick, which would be too late.
-  isolated_ =
-      core_.IsIsolated(now + options_.tick(), options_.isolation_timeout);
+  isolated_ = core_.IsIsolated(now + options_.tick(), options_.isolation_timeout);
   CountReplicas(now, actions);
 }
 
 void MasterRole::CountReplicas(MonoTime now, Actions& actions) {
   const absl::Duration max_lag = options_.min_replicas_max_lag;
   good_replicas_ = core_.GoodReplicas(now, max_lag);
-  const bool lacks =
-      core_.LacksReplicas(options_.min_replicas_to_write, max_lag, now);
+  const bool lacks = core_.LacksReplicas(options_.min_replicas_to_write, max_lag, now);
   if (lacks == std::exchange(lacks_replicas_, lacks)) return;
-  actions.push_back(
-      Report{.warning = lacks,
-             .line = absl::StrCat(lacks ? "writes are refused" : "writes go on",
-                                  ": ", good_replicas_, " good replicas, ",
-                                  options_.min_replicas_to_write, " needed")});
+  actions.push_back(Report{
+      .warning = lacks,
+      .line = absl::StrCat(lacks ? "writes are refused" : "writes go on", ": ", good_replicas_,
+                           " good replicas, ", options_.min_replicas_to_write, " needed")});
 }
 
 bool MasterRole::MayHaveMoved(const Hello& hello) const {
   const auto is_elsewhere = [&](const auto& link) {
     return link.second.id == hello.id && link.second.address != hello.address;
   };
-  return options_.autopilot && hello.opened.autopilot &&
-         std::ranges::none_of(links_, is_elsewhere);
+  return options_.autopilot && hello.opened.autopilot && std::ranges::none_of(links_, is_elsewhere);
 }
 
-void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome,
-                      MonoTime now, Actions& actions) {
+void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome, MonoTime now,
+                      Actions& actions) {
   for (const auto& [old, replica] : std::map(links_)) {
     if (replica.id != hello.id) continue;
     actions.push_back(CloseLink{old, "the replica came back"});
@@ -114,19 +106,17 @@ void MasterRole::Unlink(LinkId link, bool silent) {
 
 void MasterRole::CloseSilentLinks(MonoTime now, Actions& actions) {
   for (const auto& [link, replica] : std::map(links_)) {
-    if (now - core_.replicas().at(replica.id).heard <= options_.link_timeout)
-      continue;
+    if (now - core_.replicas().at(replica.id).heard <= options_.link_timeout) continue;
     actions.push_back(CloseLink{link, "the replica is silent"});
     Unlink(link, /*silent=*/true);
   }
 }
 
-void MasterRole::OnAck(LinkId link, const ReplicaAck& ack, uint64_t last,
-                       MonoTime now, Actions& actions) {
+void MasterRole::OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTime now,
+                       Actions& actions) {
   assert(links_.contains(link));
   core_.OnAck(links_.at(link).id, ack, now);
-  if (ack.epoch == core_.epoch())
-    RequestReadIndex(link, ack.read, last, actions);
+  if (ack.epoch == core_.epoch()) RequestReadIndex(link, ack.read, last, actions);
 }
 
 void MasterRole::OnDrain(const DrainRequest& request, Actions& actions) {
@@ -145,13 +135,11 @@ void MasterRole::OnDrain(const DrainRequest& request, Actions& actions) {
     case DrainRequest::Kind::kEndInterim:
       if (!std::exchange(interim_, false)) return;
       actions.push_back(
-          Report{.about_role = true,
-                 .line = "no longer an interim master: takes writes"});
+          Report{.about_role = true, .line = "no longer an interim master: takes writes"});
   }
 }
 
-void MasterRole::RequestReadIndex(LinkId reader, uint64_t read, uint64_t last,
-                                  Actions& actions) {
+void MasterRole::RequestReadIndex(LinkId reader, uint64_t read, uint64_t last, Actions& actions) {
   const uint64_t round = core_.reads().Ask(reader, read, last);
   if (round != 0) actions.push_back(AskRound{round});
 }

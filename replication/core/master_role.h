@@ -25,9 +25,8 @@ class MasterRole {
  public:
   // The epoch is the last one in the history of `state`; its record will follow
   // `log`. `options` and `state` must outlive this object.
-  MasterRole(const Options& options, MemberState& state,
-             const PromoteRequest& promotion, const LogProgressed& log,
-             MonoTime now);
+  MasterRole(const Options& options, MemberState& state, const PromoteRequest& promotion,
+             const LogProgressed& log, MonoTime now);
   MasterRole(const MasterRole&) = delete;
   MasterRole& operator=(const MasterRole&) = delete;
 
@@ -46,20 +45,16 @@ class MasterRole {
   // identity follows from elsewhere: then one of the two is a copy.
   bool MayHaveMoved(const Hello& hello) const;
   // Adds the stream of a replica, and closes an older one of the same node.
-  void Link(LinkId link, const Hello& hello, const Welcome& welcome,
-            MonoTime now, Actions& actions);
+  void Link(LinkId link, const Hello& hello, const Welcome& welcome, MonoTime now,
+            Actions& actions);
   // `silent`: as in MasterCore::OnUnlinked. An unknown link is ignored.
   void Unlink(LinkId link, bool silent = false);
   void CloseSilentLinks(MonoTime now, Actions& actions);
-  void ExcuseSilence(absl::Duration silence, MonoTime now) {
-    core_.ExcuseSilence(silence, now);
-  }
+  void ExcuseSilence(absl::Duration silence, MonoTime now) { core_.ExcuseSilence(silence, now); }
   // `last` is the end of the log. REQUIRES: `link` is in links().
-  void OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTime now,
-             Actions& actions);
+  void OnAck(LinkId link, const ReplicaAck& ack, uint64_t last, MonoTime now, Actions& actions);
   // Begins a ReadIndex round for the reads of `reader` up to the number `read`.
-  void RequestReadIndex(LinkId reader, uint64_t read, uint64_t last,
-                        Actions& actions);
+  void RequestReadIndex(LinkId reader, uint64_t read, uint64_t last, Actions& actions);
   void OnDrain(const DrainRequest& request, Actions& actions);
 
   const MasterCore& core() const { return core_; }

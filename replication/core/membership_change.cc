@@ -12,22 +12,20 @@
 
 namespace vigil::replication {
 
-void MembershipChange::Request(const ChangeAsked& event, uint64_t last,
-                               Actions& actions) {
+void MembershipChange::Request(const ChangeAsked& event, uint64_t last, Actions& actions) {
   if (!pending_) {
     pending_ = Pending{.asked = event, .asked_at = last};
     return;
   }
   actions.push_back(AnswerChange{
-      event.token, absl::UnavailableError(absl::StrCat(
-                       "another change is under way: ",
-                       ToString(pending_->asked.request), "; one at a time"))});
+      event.token,
+      absl::UnavailableError(absl::StrCat(
+          "another change is under way: ", ToString(pending_->asked.request), "; one at a time"))});
 }
 
 // Whether the epoch record and the current configuration are.
 bool MembershipChange::IsCommitted() const {
-  return master_.commit() > 0 &&
-         master_.commit() >= state_.configurations.newest_index();
+  return master_.commit() > 0 && master_.commit() >= state_.configurations.newest_index();
 }
 
 // No change is on its way through the log.
@@ -43,17 +41,12 @@ void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
   if (state_.appending) return;
   if (const Epoch recovery = std::exchange(recovery_, {});
       recovery > current().recovery && current().Is(Mode::kAvailable)) {
-    if (pending_)
-      Answer(absl::UnavailableError("a takeover has replaced the members"),
-             actions);
-    return Append(
-        TakenOver(current(), {state_.name, options_.address, state_.id},
-                  recovery),
-        last, actions);
+    if (pending_) Answer(absl::UnavailableError("a takeover has replaced the members"), actions);
+    return Append(TakenOver(current(), {state_.name, options_.address, state_.id}, recovery), last,
+                  actions);
   }
   if (IsCommitted() && current().joint()) {
-    std::string waits_for =
-        Uninformed(current(), state_.configurations.newest_index());
+    std::string waits_for = Uninformed(current(), state_.configurations.newest_index());
     if (pending_) pending_->waits_for = waits_for;
     if (waits_for.empty()) return Append(FinalOf(current()), last, actions);
   }
@@ -65,41 +58,36 @@ void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
       return FinishUpgrade(last, now, actions);
     Begin(last, actions);
   } else if (pending_->begun) {
-    Answer(absl::DeadlineExceededError(
-               "the change is in the log, and not committed yet: it will "
-               "be made unless a failover takes it back"),
+    Answer(absl::DeadlineExceededError("the change is in the log, and not committed yet: it will "
+                                       "be made unless a failover takes it back"),
            actions);
   } else {
-    Answer(absl::UnavailableError(pending_->waits_for.empty()
-                                      ? "the previous change is not done"
-                                      : pending_->waits_for),
+    Answer(absl::UnavailableError(pending_->waits_for.empty() ? "the previous change is not done"
+                                                              : pending_->waits_for),
            actions);
   }
 }
 
-absl::Status MembershipChange::CheckRequest(
-    const ChangeRequest& request) const {
+absl::Status MembershipChange::CheckRequest(const ChangeRequest& request) const {
   using Kind = ChangeRequest::Kind;
   const bool is_self = request.name == state_.name;
   // Nobody would find it any more.
   if (request.kind == Kind::kMove && is_self) {
     return absl::InvalidArgumentError(
         absl::StrCat("'", request.name,
-                     "' is the master, which cannot move: fail over to another "
-                     "member first, or, if it is alone, just open it at "
-                     "the new address; nothing was changed"));
+                     "' is the master, which cannot move: fail over to another member first, or, "
+                     "if it is alone, just open it at the new address; nothing was changed"));
   }
   const Member* const member = current().Find(request.name);
   const auto wants_its_place = [&](const auto& link) {
     return link.second.id == member->id && link.second.opened.autopilot;
   };
-  if (options_.autopilot && member != nullptr &&
-      request.kind != Kind::kAddMember && request.kind != Kind::kAddReader &&
-      (is_self || absl::c_any_of(links_, wants_its_place))) {
+  if (options_.autopilot && member != nullptr && request.kind != Kind::kAddMember &&
+      request.kind != Kind::kAddReader && (is_self || absl::c_any_of(links_, wants_its_place))) {
     return absl::InvalidArgumentError(
         absl::StrCat("'", request.name,
-                     "' is running, so the autopilot would undo this change: "
-                     "close that node first; nothing was changed"));
+                     "' is running, so the autopilot would undo this change: close that node "
+                     "first; nothing was changed"));
   }
   const auto wants_a_vote = [&](const auto& link) {
     return link.second.name == request.name && link.second.opened.autopilot;
@@ -108,20 +96,17 @@ absl::Status MembershipChange::CheckRequest(
       absl::c_any_of(links_, wants_a_vote)) {
     return absl::InvalidArgumentError(
         absl::StrCat("the autopilot would give '", request.name,
-                     "' a vote: open a read replica without that option; "
-                     "nothing was changed"));
+                     "' a vote: open a read replica without that option; nothing was changed"));
   }
   return absl::OkStatus();
 }
 
 void MembershipChange::Begin(uint64_t last, Actions& actions) {
-  if (absl::Status allowed = CheckRequest(pending_->asked.request);
-      !allowed.ok())
+  if (absl::Status allowed = CheckRequest(pending_->asked.request); !allowed.ok())
     return Answer(std::move(allowed), actions);
   std::vector<Member> replicas;
   for (const auto& [link, replica] : links_) replicas.push_back(replica);
-  absl::StatusOr<ConfigurationChange> change =
-      Decide(pending_->asked.request, current(), replicas);
+  absl::StatusOr<ConfigurationChange> change = Decide(pending_->asked.request, current(), replicas);
   // The newcomer may not follow yet.
   if (absl::IsUnavailable(change.status())) {
     pending_->waits_for = std::string(change.status().message());
@@ -134,26 +119,21 @@ void MembershipChange::Begin(uint64_t last, Actions& actions) {
   Append(std::move(change->target), last, actions);
 }
 
-void MembershipChange::FinishUpgrade(uint64_t last, MonoTime now,
-                                     Actions& actions) {
+void MembershipChange::FinishUpgrade(uint64_t last, MonoTime now, Actions& actions) {
   std::vector<std::string> reasons;
   for (const UpgradeHold& hold : UpgradeHolds(current(), Nodes(), now)) {
     if (!IsRollbackWindow(hold)) reasons.push_back(ToString(hold));
   }
   pending_->waits_for = absl::StrJoin(reasons, "; ");
   if (!reasons.empty()) return;
-  if (current().protocol >= options_.protocol)
-    return Answer(absl::OkStatus(), actions);
+  if (current().protocol >= options_.protocol) return Answer(absl::OkStatus(), actions);
   pending_->begun = true;
   Upgrade(options_.protocol, last, actions);
 }
 
-void MembershipChange::Upgrade(uint32_t protocol, uint64_t last,
-                               Actions& actions) {
+void MembershipChange::Upgrade(uint32_t protocol, uint64_t last, Actions& actions) {
   actions.push_back(
-      Report{.line = absl::StrCat("the upgrade is finished: the group now uses "
-                                  "protocol ",
-                                  protocol,
+      Report{.line = absl::StrCat("the upgrade is finished: the group now uses protocol ", protocol,
                                   ", and refuses nodes that do not know it")});
   Append(Upgraded(current(), protocol), last, actions);
 }
@@ -170,42 +150,35 @@ std::vector<Follower> MembershipChange::Nodes() const {
 // Why the change cannot begin yet; empty: it can. A newcomer must have caught
 // up (protocol.md). And the members in reach must be able to commit the change:
 // until it is committed, nothing else can be.
-std::string MembershipChange::WaitsFor(const ConfigurationChange& change,
-                                       uint64_t catch_up_to,
+std::string MembershipChange::WaitsFor(const ConfigurationChange& change, uint64_t catch_up_to,
                                        uint64_t last) const {
-  const auto holds = [&replicas = master_.replicas()](NodeId id,
-                                                      uint64_t index) {
+  const auto holds = [&replicas = master_.replicas()](NodeId id, uint64_t index) {
     const auto it = replicas.find(id);
     return it != replicas.end() && it->second.linked && it->second.formed &&
            it->second.held >= index;
   };
   if (change.newcomer && !holds(change.newcomer, catch_up_to)) {
-    return absl::StrCat(
-        "the newcomer has not caught up: it holds the log up to ",
-        master_.HeldBy(change.newcomer), " of ", last);
+    return absl::StrCat("the newcomer has not caught up: it holds the log up to ",
+                        master_.HeldBy(change.newcomer), " of ", last);
   }
-  const bool in_reach = change.target.IsCommitQuorum([&](const Member& member) {
-    return member.id == state_.id || holds(member.id, 0);
-  });
+  const bool in_reach = change.target.IsCommitQuorum(
+      [&](const Member& member) { return member.id == state_.id || holds(member.id, 0); });
   if (!in_reach) return "too few members are in reach to commit the change";
   return Uninformed(change.target, 0);
 }
 
 // Why it is not enough that those know of `joint` who hold the log up to `index`.
-std::string MembershipChange::Uninformed(const Configuration& joint,
-                                         uint64_t index) const {
+std::string MembershipChange::Uninformed(const Configuration& joint, uint64_t index) const {
   std::vector<Follower> informed = Nodes();
   std::erase_if(informed, [&](const Follower& node) {
     return node.id != state_.id && master_.HeldBy(node.id) < index;
   });
   const Member* const absent = MustBeInformed(joint, informed);
   if (absent == nullptr) return {};
-  return absl::StrCat(
-      "'", absent->name,
-      "' would miss the change, and members that restart without a data_dir "
-      "and with their old list of members would then elect it. Start it, "
-      "remove or replace it first, "
-      "or open another member of that list with join");
+  return absl::StrCat("'", absent->name,
+                      "' would miss the change, and members that restart without a data_dir and "
+                      "with their old list of members would then elect it. Start it, remove or "
+                      "replace it first, or open another member of that list with join");
 }
 
 Policy MembershipChange::DuePolicy() const {
@@ -217,17 +190,14 @@ Policy MembershipChange::DuePolicy() const {
     for (const auto& [link, replica] : links_) {
       if (replica.id == voter.id) asked = replica.opened.policy;
     }
-    all_hold &=
-        master_.HeldBy(voter.id) >= state_.configurations.newest_index();
+    all_hold &= master_.HeldBy(voter.id) >= state_.configurations.newest_index();
   }
-  return NextPolicy(*current().policy, options_.policy, others, all_hold,
-                    options_.inherits_spared);
+  return NextPolicy(*current().policy, options_.policy, others, all_hold, options_.inherits_spared);
 }
 
 void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
   const bool is_upgraded = current().protocol >= options_.protocol;
-  holds_ = is_upgraded ? std::vector<UpgradeHold>()
-                       : UpgradeHolds(current(), Nodes(), now);
+  holds_ = is_upgraded ? std::vector<UpgradeHold>() : UpgradeHolds(current(), Nodes(), now);
   if (pending_ || !IsStable()) return;
   if (const uint32_t due = DueProtocol(current(), options_.protocol, holds_);
       due != current().protocol)
@@ -239,8 +209,7 @@ void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
   }
   for (ConfigurationChange& change : autopilot_.Propose(current(), now)) {
     const uint64_t catch_up_to =
-        change.newcomer ? master_.replicas().at(change.newcomer).caught_up_at
-                        : 0;
+        change.newcomer ? master_.replicas().at(change.newcomer).caught_up_at : 0;
     if (WaitsFor(change, catch_up_to, last).empty())
       return Append(std::move(change.target), last, actions);
   }
@@ -249,34 +218,27 @@ void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
 // The configuration is on disk before it is in the log, but without its index.
 // After a crash in between, it is either found in the log after `last`, or was
 // never appended.
-void MembershipChange::Append(Configuration configuration, uint64_t last,
-                              Actions& actions) {
+void MembershipChange::Append(Configuration configuration, uint64_t last, Actions& actions) {
   std::string record = EncodeConfiguration(configuration);
   if (configuration.version != current().version) {
     actions.push_back(Report{
-        .line = absl::StrCat(
-            configuration.joint() ? "changing the members to " : "members: ",
-            ToString(configuration), " (version ", configuration.version,
-            ")")});
+        .line = absl::StrCat(configuration.joint() ? "changing the members to " : "members: ",
+                             ToString(configuration), " (version ", configuration.version, ")")});
   }
   state_.appending = {last, std::move(configuration)};
   actions.push_back(Persist{state_});
   actions.push_back(AppendConfiguration{std::move(record)});
 }
 
-void MembershipChange::OnAppended(uint64_t index, MonoTime now,
-                                  Actions& actions) {
+void MembershipChange::OnAppended(uint64_t index, MonoTime now, Actions& actions) {
   if (!state_.appending) return;
-  const Configuration configuration =
-      std::exchange(state_.appending, {})->configuration;
+  const Configuration configuration = std::exchange(state_.appending, {})->configuration;
   if (index != 0) {
     // A power cut must not take back a takeover that anybody has learned of.
-    if (configuration.recovery != current().recovery)
-      actions.push_back(SyncLog{});
+    if (configuration.recovery != current().recovery) actions.push_back(SyncLog{});
     if (!current().Is(configuration.policy->mode)) mode_index_ = index;
     state_.configurations.Append(index, configuration);
-    state_.configurations.Compact(
-        options_.memory_only ? index : master_.local_durable());
+    state_.configurations.Compact(options_.memory_only ? index : master_.local_durable());
     master_.SetConfiguration(configuration, now);
   }
   actions.push_back(Persist{state_});
@@ -285,12 +247,10 @@ void MembershipChange::OnAppended(uint64_t index, MonoTime now,
 void MembershipChange::Abandon(Actions& actions) {
   state_.appending.reset();
   if (!pending_) return;
-  Answer(pending_->begun ? absl::DeadlineExceededError(
-                               "this node lost its role in the middle of the "
-                               "change: whether it is made is decided by the "
-                               "next master")
-                         : absl::FailedPreconditionError(
-                               "this node is no longer the master"),
+  Answer(pending_->begun
+             ? absl::DeadlineExceededError("this node lost its role in the middle of the change: "
+                                           "whether it is made is decided by the next master")
+             : absl::FailedPreconditionError("this node is no longer the master"),
          actions);
 }
 

@@ -32,8 +32,8 @@ namespace vigil::replication {
 class MembershipChange {
  public:
   // `links` has the replica on each stream. All must outlive this object.
-  MembershipChange(const Options& options, MemberState& state,
-                   MasterCore& master, const std::map<LinkId, Follower>& links)
+  MembershipChange(const Options& options, MemberState& state, MasterCore& master,
+                   const std::map<LinkId, Follower>& links)
       : options_(options), state_(state), master_(master), links_(links) {}
 
   void Request(const ChangeAsked& event, uint64_t last, Actions& actions);
@@ -46,8 +46,7 @@ class MembershipChange {
   // The next Advance makes the master the only member, whatever change is under way.
   void TakeOver(const Epoch& recovery) { recovery_ = recovery; }
   bool takes_over() const {
-    return !state_.appending && recovery_ > current().recovery &&
-           current().Is(Mode::kAvailable);
+    return !state_.appending && recovery_ > current().recovery && current().Is(Mode::kAvailable);
   }
   Autopilot& autopilot() { return autopilot_; }
   // The record of a new mode is not committed yet.
@@ -71,9 +70,7 @@ class MembershipChange {
     std::string waits_for;  // why it has not begun
   };
 
-  const Configuration& current() const {
-    return state_.configurations.newest();
-  }
+  const Configuration& current() const { return state_.configurations.newest(); }
   bool IsCommitted() const;
   bool IsStable() const;
   Policy DuePolicy() const;

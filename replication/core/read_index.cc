@@ -13,8 +13,7 @@ uint64_t ReadIndex::Ask(LinkId reader, uint64_t read, uint64_t last) {
     return pending.answer.reader == reader;
   };
   if (std::count_if(pending_.begin(), pending_.end(), of_reader) > 1) {
-    const auto newest =
-        std::find_if(pending_.rbegin(), pending_.rend(), of_reader);
+    const auto newest = std::find_if(pending_.rbegin(), pending_.rend(), of_reader);
     pending_.erase(std::prev(newest.base()));
   }
   pending_.push_back({{reader, read, last}, round_});
@@ -30,9 +29,8 @@ void ReadIndex::OnEcho(NodeId from, uint64_t round) {
 
 void ReadIndex::Forget(LinkId reader) {
   asked_.erase(reader);
-  std::erase_if(pending_, [reader](const Pending& pending) {
-    return pending.answer.reader == reader;
-  });
+  std::erase_if(pending_,
+                [reader](const Pending& pending) { return pending.answer.reader == reader; });
 }
 
 uint64_t ReadIndex::Confirmed() const {

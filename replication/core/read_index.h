@@ -42,9 +42,7 @@ class ReadIndex {
       : self_(self), configuration_(configuration) {}
 
   // Rounds that are under way need a quorum of `configuration`, too.
-  void SetConfiguration(const Configuration& configuration) {
-    configuration_ = configuration;
-  }
+  void SetConfiguration(const Configuration& configuration) { configuration_ = configuration; }
 
   // Reads of `reader` up to the number `read` have arrived, and the log ends at
   // `last`. Returns the round that begins now, or 0 if they have been asked for

@@ -18,14 +18,11 @@ void Relay::Close(LinkId link, std::string_view why, Actions& actions) {
   replicas_.erase(link);
 }
 
-void Relay::Link(LinkId link, const Member& member, MonoTime now,
-                 Actions& actions) {
+void Relay::Link(LinkId link, const Member& member, MonoTime now, Actions& actions) {
   for (const auto& [old, replica] : std::map(replicas_)) {
-    if (replica.member.id == member.id)
-      Close(old, "the replica came back", actions);
+    if (replica.member.id == member.id) Close(old, "the replica came back", actions);
   }
-  replicas_[link] = {.member = member,
-                     .progress = {.linked = true, .heard = now}};
+  replicas_[link] = {.member = member, .progress = {.linked = true, .heard = now}};
 }
 
 void Relay::OnAck(LinkId link, const ReplicaAck& ack, MonoTime now) {
@@ -42,8 +39,7 @@ void Relay::OnAck(LinkId link, const ReplicaAck& ack, MonoTime now) {
 
 void Relay::OnTick(MonoTime now, absl::Duration timeout, Actions& actions) {
   for (const auto& [link, replica] : std::map(replicas_)) {
-    if (now - replica.progress.heard > timeout)
-      Close(link, "the replica is silent", actions);
+    if (now - replica.progress.heard > timeout) Close(link, "the replica is silent", actions);
   }
 }
 

@@ -18,10 +18,8 @@ constexpr absl::Duration kAnswerAfter = absl::Milliseconds(50);
 
 // Before the first change of members, other members in the options are a
 // mistake. Returns its description, or nothing.
-std::string MembersMismatch(const Configuration& mine,
-                            const Configuration& theirs) {
-  if (mine.version != 0 || mine.size() == 0 || theirs.version != 1 ||
-      SameMembers(mine, theirs)) {
+std::string MembersMismatch(const Configuration& mine, const Configuration& theirs) {
+  if (mine.version != 0 || mine.size() == 0 || theirs.version != 1 || SameMembers(mine, theirs)) {
     return {};
   }
   return absl::StrCat("the group's members are ", ToString(theirs),
@@ -30,8 +28,7 @@ std::string MembersMismatch(const Configuration& mine,
 
 }  // namespace
 
-ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce,
-                         MemberState& state)
+ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce, MemberState& state)
     : options_(options),
       nonce_(nonce),
       state_(state),
@@ -41,14 +38,13 @@ ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce,
 // Another replica may itself be behind, so its Welcome does not tell how far the master is.
 bool ReplicaCore::HasCaughtUp(uint64_t last) const {
   if (!linked() || stream_.switched) return false;
-  return last >= (chained() ? stream_.first_end.value_or(UINT64_MAX)
-                            : stream_.formed_at);
+  return last >= (chained() ? stream_.first_end.value_or(UINT64_MAX) : stream_.formed_at);
 }
 
 // --- The connection
 
-void ReplicaCore::Follow(const ReplicaOfRequest& master, uint64_t last,
-                         MonoTime now, Actions& actions, bool handed_over) {
+void ReplicaCore::Follow(const ReplicaOfRequest& master, uint64_t last, MonoTime now,
+                         Actions& actions, bool handed_over) {
   if (master == upstream_.master()) {
     // The same master again: keeps rewind_failed_ and the staged data.
     if (phase_ == Phase::kIdle) Connect(last, now, actions);
@@ -58,12 +54,11 @@ void ReplicaCore::Follow(const ReplicaOfRequest& master, uint64_t last,
   upstream_.SetMaster(master);
   rewind_failed_ = false;
   refusal_.clear();
-  actions.push_back(
-      Report{.about_role = true,
-             .step = handed_over,
-             .line = absl::StrCat("replica of '", master.master_name, "' at ",
-                                  master.master_address, ", master of epoch ",
-                                  master.epoch.number)});
+  actions.push_back(Report{
+      .about_role = true,
+      .step = handed_over,
+      .line = absl::StrCat("replica of '", master.master_name, "' at ", master.master_address,
+                           ", master of epoch ", master.epoch.number)});
   Connect(last, now, actions);
 }
 
@@ -79,8 +74,8 @@ void ReplicaCore::Stop(std::string_view why, Actions& actions) {
 bool ReplicaCore::MayChain(uint64_t last, MonoTime now) const {
   if (!master().relay.empty()) return true;
   const Configuration& group = state_.configurations.At(last);
-  return upstream_.MayChain(now) && state_.formed && !needs_repair() &&
-         group.IsReader(state_.id) && group.protocol == options_.protocol;
+  return upstream_.MayChain(now) && state_.formed && !needs_repair() && group.IsReader(state_.id) &&
+         group.protocol == options_.protocol;
 }
 
 void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
@@ -103,8 +98,7 @@ void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
               .damaged = needs_repair(),
               .unverified = state_.unverified};
   if (now < options_.rollback_until)
-    hello.rollback_ms =
-        absl::ToInt64Milliseconds(options_.rollback_until - now);
+    hello.rollback_ms = absl::ToInt64Milliseconds(options_.rollback_until - now);
   stream_.asked_for_repair = hello.damaged;
   if (resync_) hello.staged = resync_->ResumePoint();
   phase_ = Phase::kDialled;
@@ -117,16 +111,13 @@ void ReplicaCore::CloseStream(std::string_view why, Actions& actions) {
   stream_ = {};
 }
 
-void ReplicaCore::OnLinkClosed(std::string_view why, MonoTime now,
-                               Actions& actions) {
-  actions.push_back(
-      Report{.about_role = true,
-             .line = absl::StrCat("stream from ", upstream_.Describe(),
-                                  " ended: ", std::string(why))});
+void ReplicaCore::OnLinkClosed(std::string_view why, MonoTime now, Actions& actions) {
+  actions.push_back(Report{
+      .about_role = true,
+      .line = absl::StrCat("stream from ", upstream_.Describe(), " ended: ", std::string(why))});
   // A rewind is quickly repeated, and the snapshot of another replica cannot be
   // resumed elsewhere.
-  if (resync_ && (resync_->is_rewind() || upstream_.chained()))
-    DropResync(actions);
+  if (resync_ && (resync_->is_rewind() || upstream_.chained())) DropResync(actions);
   dial_failed_ = phase_ == Phase::kDialled;
   CloseStream(why, actions);
   upstream_.BackOff(now);
@@ -137,13 +128,10 @@ void ReplicaCore::Abort(std::string_view why, MonoTime now, Actions& actions) {
   OnLinkClosed(why, now, actions);
 }
 
-void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now,
-                         Actions& actions) {
+void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now, Actions& actions) {
   if (!following()) return;
-  const bool is_reader =
-      state_.configurations.At(progress.last).IsReader(state_.id);
-  const absl::Duration heartbeat =
-      (is_reader ? kReaderHeartbeats : 1) * options_.heartbeat;
+  const bool is_reader = state_.configurations.At(progress.last).IsReader(state_.id);
+  const absl::Duration heartbeat = (is_reader ? kReaderHeartbeats : 1) * options_.heartbeat;
   // A heartbeat is overdue, and records may be stuck before it. After link_timeout, the
   // master has had its time.
   const absl::Duration silence = now - upstream_.heard();
@@ -154,9 +142,9 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now,
   if (phase_ == Phase::kIdle) {
     if (resync_ && dial_failed_ && progress.loading && !needs_repair()) {
       DropResync(actions);
-      actions.push_back(Report{.warning = true,
-                               .line = "the master was lost during the full "
-                                       "sync; this node loads its own data"});
+      actions.push_back(
+          Report{.warning = true,
+                 .line = "the master was lost during the full sync; this node loads its own data"});
     }
     if (upstream_.RedialIsDue(now)) Connect(progress.last, now, actions);
     return;
@@ -181,26 +169,22 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now,
   }
   // The new log may end where the old one did. Then no LogProgressed comes.
   const bool switched = std::exchange(stream_.switched, false);
-  if (welcomed && (switched || now - acked_ >= heartbeat))
-    Acknowledge(progress, now, actions);
+  if (welcomed && (switched || now - acked_ >= heartbeat)) Acknowledge(progress, now, actions);
 }
 
 // --- Messages
 
-void ReplicaCore::OnMessage(MessageReceived& event,
-                            const LogProgressed& progress, MonoTime now,
+void ReplicaCore::OnMessage(MessageReceived& event, const LogProgressed& progress, MonoTime now,
                             Actions& actions) {
   upstream_.OnHeard(now);
   Message* const message = &event.message;
   const bool awaits_entries = replacing() && resync_->AwaitsEntries();
   // A resync has no progress to acknowledge, but the master waits for room in its window.
   constexpr size_t kHalfStep = SendWindow::kBytesMin / SendWindow::kSteps / 2;
-  if (replacing() && stream_.bytes_since_ack >= kHalfStep)
-    Acknowledge(progress, now, actions);
+  if (replacing() && stream_.bytes_since_ack >= kHalfStep) Acknowledge(progress, now, actions);
   stream_.bytes_since_ack += RecordBytes(*message);
   if (auto* records = std::get_if<Records>(message)) {
-    OnRecords(std::move(*records), event.configurations, progress, now,
-              actions);
+    OnRecords(std::move(*records), event.configurations, progress, now, actions);
   } else if (const auto* welcome = std::get_if<Welcome>(message)) {
     OnWelcome(*welcome, progress, now, actions);
   } else if (auto* refused = std::get_if<Refused>(message)) {
@@ -228,37 +212,31 @@ void ReplicaCore::Retire(bool expelled, Actions& actions) {
   state_.old_copy = true;
   state_.formed = false;
   actions.push_back(Persist{state_});
-  actions.push_back(
-      Report{.warning = true, .about_role = true, .line = refusal_});
+  actions.push_back(Report{.warning = true, .about_role = true, .line = refusal_});
 }
 
 bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {
-  if (phase_ != Phase::kDialled || welcome.epoch != epoch() ||
-      welcome.nonce != nonce_ || !welcome.lineage ||
-      welcome.history.last_epoch() != welcome.epoch) {
+  if (phase_ != Phase::kDialled || welcome.epoch != epoch() || welcome.nonce != nonce_ ||
+      !welcome.lineage || welcome.history.last_epoch() != welcome.epoch) {
     return false;
   }
-  if (state_.lineage && last > 0 && state_.lineage != welcome.lineage)
-    return false;
+  if (state_.lineage && last > 0 && state_.lineage != welcome.lineage) return false;
   // Otherwise records would be missing, and with them perhaps a configuration.
   if (welcome.full && welcome.from > welcome.target) return false;
   if (welcome.resumed) return resync_ && resync_->IsResumedBy(welcome);
   if (welcome.full) return true;
   if (!welcome.rewind) return welcome.from == last;
   return welcome.from > 0 && welcome.from < last &&
-         welcome.from ==
-             CommonIndex(state_.history, last, welcome.history, welcome.target);
+         welcome.from == CommonIndex(state_.history, last, welcome.history, welcome.target);
 }
 
-void ReplicaCore::OnWelcome(const Welcome& welcome,
-                            const LogProgressed& progress, MonoTime now,
+void ReplicaCore::OnWelcome(const Welcome& welcome, const LogProgressed& progress, MonoTime now,
                             Actions& actions) {
-  if (!Fits(welcome, progress.last))
-    return Abort("a welcome that does not fit", now, actions);
+  if (!Fits(welcome, progress.last)) return Abort("a welcome that does not fit", now, actions);
   refusal_ = UnfinishedUpgrade(welcome.configurations.newest().protocol);
   if (!refusal_.empty()) return Abort(refusal_, now, actions);
-  refusal_ = MembersMismatch(state_.configurations.At(progress.last),
-                             welcome.configurations.newest());
+  refusal_ =
+      MembersMismatch(state_.configurations.At(progress.last), welcome.configurations.newest());
   if (options_.autopilot) refusal_.clear();  // addresses are only hints then
   if (!refusal_.empty()) return Abort(refusal_, now, actions);
   // Only a full sync can do without the old data. If they were freed for the
@@ -274,9 +252,8 @@ void ReplicaCore::OnWelcome(const Welcome& welcome,
   if (!welcome.resumed) return BeginResync(welcome, progress.last, actions);
   ++counters_.resumed_full_syncs;
   resync_->Resume(welcome, link());
-  actions.push_back(
-      Report{.line = absl::StrCat("full sync from '", master().master_name,
-                                  "' goes on at index ", resync_->last())});
+  actions.push_back(Report{.line = absl::StrCat("full sync from '", master().master_name,
+                                                "' goes on at index ", resync_->last())});
 }
 
 void ReplicaCore::BeginStreaming(const Welcome& welcome, Actions& actions) {
@@ -296,13 +273,11 @@ void ReplicaCore::BeginStreaming(const Welcome& welcome, Actions& actions) {
 
 // --- Resyncs
 
-void ReplicaCore::BeginResync(const Welcome& welcome, uint64_t last,
-                              Actions& actions) {
+void ReplicaCore::BeginResync(const Welcome& welcome, uint64_t last, Actions& actions) {
   resync_.emplace(welcome, link());
   ++(resync_->is_rewind() ? counters_.rewinds : counters_.full_syncs);
-  actions.push_back(Report{
-      .line = absl::StrCat(resync_->kind(), " from '", master().master_name,
-                           "' at index ", welcome.from, " begins")});
+  actions.push_back(Report{.line = absl::StrCat(resync_->kind(), " from '", master().master_name,
+                                                "' at index ", welcome.from, " begins")});
   resync_->KeepTail(state_.history, last, actions);
   resync_->Begin(/*repairs=*/welcome.full && needs_repair(), actions);
 }
@@ -311,15 +286,13 @@ void ReplicaCore::SendDigest(DigestReport report, Actions& actions) const {
   if (linked()) actions.push_back(SendToMaster{link(), std::move(report)});
 }
 
-void ReplicaCore::OnTailRead(std::vector<std::string> keys, MonoTime now,
-                             Actions& actions) {
+void ReplicaCore::OnTailRead(std::vector<std::string> keys, MonoTime now, Actions& actions) {
   if (!resync_ || !resync_->is_rewind() || keys.empty())
     return Abort("a tail that nobody asked for", now, actions);
   resync_->RequestKeys(std::move(keys), actions);
 }
 
-void ReplicaCore::OnApplyFailed(std::string_view why, MonoTime now,
-                                Actions& actions) {
+void ReplicaCore::OnApplyFailed(std::string_view why, MonoTime now, Actions& actions) {
   if (resync_ && resync_->is_rewind()) rewind_failed_ = true;
   Abort(why, now, actions);
 }
@@ -328,9 +301,8 @@ void ReplicaCore::CommitResync(Actions& actions) {
   state_.formed |= !observer();
   state_.unverified = true;
   resync_->Commit(state_, actions);
-  actions.push_back(Report{
-      .line = absl::StrCat(resync_->kind(), " from '", master().master_name,
-                           "' is exact at index ", resync_->last())});
+  actions.push_back(Report{.line = absl::StrCat(resync_->kind(), " from '", master().master_name,
+                                                "' is exact at index ", resync_->last())});
   const bool is_full = !resync_->is_rewind();
   counters_.repairs += is_full && needs_repair();
   self_check_.OnResync(is_full);
@@ -350,9 +322,9 @@ void ReplicaCore::DropResync(Actions& actions) {
 
 // --- The log
 
-void ReplicaCore::OnRecords(
-    Records records, const std::vector<ConfigurationLog::Entry>& configurations,
-    const LogProgressed& progress, MonoTime now, Actions& actions) {
+void ReplicaCore::OnRecords(Records records,
+                            const std::vector<ConfigurationLog::Entry>& configurations,
+                            const LogProgressed& progress, MonoTime now, Actions& actions) {
   if (records.epoch != epoch() || (!linked() && !replacing()))
     return Abort("records out of order, or of another epoch", now, actions);
   const bool new_round = records.round > stream_.round;
@@ -366,17 +338,14 @@ void ReplicaCore::OnRecords(
   if (!stream_.first_end) stream_.first_end = records.end;
   stream_.master_held = std::max(stream_.master_held, records.held);
   stream_.round = std::max(stream_.round, records.round);
-  stream_.read_index =
-      std::max(stream_.read_index, std::pair(records.read, records.read_index));
-  if (linked() && std::max(progress.last, records.last) >= records.end)
-    upstream_.ResetTimeout();
+  stream_.read_index = std::max(stream_.read_index, std::pair(records.read, records.read_index));
+  if (linked() && std::max(progress.last, records.last) >= records.end) upstream_.ResetTimeout();
   if (records.records.empty()) {  // a heartbeat
     if (!linked()) return;
     // The replica's own heartbeat goes out now rather than at a tick: both nodes
     // are awake anyway. The master's heartbeat may be quicker than this node's.
     const bool due =
-        !stream_.switched &&
-        now - acked_ >= std::min(options_.heartbeat / 2, kAnswerAfter);
+        !stream_.switched && now - acked_ >= std::min(options_.heartbeat / 2, kAnswerAfter);
     if (new_round || due || (stream_.owes_ack && !stream_.ack_later))
       Acknowledge(progress, now, actions);
     CommitWhatBothHold(progress);
@@ -387,11 +356,9 @@ void ReplicaCore::OnRecords(
   const uint64_t end = replacing() ? resync_->last() : progress.last;
   if (records.first != end + 1 || records.last < records.first)
     return Abort("a gap in the records", now, actions);
-  if (replacing())
-    return resync_->OnRecords(std::move(records), configurations, actions);
+  if (replacing()) return resync_->OnRecords(std::move(records), configurations, actions);
   if (state_.configurations.AppendMissing(configurations)) {
-    state_.configurations.Compact(options_.memory_only ? progress.last
-                                                       : progress.durable);
+    state_.configurations.Compact(options_.memory_only ? progress.last : progress.durable);
     actions.push_back(Persist{state_});
   }
   actions.push_back(Apply{link(), std::move(records.records).ToString()});
@@ -404,32 +371,28 @@ void ReplicaCore::Sync(uint64_t index, Actions& actions) {
   actions.push_back(RequestSync{index});
 }
 
-void ReplicaCore::OnProgress(const LogProgressed& progress, MonoTime now,
-                             Actions& actions) {
+void ReplicaCore::OnProgress(const LogProgressed& progress, MonoTime now, Actions& actions) {
   stream_.switched = false;
   if (!linked()) return;
   stream_.owes_ack = true;
-  if (!stream_.ack_later || !state_.formed ||
-      progress.durable != stream_.acked_durable)
+  if (!stream_.ack_later || !state_.formed || progress.durable != stream_.acked_durable)
     Acknowledge(progress, now, actions);
   CommitWhatBothHold(progress);
 }
 
 // Once the master has reported a commit, every later record is of its own epoch.
 bool ReplicaCore::CompletesQuorum(uint64_t last) const {
-  if (!linked() || chained() || observer() || !state_.formed ||
-      stream_.switched || stream_.commit == 0)
+  if (!linked() || chained() || observer() || !state_.formed || stream_.switched ||
+      stream_.commit == 0)
     return false;
   const Configuration& group = state_.configurations.At(last);
-  return group.commit_quorum() == 2 && !group.joint() &&
-         group.Find(state_.id) != nullptr &&
+  return group.commit_quorum() == 2 && !group.joint() && group.Find(state_.id) != nullptr &&
          group.Find(master().master_id) != nullptr;
 }
 
 void ReplicaCore::CommitWhatBothHold(const LogProgressed& progress) {
   const uint64_t both = std::min(stream_.master_held, progress.held);
-  if (both > stream_.commit && CompletesQuorum(progress.last))
-    stream_.commit = both;
+  if (both > stream_.commit && CompletesQuorum(progress.last)) stream_.commit = both;
 }
 
 FollowedLog ReplicaCore::Followed(uint64_t last) const {
@@ -437,8 +400,8 @@ FollowedLog ReplicaCore::Followed(uint64_t last) const {
   return {epoch(), last, stream_.commit, CompletesQuorum(last)};
 }
 
-void ReplicaCore::RequestReadIndex(uint64_t read, const LogProgressed& progress,
-                                   MonoTime now, Actions& actions) {
+void ReplicaCore::RequestReadIndex(uint64_t read, const LogProgressed& progress, MonoTime now,
+                                   Actions& actions) {
   assert(linked());
   stream_.read = read;
   // After a switch `progress` may be the old log's, which must not be
@@ -446,8 +409,7 @@ void ReplicaCore::RequestReadIndex(uint64_t read, const LogProgressed& progress,
   if (!stream_.switched) Acknowledge(progress, now, actions);
 }
 
-void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now,
-                              Actions& actions) {
+void ReplicaCore::Acknowledge(const LogProgressed& progress, MonoTime now, Actions& actions) {
   const bool counts = linked() && !observer();
   if (counts && !state_.formed && progress.held >= stream_.formed_at) {
     state_.formed = true;

@@ -71,8 +71,7 @@ class QueueingDelay {
   absl::Duration OnMessage(MonoTime sent, MonoTime arrived) {
     if (arrived_) {
       const absl::Duration apart = sent - sent_;
-      delay_ = std::max(absl::ZeroDuration(),
-                        delay_ + (arrived - *arrived_) - apart - apart / 10);
+      delay_ = std::max(absl::ZeroDuration(), delay_ + (arrived - *arrived_) - apart - apart / 10);
     }
     sent_ = sent;
     arrived_ = arrived;
@@ -97,36 +96,32 @@ class ReplicaCore {
 
   // Follows `master`, and dials at once. `last` is the end of this node's log.
   // `handed_over`: this node gave up the role itself, and that is reported already.
-  void Follow(const ReplicaOfRequest& master, uint64_t last, MonoTime now,
-              Actions& actions, bool handed_over = false);
+  void Follow(const ReplicaOfRequest& master, uint64_t last, MonoTime now, Actions& actions,
+              bool handed_over = false);
   // Follows nobody. Drops an unfinished full sync.
   void Stop(std::string_view why, Actions& actions);
   // See MemberState::old_copy and MemberState::expelled.
   void Retire(bool expelled, Actions& actions);
 
   // `progress` is the state of the log before the message.
-  void OnMessage(MessageReceived& event, const LogProgressed& progress,
-                 MonoTime now, Actions& actions);
+  void OnMessage(MessageReceived& event, const LogProgressed& progress, MonoTime now,
+                 Actions& actions);
   // Dials again after a back-off. A full sync may then be resumed.
   void OnLinkClosed(std::string_view why, MonoTime now, Actions& actions);
-  void OnTailRead(std::vector<std::string> keys, MonoTime now,
-                  Actions& actions);
+  void OnTailRead(std::vector<std::string> keys, MonoTime now, Actions& actions);
   void OnApplyFailed(std::string_view why, MonoTime now, Actions& actions);
-  void OnProgress(const LogProgressed& progress, MonoTime now,
-                  Actions& actions);
+  void OnProgress(const LogProgressed& progress, MonoTime now, Actions& actions);
   // This node was stalled: that the master was silent until now means nothing.
   void OnStalled(MonoTime now) { upstream_.OnHeard(now); }
   void OnTick(const LogProgressed& progress, MonoTime now, Actions& actions);
 
   // Asks the master for the read index of this node's reads up to the number
   // `read`. REQUIRES: linked().
-  void RequestReadIndex(uint64_t read, const LogProgressed& progress,
-                        MonoTime now, Actions& actions);
+  void RequestReadIndex(uint64_t read, const LogProgressed& progress, MonoTime now,
+                        Actions& actions);
   // The master's last answer on this stream: reads up to the first number must
   // see the log up to the second.
-  std::pair<uint64_t, uint64_t> read_index() const {
-    return stream_.read_index;
-  }
+  std::pair<uint64_t, uint64_t> read_index() const { return stream_.read_index; }
 
   const ReplicaOfRequest& master() const { return upstream_.master(); }
   bool following() const { return static_cast<bool>(epoch()); }
@@ -156,9 +151,7 @@ class ReplicaCore {
   void SendDigest(DigestReport report, Actions& actions) const;
   SelfCheck& self_check() { return self_check_; }
   const SelfCheck& self_check() const { return self_check_; }
-  bool needs_repair() const {
-    return self_check_.outvoted() && options_.auto_repair;
-  }
+  bool needs_repair() const { return self_check_.outvoted() && options_.auto_repair; }
 
  private:
   enum class Phase { kIdle, kDialled, kStreaming, kResyncing };
@@ -196,19 +189,17 @@ class ReplicaCore {
   void DropResync(Actions& actions);
 
   bool Fits(const Welcome& welcome, uint64_t last) const;
-  void OnWelcome(const Welcome& welcome, const LogProgressed& progress,
-                 MonoTime now, Actions& actions);
+  void OnWelcome(const Welcome& welcome, const LogProgressed& progress, MonoTime now,
+                 Actions& actions);
   void BeginStreaming(const Welcome& welcome, Actions& actions);
   void BeginResync(const Welcome& welcome, uint64_t last, Actions& actions);
   void CommitResync(Actions& actions);
-  void OnRecords(Records records,
-                 const std::vector<ConfigurationLog::Entry>& configurations,
+  void OnRecords(Records records, const std::vector<ConfigurationLog::Entry>& configurations,
                  const LogProgressed& progress, MonoTime now, Actions& actions);
   void Sync(uint64_t index, Actions& actions);
   bool CompletesQuorum(uint64_t last) const;
   void CommitWhatBothHold(const LogProgressed& progress);
-  void Acknowledge(const LogProgressed& progress, MonoTime now,
-                   Actions& actions);
+  void Acknowledge(const LogProgressed& progress, MonoTime now, Actions& actions);
 
   const Options& options_;
   const uint64_t nonce_;

@@ -16,12 +16,10 @@ namespace {
 // group has the protocol and the policy of its first master, which may ask for an older protocol. Otherwise only this node knows
 // what its log has of them. `is_unchanged`: its data are those with which it was opened.
 std::optional<Configuration> ToRecord(NodeId id, const Options& options,
-                                      const Configuration& recorded,
-                                      const PromoteRequest& request,
+                                      const Configuration& recorded, const PromoteRequest& request,
                                       bool is_unchanged) {
   const auto is_alone_in = [id](const Configuration& configuration) {
-    return configuration.everybody().size() == 1 &&
-           configuration.Find(id) != nullptr;
+    return configuration.everybody().size() == 1 && configuration.Find(id) != nullptr;
   };
   const bool is_new = recorded.version == 0;
   Configuration next = request.next_configuration.value_or(recorded);
@@ -32,12 +30,10 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
   // The only node of a group may have a new name, address or policy. No quorum
   // changes with them, so the version stays.
   if (!request.next_configuration &&
-      (is_new ||
-       (is_alone_in(recorded) && is_alone_in(request.configuration)))) {
+      (is_new || (is_alone_in(recorded) && is_alone_in(request.configuration)))) {
     next.version = std::max<uint64_t>(recorded.version, 1);
     next.members = request.configuration.members;
-    next.policy = NextPolicy(*next.policy, options.policy, {}, true,
-                             options.inherits_spared);
+    next.policy = NextPolicy(*next.policy, options.policy, {}, true, options.inherits_spared);
     // A node asks for at least the databases that had keys when it was opened.
     if (is_unchanged) next.policy->limits = options.policy.limits;
   }
@@ -47,15 +43,14 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
 
 bool ChangesMembersAfter(const ConfigurationLog& log, uint64_t last) {
   return std::ranges::any_of(log.entries(), [&](const auto& entry) {
-    return entry.index > last &&
-           !SameMembers(entry.configuration, log.At(last));
+    return entry.index > last && !SameMembers(entry.configuration, log.At(last));
   });
 }
 
 }  // namespace
 
-ReplicationCore::ReplicationCore(const Options& options, MemberState state,
-                                 uint64_t last, uint64_t nonce, uint64_t seed)
+ReplicationCore::ReplicationCore(const Options& options, MemberState state, uint64_t last,
+                                 uint64_t nonce, uint64_t seed)
     : options_(options),
       nonce_(nonce),
       last_at_start_(last),
@@ -63,9 +58,7 @@ ReplicationCore::ReplicationCore(const Options& options, MemberState state,
       state_(std::move(state)),
       log_{.last = last, .held = last, .durable = last},
       replica_(options_, nonce, state_),
-      reads_(relay_, [this](uint64_t read, MonoTime now) {
-        RequestReadIndex(read, now);
-      }) {
+      reads_(relay_, [this](uint64_t read, MonoTime now) { RequestReadIndex(read, now); }) {
   // Forget an epoch whose record did not reach the disk.
   state_.history.TrimTo(last);
 }
@@ -83,65 +76,59 @@ Actions ReplicationCore::Step(Event event, MonoTime now) {
     master_->Advance(log_.last, now, actions_);
     if (master_->membership().MasterIsRemoved()) {
       StepDown("it is no longer a member");
-      AdvanceReads(
-          now);  // or the next master's commit would confirm what they saw
+      AdvanceReads(now);  // or the next master's commit would confirm what they saw
     }
   }
   return std::move(actions_);
 }
 
 MemberView ReplicationCore::ViewAt(uint64_t last) const {
-  return {
-      .name = state_.name,
-      .address = options_.address,
-      .id = state_.id,
-      .lineage = state_.lineage,
-      .role = master_ ? Role::kMaster : Role::kReplica,
-      .epoch = epoch(),
-      .master = master_ ? state_.name : replica_.master().master_name,
-      .linked = replica_.linked(),
-      .promise = state_.promise,
-      .position = state_.history.PositionAt(last),
-      .commit = commit(),
-      .formed = state_.formed,
-      .exact = !replica_.replacing() && !log_.loading,
-      .healthy = healthy_ && !resigns(),
-      .old_copy = state_.old_copy,
-      .nonce = nonce_,
-      .priority = options_.priority,
-      .configuration = state_.configurations.At(last),
-      .history_epoch = state_.history.last_epoch(),
-      .application_healthy = !replica_.needs_repair(),
-      .interim = is_interim(),
-      .drain = master_ ? master_->drain().state() : DrainState::kNone,
-      .memory_only = options_.memory_only,
-      .lacks_configuration =
-          !state_.formed && ChangesMembersAfter(state_.configurations, last),
-      .possible_loss = master_ ? possible_loss_ : "",
-      .listed = options_.listed,
-      .leap = state_.history.last_leap(),
-      .announced = {announced_end_.epoch,
-                    announced_end_.index + replica_.is_congested()},
-      .preferred = master_ ? master_->preferred() : "",
-      .witnessed = master_ && master_->witnessed(),
-      .expelled = state_.expelled,
-      .damaged = replica_.needs_repair(),
-      .caught_up = replica_.HasCaughtUp(last),
-      .observer = replica_.master().observer,
-      .master_address = replica_.master().master_address,
-      .relay = replica_.master().relay};
+  return {.name = state_.name,
+          .address = options_.address,
+          .id = state_.id,
+          .lineage = state_.lineage,
+          .role = master_ ? Role::kMaster : Role::kReplica,
+          .epoch = epoch(),
+          .master = master_ ? state_.name : replica_.master().master_name,
+          .linked = replica_.linked(),
+          .promise = state_.promise,
+          .position = state_.history.PositionAt(last),
+          .commit = commit(),
+          .formed = state_.formed,
+          .exact = !replica_.replacing() && !log_.loading,
+          .healthy = healthy_ && !resigns(),
+          .old_copy = state_.old_copy,
+          .nonce = nonce_,
+          .priority = options_.priority,
+          .configuration = state_.configurations.At(last),
+          .history_epoch = state_.history.last_epoch(),
+          .application_healthy = !replica_.needs_repair(),
+          .interim = is_interim(),
+          .drain = master_ ? master_->drain().state() : DrainState::kNone,
+          .memory_only = options_.memory_only,
+          .lacks_configuration = !state_.formed && ChangesMembersAfter(state_.configurations, last),
+          .possible_loss = master_ ? possible_loss_ : "",
+          .listed = options_.listed,
+          .leap = state_.history.last_leap(),
+          .announced = {announced_end_.epoch, announced_end_.index + replica_.is_congested()},
+          .preferred = master_ ? master_->preferred() : "",
+          .witnessed = master_ && master_->witnessed(),
+          .expelled = state_.expelled,
+          .damaged = replica_.needs_repair(),
+          .caught_up = replica_.HasCaughtUp(last),
+          .observer = replica_.master().observer,
+          .master_address = replica_.master().master_address,
+          .relay = replica_.master().relay};
 }
 
 // The newest configuration of a master is in its log, or will be before the
 // master does anything else.
 const Configuration& ReplicationCore::configuration() const {
-  return master_ ? state_.configurations.newest()
-                 : state_.configurations.At(log_.last);
+  return master_ ? state_.configurations.newest() : state_.configurations.At(log_.last);
 }
 
 bool ReplicationCore::is_strict() const {
-  return configuration().policy.value_or(options_.policy).mode ==
-             Mode::kStrict &&
+  return configuration().policy.value_or(options_.policy).mode == Mode::kStrict &&
          !(master_ && master_->membership().changes_mode());
 }
 
@@ -171,9 +158,7 @@ void ReplicationCore::On(const LogProgressed& event, MonoTime now) {
   AdvanceReadsByReceipt();
 }
 
-void ReplicationCore::On(const GateClosed& event, MonoTime) {
-  log_.last = event.last;
-}
+void ReplicationCore::On(const GateClosed& event, MonoTime) { log_.last = event.last; }
 
 void ReplicationCore::On(const StorageFailed&, MonoTime) {
   // This member can no longer hold records or make promises, so it must not be
@@ -192,13 +177,11 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
   }
   DetectStall(now);
   // After a stall, the peers get a full timeout to be heard again.
-  const bool checks_timeouts =
-      !stalled_until_ || now - *stalled_until_ > options_.link_timeout;
+  const bool checks_timeouts = !stalled_until_ || now - *stalled_until_ > options_.link_timeout;
   // A rewind may end where the log ended before. Then no LogProgressed comes.
   AdvanceReadsByReceipt();
   if (master_) {
-    if (!master_->drain().paused())
-      master_->membership().OnTick(log_.last, now, actions_);
+    if (!master_->drain().paused()) master_->membership().OnTick(log_.last, now, actions_);
     master_->OnTick(now, actions_);
     AdvanceCheck(now);
     if (checks_timeouts) master_->CloseSilentLinks(now, actions_);
@@ -210,15 +193,13 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
 
 void ReplicationCore::DetectStall(MonoTime now) {
   const bool resigned = resigns();
-  stall_.Update(master(), log_, /*may_resign=*/master_ && is_strict(), options_,
-                now);
+  stall_.Update(master(), log_, /*may_resign=*/master_ && is_strict(), options_, now);
   if (resigned || !resigns()) return;
   actions_.push_back(Report{
       .warning = true,
       .about_role = true,
-      .line = "the other members reach this master, but its records do not "
-              "reach them, so it asks them to elect another. Check whether the "
-              "network drops large packets (MTU)"});
+      .line = "the other members reach this master, but its records do not reach them, so it asks "
+              "them to elect another. Check whether the network drops large packets (MTU)"});
 }
 
 void ReplicationCore::On(const OptionsChanged& event, MonoTime now) {
@@ -231,8 +212,8 @@ void ReplicationCore::On(const OptionsChanged& event, MonoTime now) {
   }
   // Writes obey a new number before the next tick. The count by the old number ends
   // the grace period of a new master that had enough replicas.
-  const bool recount = master_ && event.options.min_replicas_to_write !=
-                                      options_.min_replicas_to_write;
+  const bool recount =
+      master_ && event.options.min_replicas_to_write != options_.min_replicas_to_write;
   if (recount) master_->CountReplicas(now, actions_);
   options_ = event.options;
   if (recount) master_->CountReplicas(now, actions_);
@@ -250,8 +231,7 @@ void ReplicationCore::On(const FenceAsked& event, MonoTime) {
   // A master that resigns has the longest log, and would be chosen again if it counted.
   const bool counts = !resigns();
   RaisePromise(epoch, "fenced");
-  if (event.request.wiped && state_.formed &&
-      state_.history.last_epoch() < epoch) {
+  if (event.request.wiped && state_.formed && state_.history.last_epoch() < epoch) {
     state_.formed = false;
     actions_.push_back(Persist{state_});
   }
@@ -272,14 +252,13 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
     replica_.Retire(/*expelled=*/true, actions_);
   }
   const bool own_epoch = master_ && epoch() == request.epoch;
-  if (!request.epoch || request.epoch < state_.promise || own_epoch ||
-      !healthy_ || state_.expelled || request.master_id == state_.id) {
+  if (!request.epoch || request.epoch < state_.promise || own_epoch || !healthy_ ||
+      state_.expelled || request.master_id == state_.id) {
     actions_.push_back(AnswerReplicaOf{event.token, false});
     return;
   }
   RaisePromise(request.epoch, "told of a newer master");
-  replica_.Follow(request, log_.last, now, actions_,
-                  std::exchange(handed_over_, false));
+  replica_.Follow(request, log_.last, now, actions_, std::exchange(handed_over_, false));
   actions_.push_back(AnswerReplicaOf{event.token, true});
 }
 
@@ -289,10 +268,9 @@ void ReplicationCore::On(const DetachAsked&, MonoTime now) {
   // promotes it later.
   const bool is_promotable = !master_ && !replica_.replacing() && !log_.loading;
   const NodeId id{random_.Next() | 1};
-  Configuration alone{
-      .members = {{state_.name, options_.address, id}},
-      .protocol = std::max(configuration().protocol, kOldestProtocol),
-      .policy = configuration().policy.value_or(options_.policy)};
+  Configuration alone{.members = {{state_.name, options_.address, id}},
+                      .protocol = std::max(configuration().protocol, kOldestProtocol),
+                      .policy = configuration().policy.value_or(options_.policy)};
   alone.policy->mode = options_.policy.mode;
   StepDown("it has left its group");
   replica_.Stop("this node has left its group", actions_);
@@ -322,8 +300,7 @@ void ReplicationCore::RaisePromise(const Epoch& epoch, std::string_view why) {
   actions_.push_back(
       Report{.about_role = true,
              .step = true,
-             .line = absl::StrCat("promised epoch ", epoch.number, ": ",
-                                  std::string(why))});
+             .line = absl::StrCat("promised epoch ", epoch.number, ": ", std::string(why))});
   StepDown(why);
   replica_.Stop(why, actions_);
   relay_.SetSource(0, actions_);
@@ -338,8 +315,7 @@ void ReplicationCore::StepDown(std::string_view why) {
   master_.reset();
 }
 
-std::string ReplicationCore::RefusalToPromote(
-    const PromoteRequest& request) const {
+std::string ReplicationCore::RefusalToPromote(const PromoteRequest& request) const {
   const Position at = state_.history.PositionAt(log_.last);
   if (!healthy_) return "its storage failed";
   if (state_.old_copy) return "its data_dir is an old copy";
@@ -349,37 +325,32 @@ std::string ReplicationCore::RefusalToPromote(
   }
   if (request.nonce != nonce_) return "it restarted since it answered";
   if (request.position != at) {
-    return absl::StrCat("it is at ", ToString(at), ", not at ",
-                        ToString(request.position));
+    return absl::StrCat("it is at ", ToString(at), ", not at ", ToString(request.position));
   }
   if (master_) return "it is master already";
-  if (replica_.replacing())
-    return "it is in the middle of a full sync or a rewind";
+  if (replica_.replacing()) return "it is in the middle of a full sync or a rewind";
   if (log_.loading) return "it is still loading its data";
   if (!state_.formed && !request.all_members) return "it has not caught up";
   if (state_.history.last_epoch() >= request.epoch) {
     return "its history has that epoch already";
   }
   const Configuration& recorded = configuration();
-  const Configuration& members = request.next_configuration
-                                     ? *request.next_configuration
-                                 : recorded.version > 0 ? recorded
-                                                        : request.configuration;
+  const Configuration& members = request.next_configuration ? *request.next_configuration
+                                 : recorded.version > 0     ? recorded
+                                                            : request.configuration;
   // The leader may know a joint configuration that names this node, while the node's own log ends
   // before that record, or after the one that removes it. The node then commits its log, and steps
   // down (Ongaro's dissertation, 4.2.2).
   const Configuration& leaders = request.configuration;
-  const bool is_changing = !request.next_configuration && leaders.joint() &&
-                           leaders.Find(state_.id) != nullptr &&
-                           (recorded.version == leaders.version + 1 ||
-                            recorded.version + 1 == leaders.version);
+  const bool is_changing =
+      !request.next_configuration && leaders.joint() && leaders.Find(state_.id) != nullptr &&
+      (recorded.version == leaders.version + 1 || recorded.version + 1 == leaders.version);
   if (members.Find(state_.id) == nullptr && !is_changing)
     return "the configuration does not name it with its identity";
   return {};
 }
 
-void ReplicationCore::BecomeMaster(const PromoteRequest& request,
-                                   MonoTime now) {
+void ReplicationCore::BecomeMaster(const PromoteRequest& request, MonoTime now) {
   assert(!master_ && request.epoch == state_.promise);
   replica_.Stop("promoted", actions_);
   // Before the log has a record of this epoch, which must not go out on the old
@@ -388,16 +359,16 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   const uint64_t first = log_.last + 1;
   std::string configuration_record;
   state_.configurations.TrimTo(log_.last);
-  if (auto members = ToRecord(state_.id, options_, configuration(), request,
-                              log_.last == last_at_start_)) {
+  if (auto members =
+          ToRecord(state_.id, options_, configuration(), request, log_.last == last_at_start_)) {
     configuration_record = EncodeConfiguration(*members);
     state_.configurations.Append(first + 1, *std::move(members));
   }
   possible_loss_ = request.possible_loss;
-  missing_records_ = announced_end_.epoch >= state_.history.last_epoch() &&
-                             announced_end_.index > log_.last
-                         ? announced_end_.index - log_.last
-                         : 0;
+  missing_records_ =
+      announced_end_.epoch >= state_.history.last_epoch() && announced_end_.index > log_.last
+          ? announced_end_.index - log_.last
+          : 0;
   if (!state_.lineage) state_.lineage = Lineage{random_.Next() | 1};
   state_.formed = true;
   state_.history.Append(request.epoch, first, request.leap);
@@ -407,19 +378,17 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request,
   actions_.push_back(Persist{state_});
   // Resets the ReadIndex round of an older epoch.
   actions_.push_back(AskRound{});
-  actions_.push_back(
-      OpenGate{ToString(request.epoch), std::move(configuration_record)});
+  actions_.push_back(OpenGate{ToString(request.epoch), std::move(configuration_record)});
   // A power cut must not take back a forced recovery that anybody has learned of.
   if (configuration().recovery == request.epoch) actions_.push_back(SyncLog{});
   actions_.push_back(Report{
       .about_role = true,
-      .line =
-          absl::StrCat(request.interim ? "interim " : "", "master of epoch ",
-                       request.epoch.number, " from index ", first,
-                       missing_records_ == 0
-                           ? ""
-                           : absl::StrCat("; the previous master had ",
-                                          missing_records_, " more records"))});
+      .line = absl::StrCat(
+          request.interim ? "interim " : "", "master of epoch ", request.epoch.number,
+          " from index ", first,
+          missing_records_ == 0
+              ? ""
+              : absl::StrCat("; the previous master had ", missing_records_, " more records"))});
 }
 
 // Until the present epoch has committed a record, a member with a longer tail of
@@ -431,8 +400,7 @@ bool ReplicationCore::LossesAreFinal() const {
 void ReplicationCore::SettleDroppedRecords() {
   if (!LossesAreFinal()) return;
   const ReplicaCounters& syncs = replica_.counters();
-  const std::pair current{
-      epoch(), syncs.full_syncs + syncs.resumed_full_syncs + syncs.rewinds};
+  const std::pair current{epoch(), syncs.full_syncs + syncs.resumed_full_syncs + syncs.rewinds};
   if (std::exchange(settled_, current) == current) return;
   actions_.push_back(SettleDropped{state_.history});
 }
@@ -441,9 +409,8 @@ void ReplicationCore::SettleDroppedRecords() {
 
 void ReplicationCore::On(const ChangeAsked& event, MonoTime) {
   if (master_) return master_->membership().Request(event, log_.last, actions_);
-  actions_.push_back(AnswerChange{
-      event.token,
-      absl::FailedPreconditionError("this node is not the master")});
+  actions_.push_back(
+      AnswerChange{event.token, absl::FailedPreconditionError("this node is not the master")});
 }
 
 void ReplicationCore::On(const ConfigurationAppended& event, MonoTime now) {
@@ -454,9 +421,8 @@ void ReplicationCore::On(const ConfigurationAppended& event, MonoTime now) {
 
 void ReplicationCore::On(const CheckAsked& event, MonoTime now) {
   if (!master_) {
-    return actions_.push_back(AnswerCheck{
-        event.token,
-        absl::FailedPreconditionError("this node is not the master")});
+    return actions_.push_back(
+        AnswerCheck{event.token, absl::FailedPreconditionError("this node is not the master")});
   }
   master_->check().Request(event.token);
   AdvanceCheck(now);
@@ -467,28 +433,24 @@ void ReplicationCore::On(DigestTaken& event, MonoTime now) {
   replica_.self_check().OnDigest(taken);
   NoteIfVerified();
   // The rounds of another epoch have the same numbers, and its master may not know the message.
-  const bool is_current =
-      taken.index == 0 || state_.history.EpochAt(taken.index) == epoch();
+  const bool is_current = taken.index == 0 || state_.history.EpochAt(taken.index) == epoch();
   if (!is_current) return;
   if (master_) return master_->check().OnOwnDigest(std::move(taken), now);
   if (taken.index == 0 || replica_.observer()) return;
-  replica_.SendDigest({epoch(), taken.request.round, state_.id,
-                       engine::EncodeDigest(taken.digest), state_.unverified},
+  replica_.SendDigest({epoch(), taken.request.round, state_.id, engine::EncodeDigest(taken.digest),
+                       state_.unverified},
                       actions_);
 }
 
 void ReplicationCore::OnDigestReport(LinkId link, DigestReport report) {
-  if (IsDownstream(link))
-    return master_->check().OnReport(master_->links().at(link).id, report);
-  if (relay_.Has(link) && report.epoch == epoch())
-    replica_.SendDigest(std::move(report), actions_);
+  if (IsDownstream(link)) return master_->check().OnReport(master_->links().at(link).id, report);
+  if (relay_.Has(link) && report.epoch == epoch()) replica_.SendDigest(std::move(report), actions_);
 }
 
 void ReplicationCore::AdvanceCheck(MonoTime now) {
   if (master_->drain().paused() || !is_settled_master()) return;
   SelfCheck& own = replica_.self_check();
-  if (auto verdict =
-          master_->check().Advance(log_.last, own.report(), now, actions_))
+  if (auto verdict = master_->check().Advance(log_.last, own.report(), now, actions_))
     own.OnVerdict(*std::move(verdict));
   NoteIfVerified();
 }
@@ -518,25 +480,21 @@ bool ReplicationCore::IsDownstream(LinkId link) const {
 
 void ReplicationCore::On(MessageReceived& event, MonoTime now) {
   const LinkId link = event.link;
-  if (const Hello* hello = std::get_if<Hello>(&event.message))
-    return OnHello(event, *hello, now);
+  if (const Hello* hello = std::get_if<Hello>(&event.message)) return OnHello(event, *hello, now);
   if (RewindKeys* keys = std::get_if<RewindKeys>(&event.message)) {
-    if (IsDownstream(link))
-      actions_.push_back(FeedKeys{link, std::move(*keys)});
+    if (IsDownstream(link)) actions_.push_back(FeedKeys{link, std::move(*keys)});
     return;
   }
   if (DigestReport* report = std::get_if<DigestReport>(&event.message))
     return OnDigestReport(link, std::move(*report));
   if (const ReplicaAck* ack = std::get_if<ReplicaAck>(&event.message)) {
-    if (IsDownstream(link))
-      return master_->OnAck(link, *ack, log_.last, now, actions_);
+    if (IsDownstream(link)) return master_->OnAck(link, *ack, log_.last, now, actions_);
     relay_.OnAck(link, *ack, now);
     return reads_.AddChained(link, now);
   }
   if (!IsUpstream(link)) return;
   if (const Refused* refused = std::get_if<Refused>(&event.message);
-      refused != nullptr && !replica_.dialled_replica() &&
-      refused->promise > state_.promise) {
+      refused != nullptr && !replica_.dialled_replica() && refused->promise > state_.promise) {
     // The master knows of a newer epoch; the sentinel will name its master.
     return RaisePromise(refused->promise, refused->why);
   }
@@ -544,35 +502,31 @@ void ReplicationCore::On(MessageReceived& event, MonoTime now) {
   announced_end_ = std::max(announced_end_, {epoch(), replica_.master_last()});
 }
 
-void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
-                              MonoTime now) {
+void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello, MonoTime now) {
   const LinkId link = event.link;
   if (IsDownstream(link) || relay_.Has(link)) {
     actions_.push_back(CloseLink{link, "a second hello"});
     return Unlink(link);
   }
-  if (IsOfThisGroup(hello, state_) && hello.epoch > state_.promise &&
-      healthy_) {
-    RaisePromise(hello.epoch, absl::StrCat("'", hello.name, "' follows epoch ",
-                                           hello.epoch.number));
+  if (IsOfThisGroup(hello, state_) && hello.epoch > state_.promise && healthy_) {
+    RaisePromise(hello.epoch,
+                 absl::StrCat("'", hello.name, "' follows epoch ", hello.epoch.number));
   }
   auto answer = DecideHandshake(
-      hello,
-      {.state = state_,
-       .is_master = is_master(),
-       .relays = replica_.linked(),
-       .epoch = epoch(),
-       .last_index = log_.last,
-       .log_holds_from = event.log_holds_from,
-       .log_follows_staged = event.log_follows_staged,
-       .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
-       .may_move = master_ && master_->MayHaveMoved(hello),
-       .refuses_newcomers = master_ && master_->witnessed() && commit() == 0});
+      hello, {.state = state_,
+              .is_master = is_master(),
+              .relays = replica_.linked(),
+              .epoch = epoch(),
+              .last_index = log_.last,
+              .log_holds_from = event.log_holds_from,
+              .log_follows_staged = event.log_follows_staged,
+              .acknowledged = master_ ? master_->core().HeldBy(hello.id) : 0,
+              .may_move = master_ && master_->MayHaveMoved(hello),
+              .refuses_newcomers = master_ && master_->witnessed() && commit() == 0});
   if (const Refused* refused = std::get_if<Refused>(&answer)) {
     actions_.push_back(
         Report{.warning = true,
-               .line = absl::StrCat("refused replica '", hello.name,
-                                    "': ", refused->why)});
+               .line = absl::StrCat("refused replica '", hello.name, "': ", refused->why)});
   } else if (master_) {
     master_->Link(link, hello, std::get<Welcome>(answer), now, actions_);
   } else {
@@ -580,9 +534,8 @@ void ReplicationCore::OnHello(const MessageReceived& event, const Hello& hello,
   }
   using enum Feed::Holding;
   const Feed::Holding holding = options_.all_synced ? kSynced : kPersisted;
-  actions_.push_back(Feed{
-      link, std::move(answer), hello.staged.value_or(StagedSync{}), hello.nonce,
-      master_ ? holding : kUntold, options_.send_window_bytes});
+  actions_.push_back(Feed{link, std::move(answer), hello.staged.value_or(StagedSync{}), hello.nonce,
+                          master_ ? holding : kUntold, options_.send_window_bytes});
 }
 
 void ReplicationCore::On(const LinkClosed& event, MonoTime now) {
@@ -596,8 +549,7 @@ void ReplicationCore::Unlink(LinkId link) {
 }
 
 void ReplicationCore::On(TailRead& event, MonoTime now) {
-  if (IsUpstream(event.link))
-    replica_.OnTailRead(std::move(event.keys), now, actions_);
+  if (IsUpstream(event.link)) replica_.OnTailRead(std::move(event.keys), now, actions_);
 }
 
 void ReplicationCore::On(const ApplyFailed& event, MonoTime now) {
@@ -620,9 +572,7 @@ void ReplicationCore::On(const RecordAsked& event, MonoTime) {
   AdvanceReadsByReceipt();
 }
 
-void ReplicationCore::On(const ReadGivenUp& event, MonoTime) {
-  reads_.Cancel(event.token);
-}
+void ReplicationCore::On(const ReadGivenUp& event, MonoTime) { reads_.Cancel(event.token); }
 
 ConsistentReads::Source ReplicationCore::ReadSource() const {
   if (master_) return {epoch(), kOwnReads};
@@ -631,15 +581,13 @@ ConsistentReads::Source ReplicationCore::ReadSource() const {
 }
 
 void ReplicationCore::RequestReadIndex(uint64_t read, MonoTime now) {
-  if (master_)
-    return master_->RequestReadIndex(kOwnReads, read, log_.last, actions_);
+  if (master_) return master_->RequestReadIndex(kOwnReads, read, log_.last, actions_);
   replica_.RequestReadIndex(read, log_, now, actions_);
 }
 
 void ReplicationCore::AdvanceReads(MonoTime now) {
   if (master_) {
-    for (const auto& [reader, read, index] :
-         master_->read_index().TakeConfirmed()) {
+    for (const auto& [reader, read, index] : master_->read_index().TakeConfirmed()) {
       if (reader == kOwnReads) {
         reads_.OnReadIndex(read, index);
       } else {

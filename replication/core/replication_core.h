@@ -54,8 +54,8 @@ class ReplicationCore {
  public:
   // `state` is as it was read from disk, `last` the end of the recovered log.
   // `nonce` is fresh and random for this start of the process.
-  ReplicationCore(const Options& options, MemberState state, uint64_t last,
-                  uint64_t nonce, uint64_t seed);
+  ReplicationCore(const Options& options, MemberState state, uint64_t last, uint64_t nonce,
+                  uint64_t seed);
 
   Actions Step(Event event, MonoTime now);
 
@@ -68,9 +68,7 @@ class ReplicationCore {
   // As master: has the epoch record been committed? Only then are records of
   // older epochs safe, and only then is the role reported to the application. A master that
   // witnesses have made cannot wait for that.
-  bool is_settled_master() const {
-    return master_ && (commit() > 0 || master_->witnessed());
-  }
+  bool is_settled_master() const { return master_ && (commit() > 0 || master_->witnessed()); }
   bool is_isolated() const { return master_ && master_->isolated(); }
   // As master: records have waited for a commit for a while (stall_detector.h).
   bool is_stalled() const { return master_ && stall_.stalled(); }
@@ -86,9 +84,7 @@ class ReplicationCore {
   bool is_strict() const;
   uint64_t commit() const;
   FollowedLog followed() const { return replica_.Followed(log_.last); }
-  const MasterCore* master() const {
-    return master_ ? &master_->core() : nullptr;
-  }
+  const MasterCore* master() const { return master_ ? &master_->core() : nullptr; }
   const ReplicaCore& replica() const { return replica_; }
   const Relay& relay() const { return relay_; }
   const MemberState& state() const { return state_; }
@@ -98,9 +94,7 @@ class ReplicationCore {
   // The configuration that is in force.
   const Configuration& configuration() const;
   // As master: see MembershipChange::waits_for().
-  std::string change_waits_for() const {
-    return master_ ? master_->membership().waits_for() : "";
-  }
+  std::string change_waits_for() const { return master_ ? master_->membership().waits_for() : ""; }
   std::vector<UpgradeHold> upgrade_holds() const {
     if (!master_) return {};
     return master_->membership().upgrade_holds();

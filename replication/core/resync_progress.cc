@@ -9,29 +9,22 @@
 namespace vigil::replication {
 
 ResyncProgress::ResyncProgress(const Welcome& welcome, LinkId link)
-    : welcome_(welcome),
-      link_(link),
-      last_(welcome.from),
-      cursor_(welcome.snapshot_begin) {}
+    : welcome_(welcome), link_(link), last_(welcome.from), cursor_(welcome.snapshot_begin) {}
 
-void ResyncProgress::KeepTail(const History& history, uint64_t last,
-                              Actions& actions) const {
-  const uint64_t common =
-      CommonIndex(history, last, welcome_.history, welcome_.target);
+void ResyncProgress::KeepTail(const History& history, uint64_t last, Actions& actions) const {
+  const uint64_t common = CommonIndex(history, last, welcome_.history, welcome_.target);
   if (common < last) {
-    actions.push_back(Report{
-        .warning = true,
-        .line = absl::StrCat("this node has ", last - common,
-                             " records after index ", common,
-                             " that its group lacks; they are dropped")});
+    actions.push_back(
+        Report{.warning = true,
+               .line = absl::StrCat("this node has ", last - common, " records after index ",
+                                    common, " that its group lacks; they are dropped")});
     actions.push_back(KeepDropped{link_, common, history});
   }
 }
 
 void ResyncProgress::Begin(bool repairs, Actions& actions) const {
   if (is_rewind()) return actions.push_back(BeginRewind{link_, welcome_.from});
-  actions.push_back(BeginStaging{link_, welcome_.from, welcome_.keys,
-                                 welcome_.hash_seed, repairs});
+  actions.push_back(BeginStaging{link_, welcome_.from, welcome_.keys, welcome_.hash_seed, repairs});
 }
 
 StagedSync ResyncProgress::ResumePoint() const {
@@ -43,8 +36,7 @@ StagedSync ResyncProgress::ResumePoint() const {
 }
 
 bool ResyncProgress::IsResumedBy(const Welcome& welcome) const {
-  return welcome.full && welcome.epoch == welcome_.epoch &&
-         welcome.from == last_;
+  return welcome.full && welcome.epoch == welcome_.epoch && welcome.from == last_;
 }
 
 void ResyncProgress::Resume(const Welcome& welcome, LinkId link) {
@@ -56,8 +48,7 @@ void ResyncProgress::Resume(const Welcome& welcome, LinkId link) {
   if (exact_at_ != 0) exact_at_ = std::max(exact_at_, welcome_.target);
 }
 
-void ResyncProgress::RequestKeys(std::vector<std::string> pieces,
-                                 Actions& actions) {
+void ResyncProgress::RequestKeys(std::vector<std::string> pieces, Actions& actions) {
   assert(is_rewind() && !pieces.empty());
   pieces_ = std::move(pieces);
   RequestNextPiece(actions);
@@ -74,8 +65,7 @@ void ResyncProgress::RequestNextPiece(Actions& actions) {
 void ResyncProgress::OnEntries(Entries entries, Actions& actions) {
   assert(AwaitsEntries());
   cursor_ = entries.at;
-  actions.push_back(
-      StageEntries{link_, std::move(entries.records), entries.floor});
+  actions.push_back(StageEntries{link_, std::move(entries.records), entries.floor});
 }
 
 void ResyncProgress::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
@@ -88,18 +78,16 @@ void ResyncProgress::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
 }
 
 // The configurations are persisted, and the records synced, by the switch.
-void ResyncProgress::OnRecords(
-    Records records, const std::vector<ConfigurationLog::Entry>& configurations,
-    Actions& actions) {
+void ResyncProgress::OnRecords(Records records,
+                               const std::vector<ConfigurationLog::Entry>& configurations,
+                               Actions& actions) {
   assert(AcceptsRecords() && records.first == last_ + 1);
   welcome_.configurations.AppendMissing(configurations);
   actions.push_back(StageLog{link_, std::move(records.records).ToString()});
   last_ = records.last;
 }
 
-bool ResyncProgress::IsExact() const {
-  return exact_at_ != 0 && last_ >= exact_at_;
-}
+bool ResyncProgress::IsExact() const { return exact_at_ != 0 && last_ >= exact_at_; }
 
 void ResyncProgress::Commit(MemberState& state, Actions& actions) const {
   assert(IsExact());

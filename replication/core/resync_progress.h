@@ -44,17 +44,14 @@ class ResyncProgress {
   // The keys of the tail, in pieces. REQUIRES: is_rewind(), and there is one.
   void RequestKeys(std::vector<std::string> pieces, Actions& actions);
 
-  bool AwaitsEntries() const {
-    return is_rewind() ? piece_requested_ : exact_at_ == 0;
-  }
+  bool AwaitsEntries() const { return is_rewind() ? piece_requested_ : exact_at_ == 0; }
   // REQUIRES: AwaitsEntries().
   void OnEntries(Entries entries, Actions& actions);
   void OnEntriesEnd(const EntriesEnd& end, Actions& actions);
 
   bool AcceptsRecords() const { return !is_rewind() || exact_at_ != 0; }
   // REQUIRES: AcceptsRecords(), and they follow last().
-  void OnRecords(Records records,
-                 const std::vector<ConfigurationLog::Entry>& configurations,
+  void OnRecords(Records records, const std::vector<ConfigurationLog::Entry>& configurations,
                  Actions& actions);
 
   bool IsExact() const;

@@ -61,8 +61,8 @@ class StallDetector {
   // Call it at each tick. `master` is null on a replica.
   // `may_resign`: the group is strict. In the available mode the witnesses choose the master, and
   // clients that reach it must not lose their writes because its replicas do not.
-  void Update(const MasterCore* master, const LogProgressed& log,
-              bool may_resign, const Options& options, MonoTime now);
+  void Update(const MasterCore* master, const LogProgressed& log, bool may_resign,
+              const Options& options, MonoTime now);
   // This process has stood still: the wait so far means nothing.
   void Restart(MonoTime now) { committed_at_ = now; }
 
@@ -71,8 +71,7 @@ class StallDetector {
 
  private:
   uint64_t commit_ = 0;
-  MonoTime
-      committed_at_;  // when the commit index last moved, or nothing waited
+  MonoTime committed_at_;       // when the commit index last moved, or nothing waited
   uint64_t waiting_bytes_ = 0;  // at the beginning of the wait
   bool stalled_ = false;
   bool resigns_ = false;

@@ -36,8 +36,7 @@ void Unreplicated::OnCommitted(uint64_t commit) {
     pieces_.pop_front();
   }
   if (pieces_.empty()) samples_max_ = 1;
-  from_.since =
-      pieces_.empty() ? MonoTime::InfiniteFuture() : pieces_.front().since;
+  from_.since = pieces_.empty() ? MonoTime::InfiniteFuture() : pieces_.front().since;
 }
 
 // Merges pairs of neighbours into one piece, as old as the older of them. Later

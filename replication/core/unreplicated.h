@@ -28,8 +28,7 @@ struct UnreplicatedFrom {
   // When the first unreplicated record was seen; infinite future: there is
   // none.
   MonoTime since = MonoTime::InfiniteFuture();
-  friend bool operator==(const UnreplicatedFrom&,
-                         const UnreplicatedFrom&) = default;
+  friend bool operator==(const UnreplicatedFrom&, const UnreplicatedFrom&) = default;
 };
 
 class Unreplicated {

@@ -9,19 +9,16 @@
 namespace vigil::replication {
 
 std::vector<UpgradeHold> UpgradeHolds(const Configuration& group,
-                                      const std::vector<Follower>& nodes,
-                                      MonoTime now) {
+                                      const std::vector<Follower>& nodes, MonoTime now) {
   using Cause = UpgradeHold::Cause;
-  const uint32_t newest =
-      std::ranges::max_element(nodes, {}, &Follower::protocol)->protocol;
+  const uint32_t newest = std::ranges::max_element(nodes, {}, &Follower::protocol)->protocol;
   std::vector<UpgradeHold> holds;
   if (group.protocol >= newest) return holds;
   for (const Follower& node : nodes) {
     if (node.protocol < newest) {
       holds.push_back({node.name, Cause::kOldVersion});
     } else if (now < node.rollback_until) {
-      holds.push_back(
-          {node.name, Cause::kRollbackWindow, node.rollback_until - now});
+      holds.push_back({node.name, Cause::kRollbackWindow, node.rollback_until - now});
     }
   }
   for (const Member& member : group.everybody()) {
@@ -61,9 +58,8 @@ std::string ToString(const UpgradeHold& hold) {
   // An infinite window ends with the monotonic clock, in some 290 years.
   if (hold.remaining > absl::Hours(24 * 365 * 100))
     return name + "allows a roll-back until the upgrade is finished by hand";
-  return absl::StrCat(
-      name, "allows a roll-back for another ",
-      absl::FormatDuration(absl::Ceil(hold.remaining, absl::Seconds(1))));
+  return absl::StrCat(name, "allows a roll-back for another ",
+                      absl::FormatDuration(absl::Ceil(hold.remaining, absl::Seconds(1))));
 }
 
 }  // namespace vigil

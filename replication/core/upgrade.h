@@ -25,8 +25,7 @@ namespace vigil::replication {
 // Who keeps `group` below the newest protocol that one of `nodes` knows: the master, and the replicas
 // on its streams. Only an open stream counts: a node that is away may return with any version.
 std::vector<UpgradeHold> UpgradeHolds(const Configuration& group,
-                                      const std::vector<Follower>& nodes,
-                                      MonoTime now);
+                                      const std::vector<Follower>& nodes, MonoTime now);
 
 inline bool IsRollbackWindow(const UpgradeHold& hold) {
   return hold.cause == UpgradeHold::Cause::kRollbackWindow;

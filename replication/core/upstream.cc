@@ -25,8 +25,7 @@ void Upstream::Connect(Hello hello, MonoTime now, Actions& actions) {
   chained_ = hello.chained;
   link_ = kOutboundLink | ++links_dialled_;
   heard_ = now;
-  actions.push_back(Dial{link_, chained_ ? relay() : master_.master_address,
-                         std::move(hello)});
+  actions.push_back(Dial{link_, chained_ ? relay() : master_.master_address, std::move(hello)});
 }
 
 void Upstream::Close(std::string_view why, Actions& actions) {
@@ -45,8 +44,7 @@ void Upstream::BackOff(MonoTime now) {
 }
 
 bool Upstream::IsSilent(bool welcomed, MonoTime now) const {
-  return now - heard_ >
-         (welcomed || chained_ ? timeout_ : options_.first_message_timeout());
+  return now - heard_ > (welcomed || chained_ ? timeout_ : options_.first_message_timeout());
 }
 
 void Upstream::ExtendTimeout() {
@@ -56,8 +54,7 @@ void Upstream::ExtendTimeout() {
 
 std::string Upstream::Describe() const {
   if (chained_) return relay();
-  return absl::StrCat("master '", master_.master_name, "' at ",
-                      master_.master_address);
+  return absl::StrCat("master '", master_.master_name, "' at ", master_.master_address);
 }
 
 const std::string& Upstream::relay() const {

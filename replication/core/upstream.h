@@ -24,8 +24,7 @@ namespace vigil::replication {
 class Upstream {
  public:
   // `options` must outlive this object.
-  Upstream(const Options& options, uint64_t seed)
-      : options_(options), random_(seed) {}
+  Upstream(const Options& options, uint64_t seed) : options_(options), random_(seed) {}
 
   // {}: follows nobody. REQUIRES: there is no link.
   void SetMaster(const ReplicaOfRequest& master);

@@ -18,12 +18,9 @@
 namespace vigil::replication {
 namespace {
 
-std::string PortIn(const std::string& address) {
-  return address.substr(address.rfind(':') + 1);
-}
+std::string PortIn(const std::string& address) { return address.substr(address.rfind(':') + 1); }
 
-absl::StatusOr<std::vector<std::string>> GetAddrInfo(const std::string& address,
-                                                     int flags) {
+absl::StatusOr<std::vector<std::string>> GetAddrInfo(const std::string& address, int flags) {
   const std::string host = HostIn(address);
   addrinfo hints{};
   hints.ai_flags = flags;
@@ -32,9 +29,8 @@ absl::StatusOr<std::vector<std::string>> GetAddrInfo(const std::string& address,
   // No host means the loopback addresses.
   if (const int error = getaddrinfo(IsLocalhost(host) ? nullptr : host.c_str(),
                                     PortIn(address).c_str(), &hints, &found)) {
-    return absl::UnavailableError(error == EAI_SYSTEM
-                                      ? std::generic_category().message(errno)
-                                      : gai_strerror(error));
+    return absl::UnavailableError(error == EAI_SYSTEM ? std::generic_category().message(errno)
+                                                      : gai_strerror(error));
   }
   std::vector<std::string> endpoints;
   for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
@@ -50,11 +46,9 @@ absl::StatusOr<std::vector<std::string>> GetAddrInfo(const std::string& address,
 
 std::string HostIn(const std::string& address) {
   std::string host = address.substr(0, address.rfind(':'));
-  if (host.starts_with('[') && host.ends_with(']'))
-    host = host.substr(1, host.size() - 2);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   // By itself, %25 is the zone with that number.
-  if (const size_t zone = host.find("%25");
-      zone != std::string::npos && zone + 3 < host.size()) {
+  if (const size_t zone = host.find("%25"); zone != std::string::npos && zone + 3 < host.size()) {
     host.erase(zone + 1, 2);
   }
   return host;
@@ -85,29 +79,25 @@ std::string EndpointOf(const sockaddr& name) {
   sockaddr_in6 v6;
   std::memcpy(&v6, &name, sizeof(v6));
   inet_ntop(AF_INET6, &v6.sin6_addr, ip, sizeof(ip));
-  const std::string zone =
-      v6.sin6_scope_id == 0 ? "" : absl::StrCat("%", v6.sin6_scope_id);
+  const std::string zone = v6.sin6_scope_id == 0 ? "" : absl::StrCat("%", v6.sin6_scope_id);
   return absl::StrCat("[", ip, zone, "]:", ntohs(v6.sin6_port));
 }
 
 std::vector<std::string> LiteralEndpoints(const std::string& address) {
   if (address.starts_with("unix:")) return {address};
-  return GetAddrInfo(address, AI_NUMERICHOST)
-      .value_or(std::vector<std::string>());
+  return GetAddrInfo(address, AI_NUMERICHOST).value_or(std::vector<std::string>());
 }
 
-absl::StatusOr<std::vector<std::string>> LookUpEndpoints(
-    const std::string& address) {
+absl::StatusOr<std::vector<std::string>> LookUpEndpoints(const std::string& address) {
   return GetAddrInfo(address, 0);
 }
 
 bool IsLocalOnly(const std::string& address) {
   const std::vector<std::string> endpoints = LiteralEndpoints(address);
-  return !endpoints.empty() &&
-         std::ranges::all_of(endpoints, [](const std::string& endpoint) {
-           return endpoint.starts_with("unix:") ||
-                  endpoint.starts_with("127.") || endpoint.starts_with("[::1]");
-         });
+  return !endpoints.empty() && std::ranges::all_of(endpoints, [](const std::string& endpoint) {
+    return endpoint.starts_with("unix:") || endpoint.starts_with("127.") ||
+           endpoint.starts_with("[::1]");
+  });
 }
 
 }  // namespace vigil::replication

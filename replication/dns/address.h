@@ -33,8 +33,7 @@ std::string EndpointOf(const sockaddr& name);
 std::vector<std::string> LiteralEndpoints(const std::string& address);
 // Blocks for as long as DNS takes. At least one endpoint, the best first;
 // kUnavailable says why there is none.
-absl::StatusOr<std::vector<std::string>> LookUpEndpoints(
-    const std::string& address);
+absl::StatusOr<std::vector<std::string>> LookUpEndpoints(const std::string& address);
 
 // Whether it is plain without a look-up that only this machine reaches it.
 bool IsLocalOnly(const std::string& address);

@@ -15,8 +15,7 @@ namespace vigil::replication {
 namespace {
 
 void LookUpOnAThread(const std::string& address, Resolver::Found found) {
-  auto started = Thread::Start(
-      "vigil-dns", [address, found] { found(LookUpEndpoints(address)); });
+  auto started = Thread::Start("vigil-dns", [address, found] { found(LookUpEndpoints(address)); });
   if (!started.ok()) return found(started.status());
   started->Detach();
 }
@@ -32,8 +31,7 @@ struct Resolver::Host {
 
   bool BeginLookUp(MonoTime now) {
     MutexLock lock(mu);
-    if (!needs_dns || asking || (asked_at && now - *asked_at < kLookUpPeriod))
-      return false;
+    if (!needs_dns || asking || (asked_at && now - *asked_at < kLookUpPeriod)) return false;
     asking = true;
     asked_at = now;
     return true;
@@ -87,47 +85,39 @@ std::shared_ptr<Resolver::Host> Resolver::HostAt(const std::string& address) {
 std::string Resolver::Resolve(const std::string& address, MonoTime now) {
   const std::shared_ptr<Host> host = HostAt(address);
   if (host->BeginLookUp(now)) {
-    look_up_(address,
-             [host](auto found) { host->EndLookUp(std::move(found)); });
+    look_up_(address, [host](auto found) { host->EndLookUp(std::move(found)); });
   }
   MutexLock lock(host->mu);
   return host->in_use;
 }
 
-std::vector<std::string> Resolver::List(const std::string& address,
-                                        MonoTime now) {
+std::vector<std::string> Resolver::List(const std::string& address, MonoTime now) {
   Resolve(address, now);
   const std::shared_ptr<Host> host = HostAt(address);
   MutexLock lock(host->mu);
   return host->needs_dns ? host->endpoints : std::vector<std::string>{};
 }
 
-void Resolver::Reached(const std::string& address, const std::string& endpoint,
-                       MonoTime now) {
+void Resolver::Reached(const std::string& address, const std::string& endpoint, MonoTime now) {
   const std::shared_ptr<Host> host = HostAt(address);
   MutexLock lock(host->mu);
   host->in_use = endpoint;
   host->answered_at = now;
 }
 
-void Resolver::Failed(const std::string& address, const std::string& endpoint,
-                      MonoTime now) {
+void Resolver::Failed(const std::string& address, const std::string& endpoint, MonoTime now) {
   HostAt(address)->MoveOnFrom(endpoint, now);
 }
 
-bool Resolver::Redirect(const std::string& alias, const std::string& address,
-                        MonoTime now) {
+bool Resolver::Redirect(const std::string& alias, const std::string& address, MonoTime now) {
   constexpr size_t kAddressBytesMax = 260;  // a DNS name and a port
-  constexpr size_t kHostsMax = 4096;  // a stranger could name ever new ones
+  constexpr size_t kHostsMax = 4096;        // a stranger could name ever new ones
   if (address.size() > kAddressBytesMax || address.starts_with("unix:") ||
-      address.find(':') == address.npos ||
-      !std::ranges::all_of(address, absl::ascii_isgraph))
+      address.find(':') == address.npos || !std::ranges::all_of(address, absl::ascii_isgraph))
     return false;
   // Another machine's loopback address would lead to another node.
   if (IsLocalOnly(address) && !IsLocalOnly(alias)) return false;
-  if (MutexLock lock(mu_);
-      hosts_.size() >= kHostsMax && !hosts_.contains(address))
-    return false;
+  if (MutexLock lock(mu_); hosts_.size() >= kHostsMax && !hosts_.contains(address)) return false;
   const std::shared_ptr<Host> host = HostAt(alias);
   MutexLock lock(host->mu);
   host->redirection = address;
@@ -138,14 +128,11 @@ bool Resolver::Redirect(const std::string& alias, const std::string& address,
 std::string Resolver::Follow(const std::string& alias, MonoTime now) {
   const std::shared_ptr<Host> host = HostAt(alias);
   MutexLock lock(host->mu);
-  return host->redirected_at && now - *host->redirected_at < kRedirectionTime
-             ? host->redirection
-             : alias;
+  return host->redirected_at && now - *host->redirected_at < kRedirectionTime ? host->redirection
+                                                                              : alias;
 }
 
-bool Resolver::DialsTls(const std::string& address) {
-  return HostAt(address)->dials_tls;
-}
+bool Resolver::DialsTls(const std::string& address) { return HostAt(address)->dials_tls; }
 
 void Resolver::SetDialsTls(const std::string& address, bool tls) {
   HostAt(address)->dials_tls = tls;

@@ -59,16 +59,13 @@ class Resolver {
   std::vector<std::string> List(const std::string& address, MonoTime now);
 
   // The node at `address` has answered at `endpoint`.
-  void Reached(const std::string& address, const std::string& endpoint,
-               MonoTime now);
+  void Reached(const std::string& address, const std::string& endpoint, MonoTime now);
   // No connection could be made to `endpoint`.
-  void Failed(const std::string& address, const std::string& endpoint,
-              MonoTime now);
+  void Failed(const std::string& address, const std::string& endpoint, MonoTime now);
 
   // Whoever answers at `alias` asks to be dialled at `address`. It has proved nothing.
   // False: it is not followed.
-  bool Redirect(const std::string& alias, const std::string& address,
-                MonoTime now);
+  bool Redirect(const std::string& alias, const std::string& address, MonoTime now);
   // The address to resolve in place of `alias`: mostly, the same.
   std::string Follow(const std::string& alias, MonoTime now);
 

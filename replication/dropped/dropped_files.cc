@@ -34,20 +34,18 @@ uint64_t NumberOf(const std::string& name) {
 void KeepUnlisted(const fs::path& file) {
   const std::string name = file.filename().string();
   std::error_code failed;
-  if (NumberOf(name) != 0)
-    fs::rename(file, file.parent_path() / ("unreadable." + name), failed);
+  if (NumberOf(name) != 0) fs::rename(file, file.parent_path() / ("unreadable." + name), failed);
 }
 
 }  // namespace
 
 void KeepPendingFiles(const std::string& dir) {
   std::error_code none;
-  for (const auto& file : fs::directory_iterator(dir, none))
-    KeepUnlisted(file.path());
+  for (const auto& file : fs::directory_iterator(dir, none)) KeepUnlisted(file.path());
 }
 
 struct DroppedFiles::Losses {
-  DroppedTail lost;  // without records that came back or are in an earlier item
+  DroppedTail lost;                  // without records that came back or are in an earlier item
   uint64_t came_back = 0;            // the last index that came back
   std::vector<uint64_t> done_again;  // rising indexes, few (write_session.h)
   uint64_t writes = 0;
@@ -55,11 +53,8 @@ struct DroppedFiles::Losses {
   bool nothing() const { return writes == 0 && lost.unread == 0; }
 };
 
-DroppedFiles::DroppedFiles(engine::Engine& engine, DroppedOptions options,
-                           Logger logger)
-    : engine_(engine),
-      options_(std::move(options)),
-      logger_(std::move(logger)) {}
+DroppedFiles::DroppedFiles(engine::Engine& engine, DroppedOptions options, Logger logger)
+    : engine_(engine), options_(std::move(options)), logger_(std::move(logger)) {}
 
 std::string DroppedFiles::PathOf(const std::string& name) const {
   return absl::StrCat(options_.dir, "/", name);
@@ -78,8 +73,7 @@ std::string DroppedFiles::Names(const Item* added) const {
 }
 
 absl::Status DroppedFiles::SaveNames() {
-  return on_disk() ? engine_.WriteMeta(kDroppedMeta, Names(nullptr))
-                   : absl::OkStatus();
+  return on_disk() ? engine_.WriteMeta(kDroppedMeta, Names(nullptr)) : absl::OkStatus();
 }
 
 void DroppedFiles::Warn(const absl::Status& s) const {
@@ -93,8 +87,7 @@ void DroppedFiles::Warn(const absl::Status& s) const {
 void DroppedFiles::Recover() {
   if (!on_disk()) return;
   const std::string names = engine_.ReadMeta(kDroppedMeta);
-  for (const absl::string_view name :
-       absl::StrSplit(names, '\n', absl::SkipEmpty())) {
+  for (const absl::string_view name : absl::StrSplit(names, '\n', absl::SkipEmpty())) {
     Item item{.name = std::string(name)};
     // A number is used once, even if its file cannot be read.
     pending_made_ = std::max(pending_made_, NumberOf(item.name));
@@ -134,14 +127,13 @@ absl::Status DroppedFiles::Keep(uint64_t after, const History& history) {
   Abandon();
   const uint64_t last = engine_.last_index();
   const uint64_t from = engine_.FirstReadable(after, last + 1);
-  Item item{
-      .tail = {.first = after + 1,
-               .last = last,
-               .records = last + 1 - from,
-               .unread = from - after - 1,
-               .durable = engine_.memory_only() ? 0 : engine_.durable_index(),
-               .databases = engine_.database_map(),
-               .history = history}};
+  Item item{.tail = {.first = after + 1,
+                     .last = last,
+                     .records = last + 1 - from,
+                     .unread = from - after - 1,
+                     .durable = engine_.memory_only() ? 0 : engine_.durable_index(),
+                     .databases = engine_.database_map(),
+                     .history = history}};
   std::optional<DurableFile> file;
   std::string bytes;
   if (on_disk()) {
@@ -196,13 +188,11 @@ void DroppedFiles::Abandon() {
 
 // --- When it is certain
 
-absl::StatusOr<DroppedFiles::Losses> DroppedFiles::FindLosses(
-    size_t nth, const History& history) {
+absl::StatusOr<DroppedFiles::Losses> DroppedFiles::FindLosses(size_t nth, const History& history) {
   const Item& item = items_[nth];
   Losses losses{.lost = item.tail};
   DroppedTail& lost = losses.lost;
-  losses.came_back =
-      CommonIndex(item.tail.history, item.tail.last, history, UINT64_MAX);
+  losses.came_back = CommonIndex(item.tail.history, item.tail.last, history, UINT64_MAX);
   lost.first = std::max(item.tail.first, losses.came_back + 1);
   const uint64_t from = item.tail.first + item.tail.unread;
   lost.unread = from > lost.first ? from - lost.first : 0;
@@ -237,8 +227,7 @@ absl::StatusOr<DroppedFiles::Losses> DroppedFiles::FindLosses(
 // back nor is in an earlier item. (A record that came back and was dropped
 // again is in both items.)
 absl::Status DroppedFiles::ForEachLost(
-    size_t nth, const Losses& losses,
-    absl::FunctionRef<void(const engine::EncodedRecord&)> visit) {
+    size_t nth, const Losses& losses, absl::FunctionRef<void(const engine::EncodedRecord&)> visit) {
   DroppedReader reader(SourceOf(items_[nth]));
   if (const auto head = reader.ReadHead(); !head.ok()) return head.status();
   for (;;) {
@@ -246,13 +235,11 @@ absl::Status DroppedFiles::ForEachLost(
     if (!next.ok()) return next.status();
     if (!next->has_value()) return absl::OkStatus();
     const uint64_t index = (*next)->record.index;
-    if (index <= losses.came_back ||
-        std::ranges::binary_search(losses.done_again, index))
-      continue;
+    if (index <= losses.came_back || std::ranges::binary_search(losses.done_again, index)) continue;
     const Position at = items_[nth].tail.history.PositionAt(index);
-    const bool again = std::any_of(
-        items_.begin(), items_.begin() + static_cast<std::ptrdiff_t>(nth),
-        [&](const Item& before) { return before.tail.Holds(at); });
+    const bool again =
+        std::any_of(items_.begin(), items_.begin() + static_cast<std::ptrdiff_t>(nth),
+                    [&](const Item& before) { return before.tail.Holds(at); });
     if (!again) visit(**next);
   }
 }
@@ -296,19 +283,18 @@ absl::Status DroppedFiles::SettleOne(size_t nth, const History& history) {
   }
   std::string bytes = EncodeDroppedTail(losses->lost);
   if (!on_disk()) {
-    absl::Status read = ForEachLost(
-        nth, *losses, [&](const auto& each) { bytes.append(each.bytes); });
+    absl::Status read =
+        ForEachLost(nth, *losses, [&](const auto& each) { bytes.append(each.bytes); });
     if (!read.ok()) return read;
     item.bytes = std::make_shared<const std::string>(std::move(bytes));
   } else {
     const Epoch epoch = item.tail.history.EpochAt(losses->lost.last);
-    const std::string name =
-        absl::StrCat(ToString(epoch), "-", losses->lost.first, "-",
-                     losses->lost.last, kSettledExtension);
+    const std::string name = absl::StrCat(ToString(epoch), "-", losses->lost.first, "-",
+                                          losses->lost.last, kSettledExtension);
     DurableFile file(PathOf(name));
     file.Append(bytes);
-    absl::Status made = ForEachLost(
-        nth, *losses, [&](const auto& each) { file.Append(each.bytes); });
+    absl::Status made =
+        ForEachLost(nth, *losses, [&](const auto& each) { file.Append(each.bytes); });
     if (made.ok()) made = file.Finish();
     std::error_code ignored;
     if (!made.ok()) {
@@ -336,12 +322,10 @@ void DroppedFiles::Report(const Item& item, const Losses& losses) {
   counters_.dropped_file = source.path;
   LogMessage(
       logger_, LogSeverity::kWarning,
-      absl::StrCat(losses.writes,
-                   " writes of this node are not in its group and were dropped",
-                   losses.lost.unread > 0
-                       ? absl::StrCat(", and ", losses.lost.unread,
-                                      " more records, no longer in the log")
-                       : "",
+      absl::StrCat(losses.writes, " writes of this node are not in its group and were dropped",
+                   losses.lost.unread > 0 ? absl::StrCat(", and ", losses.lost.unread,
+                                                         " more records, no longer in the log")
+                                          : "",
                    source.path.empty() ? "" : "; they are in ", source.path));
   const auto mark_delivered = [flag = item.delivered] { *flag = true; };
   if (options_.listener) {
@@ -353,9 +337,7 @@ void DroppedFiles::Report(const Item& item, const Losses& losses) {
 
 void DroppedFiles::Tidy() {
   RetryIfDue();
-  const auto done = [](const Item& item) {
-    return item.settled && item.delivered->load();
-  };
+  const auto done = [](const Item& item) { return item.settled && item.delivered->load(); };
   if (std::ranges::none_of(items_, done)) return;
   std::vector<Item> gone;
   std::ranges::copy_if(items_, std::back_inserter(gone), done);
@@ -364,8 +346,7 @@ void DroppedFiles::Tidy() {
   std::error_code ignored;
   for (const Item& item : gone) {
     // A file that is still pending: nothing in it was lost after all.
-    if (on_disk() && NumberOf(item.name) != 0)
-      fs::remove(PathOf(item.name), ignored);
+    if (on_disk() && NumberOf(item.name) != 0) fs::remove(PathOf(item.name), ignored);
   }
 }
 

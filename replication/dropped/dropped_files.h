@@ -104,8 +104,7 @@ class DroppedFiles {
     std::shared_ptr<const std::string> bytes;
     DroppedTail tail;  // as it was kept
     bool settled = false;
-    std::shared_ptr<std::atomic<bool>> delivered =
-        std::make_shared<std::atomic<bool>>(false);
+    std::shared_ptr<std::atomic<bool>> delivered = std::make_shared<std::atomic<bool>>(false);
   };
   struct Losses;  // which records of an item are lost
 
@@ -114,9 +113,8 @@ class DroppedFiles {
   DroppedSource SourceOf(const Item& item) const;
   std::string Names(const Item* added) const;
   absl::StatusOr<Losses> FindLosses(size_t nth, const History& history);
-  absl::Status ForEachLost(
-      size_t nth, const Losses& losses,
-      absl::FunctionRef<void(const engine::EncodedRecord&)> visit);
+  absl::Status ForEachLost(size_t nth, const Losses& losses,
+                           absl::FunctionRef<void(const engine::EncodedRecord&)> visit);
   bool SettleAll(const History& history);
   void RetryIfDue();
   absl::Status SettleOne(size_t nth, const History& history);

@@ -12,8 +12,7 @@ constexpr size_t kReadBytes = 1 << 20;
 
 }  // namespace
 
-DroppedReader::DroppedReader(DroppedSource source)
-    : source_(std::move(source)) {
+DroppedReader::DroppedReader(DroppedSource source) : source_(std::move(source)) {
   if (source_.path.empty()) {
     if (source_.bytes != nullptr) rest_ = *source_.bytes;
   } else {
@@ -35,8 +34,7 @@ bool DroppedReader::Refill() {
   buffer_.erase(0, buffer_.size() - rest_.size());
   const size_t had = buffer_.size();
   buffer_.resize(had + kReadBytes);
-  buffer_.resize(had +
-                 std::fread(buffer_.data() + had, 1, kReadBytes, file_.get()));
+  buffer_.resize(had + std::fread(buffer_.data() + had, 1, kReadBytes, file_.get()));
   rest_ = buffer_;
   return buffer_.size() > had;
 }
@@ -45,8 +43,7 @@ absl::StatusOr<DroppedTail> DroppedReader::ReadHead() {
   if (!source_.path.empty() && file_ == nullptr)
     return absl::NotFoundError(absl::StrCat(source_.path, ": cannot be read"));
   absl::StatusOr<DroppedTail> tail = TakeDroppedTail(rest_);
-  while (absl::IsOutOfRange(tail.status()) && Refill())
-    tail = TakeDroppedTail(rest_);
+  while (absl::IsOutOfRange(tail.status()) && Refill()) tail = TakeDroppedTail(rest_);
   if (!tail.ok()) return Named(tail.status());
   records_left_ = tail->records;
   return tail;

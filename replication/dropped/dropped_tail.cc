@@ -57,11 +57,9 @@ bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
 bool IsWrite(const engine::RecordView& effect) {
   if (effect.type == engine::RecordType::kElement) return true;
   if (!engine::ChangesKey(effect) || engine::IsOfATree(effect)) return false;
-  if (effect.database != engine::kOwnDatabase)
-    return effect.database != engine::kCacheDatabase;
+  if (effect.database != engine::kOwnDatabase) return effect.database != engine::kCacheDatabase;
   const std::optional<uint8_t> flushed = engine::FlushedBy(effect.key);
-  return effect.key == engine::kMapKey ||
-         (flushed && *flushed != engine::kCacheDatabase);
+  return effect.key == engine::kMapKey || (flushed && *flushed != engine::kCacheDatabase);
 }
 
 std::string EncodeDroppedTail(const DroppedTail& tail) {
@@ -69,18 +67,14 @@ std::string EncodeDroppedTail(const DroppedTail& tail) {
   for (const auto& [word, member] : kTailNumbers)
     absl::StrAppend(&text, word, " ", tail.*member, "\n");
   if (!tail.databases.empty()) {
-    absl::StrAppend(&text, "databases ", absl::BytesToHexString(tail.databases),
-                    "\n");
+    absl::StrAppend(&text, "databases ", absl::BytesToHexString(tail.databases), "\n");
   }
   for (const History::Entry& entry : tail.history.entries()) {
-    absl::StrAppend(&text, "epoch ", ToString(entry.epoch), " ",
-                    entry.first_index, "\n");
+    absl::StrAppend(&text, "epoch ", ToString(entry.epoch), " ", entry.first_index, "\n");
   }
   std::string head;
-  engine::EncodeRecord({.type = engine::RecordType::kConfiguration,
-                        .index = tail.first,
-                        .value = text},
-                       head);
+  engine::EncodeRecord(
+      {.type = engine::RecordType::kConfiguration, .index = tail.first, .value = text}, head);
   return head;
 }
 
@@ -88,16 +82,14 @@ absl::StatusOr<DroppedTail> TakeDroppedTail(std::string_view& bytes) {
   std::string_view rest = bytes;
   const auto head = engine::DecodeRecord(rest);
   if (!head.ok()) return head.status();
-  if (head->type != engine::RecordType::kConfiguration ||
-      !head->value.starts_with(kTailFormat)) {
+  if (head->type != engine::RecordType::kConfiguration || !head->value.starts_with(kTailFormat)) {
     return absl::DataLossError("not a file of dropped writes");
   }
   DroppedTail tail;
   std::vector<History::Entry> history;
   for (const auto& words : SplitLines(head->value.substr(kTailFormat.size()))) {
     if (!ReadLine(words, tail, history)) {
-      return absl::DataLossError(
-          absl::StrCat("dropped writes: bad line '", words[0], "'"));
+      return absl::DataLossError(absl::StrCat("dropped writes: bad line '", words[0], "'"));
     }
   }
   tail.history = History(std::move(history));

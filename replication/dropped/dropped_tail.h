@@ -27,16 +27,14 @@ struct DroppedTail {
   // How many from `first` on are missing here, because the log no longer held
   // them.
   uint64_t unread = 0;
-  uint64_t durable = 0;  // synced up to this index; 0: none of them
-  std::string
-      databases;    // the member's map of databases (engine/record/databases.h)
-  History history;  // names the epochs of the records
+  uint64_t durable = 0;   // synced up to this index; 0: none of them
+  std::string databases;  // the member's map of databases (engine/record/databases.h)
+  History history;        // names the epochs of the records
 
   // Whether the record at this position is in this tail. REQUIRES: none was
   // taken out.
   bool Holds(const Position& at) const {
-    return at.index >= first + unread && at.index <= last &&
-           history.EpochAt(at.index) == at.epoch;
+    return at.index >= first + unread && at.index <= last && history.EpochAt(at.index) == at.epoch;
   }
   friend bool operator==(const DroppedTail&, const DroppedTail&) = default;
 };

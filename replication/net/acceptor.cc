@@ -32,9 +32,8 @@ std::string PeerIn(const sockaddr_storage& peer) {
 
 }  // namespace
 
-Acceptor::Acceptor(std::unique_ptr<ListeningSockets> sockets,
-                   ConnectionSource source, ConnectionTable& connections,
-                   Intakes intakes, Logger logger)
+Acceptor::Acceptor(std::unique_ptr<ListeningSockets> sockets, ConnectionSource source,
+                   ConnectionTable& connections, Intakes intakes, Logger logger)
     : sockets_(std::move(sockets)),
       source_(std::move(source)),
       connections_(connections),
@@ -56,20 +55,18 @@ Acceptor::~Acceptor() {
 
 void Acceptor::Run() {
   std::vector<pollfd> sockets = {{.fd = wake_, .events = POLLIN, .revents = 0}};
-  for (const int socket :
-       sockets_ ? sockets_->descriptors() : std::vector{source_.ready})
+  for (const int socket : sockets_ ? sockets_->descriptors() : std::vector{source_.ready})
     sockets.push_back({.fd = socket, .events = POLLIN, .revents = 0});
   const size_t listening = sockets.size();
   while (!stopped_) {
     sockets.resize(listening);
     for (const Silent& each : silent_)
-      sockets.push_back(
-          {.fd = each.descriptor, .events = POLLIN, .revents = 0});
+      sockets.push_back({.fd = each.descriptor, .events = POLLIN, .revents = 0});
     // A source serves others, too, who must not wait for room here.
     if (sockets_ && connections_.full()) {
       poll(nullptr, 0, kSweepMs);
-    } else if (poll(sockets.data(), sockets.size(),
-                    connections_.needs_sweeps() ? kSweepMs : -1) > 0) {
+    } else if (poll(sockets.data(), sockets.size(), connections_.needs_sweeps() ? kSweepMs : -1) >
+               0) {
       for (const pollfd& socket : std::span(sockets).first(listening)) {
         if (socket.revents == 0 || stopped_) continue;
         if (!sockets_) {
@@ -89,13 +86,12 @@ bool Acceptor::Accept(int socket) {
   while (!connections_.full()) {
     sockaddr_storage peer{};
     socklen_t bytes = sizeof(peer);
-    const int descriptor = accept4(socket, reinterpret_cast<sockaddr*>(&peer),
-                                   &bytes, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    const int descriptor =
+        accept4(socket, reinterpret_cast<sockaddr*>(&peer), &bytes, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (descriptor < 0) {
       const int error = errno;
       if (stopped_ || error == EAGAIN || error == ECONNABORTED) return true;
-      Warn("cannot accept connections for now",
-           std::generic_category().message(error));
+      Warn("cannot accept connections for now", std::generic_category().message(error));
       return false;
     }
     Admit(socket, descriptor, PeerIn(peer));
@@ -108,8 +104,7 @@ void Acceptor::AcceptFromSource() {
     sockaddr_storage peer{};
     socklen_t bytes = sizeof(peer);
     if (connections_.full() ||
-        getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &bytes) !=
-            0) {
+        getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &bytes) != 0) {
       close(descriptor);
       continue;
     }
@@ -130,14 +125,12 @@ void Acceptor::SortByFirstByte() {
   for (auto it = silent_.begin(); it != silent_.end();) {
     const auto [listener, descriptor] = *it;
     char first = 0;
-    if (recv(descriptor, &first, 1, MSG_PEEK | MSG_DONTWAIT) < 0 &&
-        errno == EAGAIN) {
+    if (recv(descriptor, &first, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN) {
       ++it;
       continue;
     }
     it = silent_.erase(it);
-    (first == kTlsHandshake ? intakes_.usual : intakes_.plain)(listener,
-                                                               descriptor);
+    (first == kTlsHandshake ? intakes_.usual : intakes_.plain)(listener, descriptor);
   }
 }
 

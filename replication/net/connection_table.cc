@@ -45,9 +45,7 @@ std::string OwnEndpointOf(int descriptor) {
   sockaddr_storage storage{};
   socklen_t bytes = sizeof(storage);
   auto* const name = reinterpret_cast<sockaddr*>(&storage);
-  if (getsockname(descriptor, name, &bytes) != 0 ||
-      storage.ss_family == AF_UNIX)
-    return {};
+  if (getsockname(descriptor, name, &bytes) != 0 || storage.ss_family == AF_UNIX) return {};
   const std::string endpoint = EndpointOf(*name);
   return endpoint.starts_with("[::ffff:")
              ? absl::StrReplaceAll(endpoint, {{"[::ffff:", ""}, {"]", ""}})
@@ -74,8 +72,8 @@ bool ShutDown(int descriptor, ino_t inode) {
 // The same for all spellings of a peer: "::ffff:10.0.0.1:80" and
 // "ipv4:10.0.0.1:80"; "fe80::1%eth0:80" and "ipv6:%5Bfe80::1%252%5D:80".
 std::pair<std::string, std::string> HostAndPortOfPeer(const std::string& peer) {
-  const std::string plain = absl::StrReplaceAll(
-      peer, {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", ""}, {"[", ""}});
+  const std::string plain =
+      absl::StrReplaceAll(peer, {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", ""}, {"[", ""}});
   const size_t colon = plain.rfind(':');
   const std::string host(absl::StripPrefix(plain.substr(0, colon), "::ffff:"));
   return {host.substr(0, host.find_first_of("%]")), plain.substr(colon + 1)};
@@ -85,27 +83,23 @@ std::pair<std::string, std::string> HostAndPortOfPeer(const std::string& peer) {
 
 bool ConnectionTable::needs_sweeps() const {
   return absl::c_any_of(connections_, [](const Connection& each) {
-    return each.state == State::kUnauthenticated ||
-           each.state == State::kClosing;
+    return each.state == State::kUnauthenticated || each.state == State::kClosing;
   });
 }
 
-void ConnectionTable::Add(int descriptor, const std::string& peer,
-                          MonoTime now) {
+void ConnectionTable::Add(int descriptor, const std::string& peer, MonoTime now) {
   auto [host, port] = HostAndPortOfPeer(peer);
   const bool stays = peer.empty() && CountOpen() < kConnectionsMax;
-  connections_.push_back(
-      {.descriptor = descriptor,
-       .inode = InodeOf(descriptor),
-       .host = peer.empty() ? "this machine" : std::move(host),
-       .port = std::move(port),
-       .accepted = now,
-       .state = stays ? State::kAuthenticated : State::kUnauthenticated});
+  connections_.push_back({.descriptor = descriptor,
+                          .inode = InodeOf(descriptor),
+                          .host = peer.empty() ? "this machine" : std::move(host),
+                          .port = std::move(port),
+                          .accepted = now,
+                          .state = stays ? State::kAuthenticated : State::kUnauthenticated});
   scarce_ = FreeDescriptors(DescriptorReserve()) < DescriptorReserve();
   MutexLock lock(mu_);
   collects_ = true;
-  ends_[connections_.back().inode] = {HostAndPortOfPeer(peer),
-                                      OwnEndpointOf(descriptor)};
+  ends_[connections_.back().inode] = {HostAndPortOfPeer(peer), OwnEndpointOf(descriptor)};
 }
 
 std::string ConnectionTable::OwnEndpoint(const std::string& peer) {
@@ -136,27 +130,24 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
   size_t operators = 0;
   for (Connection& each : connections_) {
     // Beyond their own places, operators are clients like the others.
-    const bool client =
-        each.state == State::kClient ||
-        (each.state == State::kOperator && ++operators > kOperatorsMax);
+    const bool client = each.state == State::kClient ||
+                        (each.state == State::kOperator && ++operators > kOperatorsMax);
     if (client && ++clients > kClientsMax)
       shut(each, "clients have ", kClientsMax, " connections already");
     if (each.state != State::kUnauthenticated) continue;
     if (asks && each.received_bytes > kUnauthenticatedBytesMax) {
-      shut(each, "it sent more than ", kUnauthenticatedBytesMax,
-           " bytes before it authenticated");
+      shut(each, "it sent more than ", kUnauthenticatedBytesMax, " bytes before it authenticated");
     } else if (now - each.accepted > kUnauthenticatedTimeMax) {
-      shut(each, asks ? "it did not authenticate" : "it made no call",
-           " within ", absl::FormatDuration(kUnauthenticatedTimeMax));
+      shut(each, asks ? "it did not authenticate" : "it made no call", " within ",
+           absl::FormatDuration(kUnauthenticatedTimeMax));
     }
   }
   const size_t allowed = ConnectionsMax();
   for (size_t open = CountOpen(); open > allowed; --open) {
     Connection* const victim = ChooseVictim();
-    if (victim == nullptr || !shut(*victim,
-                                   scarce_ ? "few file descriptors are free"
-                                           : "too many connections are open",
-                                   ", and this one has not authenticated")) {
+    if (victim == nullptr ||
+        !shut(*victim, scarce_ ? "few file descriptors are free" : "too many connections are open",
+              ", and this one has not authenticated")) {
       break;
     }
   }
@@ -174,8 +165,7 @@ void ConnectionTable::Refresh() {
   });
   // The bytes first: a member may send many as soon as it has authenticated.
   for (Connection& each : connections_) {
-    if (each.state == State::kUnauthenticated)
-      each.received_bytes = ReceivedBytes(each.descriptor);
+    if (each.state == State::kUnauthenticated) each.received_bytes = ReceivedBytes(each.descriptor);
   }
   std::map<std::string, Access> peers;
   {
@@ -185,8 +175,7 @@ void ConnectionTable::Refresh() {
   for (const auto& [peer, access] : peers) {
     const auto [host, port] = HostAndPortOfPeer(peer);
     for (Connection& each : connections_) {
-      if (each.state == State::kUnauthenticated && each.port == port &&
-          each.host == host) {
+      if (each.state == State::kUnauthenticated && each.port == port && each.host == host) {
         each.state = access >= Access::kMember  ? State::kAuthenticated
                      : access == Access::kAdmin ? State::kOperator
                                                 : State::kClient;
@@ -197,19 +186,16 @@ void ConnectionTable::Refresh() {
 
 size_t ConnectionTable::CountOpen() const {
   return static_cast<size_t>(absl::c_count_if(
-      connections_,
-      [](const Connection& each) { return each.state != State::kClosing; }));
+      connections_, [](const Connection& each) { return each.state != State::kClosing; }));
 }
 
 // When descriptors are scarce, strangers keep only what members need to get in.
 size_t ConnectionTable::ConnectionsMax() const {
   if (!scarce_) return kConnectionsMax;
   const auto known = absl::c_count_if(connections_, [](const Connection& each) {
-    return each.state != State::kUnauthenticated &&
-           each.state != State::kClosing;
+    return each.state != State::kUnauthenticated && each.state != State::kClosing;
   });
-  return std::min(kConnectionsMax,
-                  static_cast<size_t>(known) + kUsualOfOneHost);
+  return std::min(kConnectionsMax, static_cast<size_t>(known) + kUsualOfOneHost);
 }
 
 // The oldest, because a member authenticates at once. But a host that opens

@@ -54,12 +54,9 @@ class ConnectionTable {
 
   // `credentials` must outlive it. While they ask for no authentication, a peer's
   // first call counts as that, and may have any size.
-  explicit ConnectionTable(const Credentials& credentials)
-      : credentials_(credentials) {}
+  explicit ConnectionTable(const Credentials& credentials) : credentials_(credentials) {}
 
-  bool full() const {
-    return connections_.size() >= ConnectionsMax() + kClosingMax;
-  }
+  bool full() const { return connections_.size() >= ConnectionsMax() + kClosingMax; }
   // Whether Sweep() may have work to do, even if nothing is added.
   bool needs_sweeps() const;
 
@@ -81,13 +78,7 @@ class ConnectionTable {
   std::vector<Closed> Sweep(MonoTime now);
 
  private:
-  enum class State {
-    kUnauthenticated,
-    kAuthenticated,
-    kClient,
-    kOperator,
-    kClosing
-  };
+  enum class State { kUnauthenticated, kAuthenticated, kClient, kOperator, kClosing };
   struct Connection {
     int descriptor;
     ino_t inode;  // tells it from a later use of the descriptor
@@ -111,7 +102,7 @@ class ConnectionTable {
 
   const Credentials& credentials_;
   std::vector<Connection> connections_;  // the oldest first
-  bool scarce_ = false;  // at the last Add, the process was down to its reserve
+  bool scarce_ = false;                  // at the last Add, the process was down to its reserve
 
   Mutex mu_;
   std::map<ino_t, Ends> ends_ ABSL_GUARDED_BY(mu_);

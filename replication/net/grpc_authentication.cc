@@ -37,8 +37,8 @@ std::string Property(const grpc::AuthContext& context, const char* name) {
 
 class GrpcAuthenticator final : public Authenticator {
  public:
-  GrpcAuthenticator(const Credentials& credentials, std::string address,
-                    const Clock& clock, Logger logger)
+  GrpcAuthenticator(const Credentials& credentials, std::string address, const Clock& clock,
+                    Logger logger)
       : credentials_(credentials),
         clock_(clock),
         logger_(std::move(logger)),
@@ -50,44 +50,37 @@ class GrpcAuthenticator final : public Authenticator {
 
   ConnectionTable& connections() override { return connections_; }
 
-  absl::Status Authenticate(const grpc::ServerContextBase& context,
-                            Access needed) override {
+  absl::Status Authenticate(const grpc::ServerContextBase& context, Access needed) override {
     const auto now = credentials_.now();
-    if (IsOpen(now->security.secrets) &&
-        !now->security.requires_certificate()) {
+    if (IsOpen(now->security.secrets) && !now->security.requires_certificate()) {
       // Only the method tells a client from a member here, and both write.
-      connections_.Authenticated(
-          context.peer(), needed == Access::kWrite ? Access::kMember : needed);
+      connections_.Authenticated(context.peer(),
+                                 needed == Access::kWrite ? Access::kMember : needed);
       return absl::OkStatus();
     }
-    if (const std::string token = Header(context, "authorization");
-        token.starts_with(kBearer)) {
-      if (absl::Status s = VerifyAgain(context, now->security); !s.ok())
-        return s;
-      const absl::Status checked = CheckToken(
-          now->security.clients, token.substr(kBearer.size()), needed);
+    if (const std::string token = Header(context, "authorization"); token.starts_with(kBearer)) {
+      if (absl::Status s = VerifyAgain(context, now->security); !s.ok()) return s;
+      const absl::Status checked =
+          CheckToken(now->security.clients, token.substr(kBearer.size()), needed);
       if (absl::IsUnauthenticated(checked)) return Refuse(context, checked);
-      connections_.Authenticated(context.peer(),
-                                 checked.ok() ? needed : Access::kRead);
+      connections_.Authenticated(context.peer(), checked.ok() ? needed : Access::kRead);
       return checked;
     }
     const std::string pass = Header(context, kPassHeader);
-    const absl::Status checked = authentication_.Check(
-        pass, context.peer(), now->number, clock_.Mono(), needed);
+    const absl::Status checked =
+        authentication_.Check(pass, context.peer(), now->number, clock_.Mono(), needed);
     // A pass that has expired is normal: the caller asks for another. No log
     // line.
     if (checked.ok() || !pass.empty()) return checked;
-    return Refuse(context, WrongSecret("it asks for a shared secret or a "
-                                       "certificate, and none was shown"));
+    return Refuse(context,
+                  WrongSecret("it asks for a shared secret or a certificate, and none was shown"));
   }
 
  private:
   template <typename In>
-  void AddStep(const char* path,
-               absl::StatusOr<std::string> (GrpcAuthenticator::*step)(
-                   const grpc::ServerContextBase&, const In&)) {
-    const auto answer = [this, step](const grpc::ServerContext& context,
-                                     const std::string& request,
+  void AddStep(const char* path, absl::StatusOr<std::string> (GrpcAuthenticator::*step)(
+                                     const grpc::ServerContextBase&, const In&)) {
+    const auto answer = [this, step](const grpc::ServerContext& context, const std::string& request,
                                      const UnaryMethod::Respond& respond) {
       const absl::StatusOr<In> in = ParseAs<In>(request);
       respond(in.ok() ? (this->*step)(context, *in) : in.status());
@@ -95,8 +88,8 @@ class GrpcAuthenticator final : public Authenticator {
     AddUnary(path, {.request_bytes_max = kProofBytesMax, .answer = answer});
   }
 
-  absl::StatusOr<std::string> MakeChallenge(
-      const grpc::ServerContextBase& context, const v1::ChallengeRequest& in) {
+  absl::StatusOr<std::string> MakeChallenge(const grpc::ServerContextBase& context,
+                                            const v1::ChallengeRequest& in) {
     absl::StatusOr<std::string> challenge = authentication_.Challenge(
         in.nonce(), context.peer(), RandomBytes(kNonceBytes), clock_.Mono());
     if (!challenge.ok()) return challenge;
@@ -117,9 +110,8 @@ class GrpcAuthenticator final : public Authenticator {
          .challenge = in.challenge(),
          .address = in.address(),
          .proof = in.proof()},
-        context.peer(), security.secrets, now->number, RandomBytes(kNonceBytes),
-        clock_.Mono(), security.clients,
-        connections_.OwnEndpoint(context.peer()));
+        context.peer(), security.secrets, now->number, RandomBytes(kNonceBytes), clock_.Mono(),
+        security.clients, connections_.OwnEndpoint(context.peer()));
     if (!granted.ok()) return Refuse(context, granted.status());
     connections_.Authenticated(context.peer(), granted->access);
     v1::ProveReply out;
@@ -130,34 +122,29 @@ class GrpcAuthenticator final : public Authenticator {
 
   // Since the handshake the authority may have been replaced, or the certificate
   // may have expired.
-  absl::Status VerifyAgain(const grpc::ServerContextBase& context,
-                           const Security& security) {
+  absl::Status VerifyAgain(const grpc::ServerContextBase& context, const Security& security) {
     if (!security.requires_certificate()) return absl::OkStatus();
     const auto shown = context.auth_context();
-    const std::string certificate =
-        Property(*shown, GRPC_X509_PEM_CERT_PROPERTY_NAME);
-    const std::string chain =
-        Property(*shown, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME);
+    const std::string certificate = Property(*shown, GRPC_X509_PEM_CERT_PROPERTY_NAME);
+    const std::string chain = Property(*shown, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME);
     const absl::Status verified =
-        VerifyPeer({.certificate = certificate, .chain = chain},
-                   security.material.authority, Side::kDials, std::nullopt);
+        VerifyPeer({.certificate = certificate, .chain = chain}, security.material.authority,
+                   Side::kDials, std::nullopt);
     return verified.ok() ? verified : Refuse(context, verified);
   }
 
-  absl::Status Refuse(const grpc::ServerContextBase& context,
-                      const absl::Status& why) {
+  absl::Status Refuse(const grpc::ServerContextBase& context, const absl::Status& why) {
     // Without the port, which differs each time.
     const std::string peer = context.peer();
-    const std::string line = absl::StrCat(
-        "refused ", peer.substr(0, peer.rfind(':')), ": ", why.message());
+    const std::string line =
+        absl::StrCat("refused ", peer.substr(0, peer.rfind(':')), ": ", why.message());
     bool logs = false;
     {
       MutexLock lock(mu_);
       logs = log_limiter_.ShouldLog(line, clock_.Mono());
     }
     if (logs) LogMessage(logger_, LogSeverity::kWarning, line);
-    return engine::WithReason(engine::ReasonIn(why),
-                              absl::UnauthenticatedError(why.message()));
+    return engine::WithReason(engine::ReasonIn(why), absl::UnauthenticatedError(why.message()));
   }
 
   const Credentials& credentials_;
@@ -177,8 +164,8 @@ bool TrustsRelay(const GrpcConnection& connection) {
 }
 
 // The second of the dialling node's two calls.
-void SendProof(UnaryCaller& caller, const std::string& nonce,
-               const v1::ChallengeReply& challenge, const PassReceived& done) {
+void SendProof(UnaryCaller& caller, const std::string& nonce, const v1::ChallengeReply& challenge,
+               const PassReceived& done) {
   const GrpcConnection& connection = caller.connection();
   const auto& secrets = connection.security().secrets;
   Proof proof{nonce, challenge.challenge(), connection.dialled(), {}};
@@ -189,8 +176,8 @@ void SendProof(UnaryCaller& caller, const std::string& nonce,
     } else if (TrustsRelay(connection)) {
       proof.address = own;
     } else if (connection.Redirect(own)) {
-      return done(absl::UnavailableError(
-          absl::StrCat(connection.address(), " redirects to ", own)));
+      return done(
+          absl::UnavailableError(absl::StrCat(connection.address(), " redirects to ", own)));
     }
   }
   v1::ProveRequest out;
@@ -202,38 +189,34 @@ void SendProof(UnaryCaller& caller, const std::string& nonce,
               [&connection, &secrets, proof, done](const UnaryResult& result) {
                 const auto in = ParseAs<v1::ProveReply>(result.reply);
                 if (!in.ok()) return done(in.status());
-                if (IsProofOfDialled(secrets, proof, in->proof()))
-                  return done(in->pass());
-                done(WrongSecret(
-                    absl::StrCat("this node refused ", connection.address(),
-                                 ": it does not know the shared secret")));
+                if (IsProofOfDialled(secrets, proof, in->proof())) return done(in->pass());
+                done(WrongSecret(absl::StrCat("this node refused ", connection.address(),
+                                              ": it does not know the shared secret")));
               });
 }
 
 }  // namespace
 
 std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
-                                                 std::string address,
-                                                 const Clock& clock,
+                                                 std::string address, const Clock& clock,
                                                  Logger logger) {
-  return std::make_unique<GrpcAuthenticator>(credentials, std::move(address),
-                                             clock, std::move(logger));
+  return std::make_unique<GrpcAuthenticator>(credentials, std::move(address), clock,
+                                             std::move(logger));
 }
 
 void RequestPass(UnaryCaller& caller, PassReceived done) {
   const std::string nonce = RandomBytes(kNonceBytes);
   v1::ChallengeRequest out;
   out.set_nonce(nonce);
-  caller.Call(
-      kChallengePath, out.SerializeAsString(), /*pass=*/{},
-      [&caller, nonce, done = std::move(done)](const UnaryResult& result) {
-        const auto in = ParseAs<v1::ChallengeReply>(result.reply);
-        if (in.ok()) {
-          SendProof(caller, nonce, *in, done);
-        } else {
-          done(in.status());
-        }
-      });
+  caller.Call(kChallengePath, out.SerializeAsString(), /*pass=*/{},
+              [&caller, nonce, done = std::move(done)](const UnaryResult& result) {
+                const auto in = ParseAs<v1::ChallengeReply>(result.reply);
+                if (in.ok()) {
+                  SendProof(caller, nonce, *in, done);
+                } else {
+                  done(in.status());
+                }
+              });
 }
 
 }  // namespace vigil::replication

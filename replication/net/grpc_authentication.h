@@ -40,8 +40,7 @@ class Authenticator : public GrpcService {
 // `address` is where the other members reach this node. Logs refusals, each at
 // most once a minute.
 std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
-                                                 std::string address,
-                                                 const Clock& clock,
+                                                 std::string address, const Clock& clock,
                                                  Logger logger);
 
 // The dialling node's side. It makes two calls, and gets a pass for the other

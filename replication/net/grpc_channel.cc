@@ -52,8 +52,7 @@ struct UnaryChannel::Pending {
   bool redialled = false;
 };
 
-UnaryChannel::UnaryChannel(GrpcLoop& loop, const Credentials& credentials,
-                           size_t message_bytes_max,
+UnaryChannel::UnaryChannel(GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max,
                            grpc::ChannelArguments arguments)
     : loop_(loop),
       credentials_(credentials),
@@ -62,9 +61,8 @@ UnaryChannel::UnaryChannel(GrpcLoop& loop, const Credentials& credentials,
 
 UnaryChannel::~UnaryChannel() { Close(); }
 
-uint64_t UnaryChannel::Call(const std::string& address, std::string path,
-                            std::string request, absl::Duration timeout,
-                            Done done) {
+uint64_t UnaryChannel::Call(const std::string& address, std::string path, std::string request,
+                            absl::Duration timeout, Done done) {
   uint64_t number = 0;
   Pending* call = nullptr;
   {
@@ -72,13 +70,13 @@ uint64_t UnaryChannel::Call(const std::string& address, std::string path,
     if (closed_) return 0;
     const std::shared_ptr<Peer> peer = PeerAt(address);
     number = ++last_number_;
-    call = new Pending{.number = number,
-                       .peer = peer,
-                       .path = std::move(path),
-                       .request = std::move(request),
-                       .done = std::move(done),
-                       .caller = UnaryCaller(loop_, peer->connection,
-                                             SystemClock().Mono() + timeout)};
+    call =
+        new Pending{.number = number,
+                    .peer = peer,
+                    .path = std::move(path),
+                    .request = std::move(request),
+                    .done = std::move(done),
+                    .caller = UnaryCaller(loop_, peer->connection, SystemClock().Mono() + timeout)};
     calls_[number].reset(call);
   }
   Begin(*call);
@@ -87,22 +85,18 @@ uint64_t UnaryChannel::Call(const std::string& address, std::string path,
 
 void UnaryChannel::Cancel(uint64_t call) {
   MutexLock lock(mu_);
-  if (const auto it = calls_.find(call); it != calls_.end())
-    it->second->caller.Cancel();
+  if (const auto it = calls_.find(call); it != calls_.end()) it->second->caller.Cancel();
 }
 
 void UnaryChannel::Doubt(const std::string& address) {
   MutexLock lock(mu_);
-  if (const auto it = peers_.find(address); it != peers_.end())
-    it->second->doubted = true;
+  if (const auto it = peers_.find(address); it != peers_.end()) it->second->doubted = true;
 }
 
-void UnaryChannel::Disconnect(const std::string& address,
-                              const GrpcConnection* only) {
+void UnaryChannel::Disconnect(const std::string& address, const GrpcConnection* only) {
   MutexLock lock(mu_);
   const auto it = peers_.find(address);
-  if (it != peers_.end() && (!only || only == &it->second->connection))
-    peers_.erase(it);
+  if (it != peers_.end() && (!only || only == &it->second->connection)) peers_.erase(it);
 }
 
 void UnaryChannel::Close() {
@@ -113,23 +107,18 @@ void UnaryChannel::Close() {
   peers_.clear();
 }
 
-std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(
-    const std::string& address) {
+std::shared_ptr<UnaryChannel::Peer> UnaryChannel::PeerAt(const std::string& address) {
   const MonoTime now = SystemClock().Mono();
-  std::erase_if(peers_, [now](const auto& each) {
-    return now - each.second->called_at > kUnusedPeerKept;
-  });
+  std::erase_if(peers_,
+                [now](const auto& each) { return now - each.second->called_at > kUnusedPeerKept; });
   auto credentials = credentials_.now();
   std::shared_ptr<Peer>& peer = peers_[address];
-  if (peer == nullptr ||
-      peer->connection.credentials()->number != credentials->number ||
-      peer->connection.HasSwitchedKind() ||
-      (peer->doubted && peer->connection.IsOutdated()) ||
+  if (peer == nullptr || peer->connection.credentials()->number != credentials->number ||
+      peer->connection.HasSwitchedKind() || (peer->doubted && peer->connection.IsOutdated()) ||
       (now - peer->made_at > kFailingPeerKept &&
        peer->connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))) {
-    peer = std::make_shared<Peer>(
-        GrpcConnection(loop_.resolver(), address, std::move(credentials),
-                       message_bytes_max_, arguments_));
+    peer = std::make_shared<Peer>(GrpcConnection(loop_.resolver(), address, std::move(credentials),
+                                                 message_bytes_max_, arguments_));
   }
   peer->called_at = now;
   return peer;
@@ -139,8 +128,7 @@ void UnaryChannel::Begin(Pending& call) {
   const GrpcConnection& connection = call.peer->connection;
   if (connection.channel() == nullptr) {
     return loop_.Post([this, &call, &connection] {
-      End(call, {.reply = connection.Unresolved(),
-                 .cancelled = call.caller.cancelled()});
+      End(call, {.reply = connection.Unresolved(), .cancelled = call.caller.cancelled()});
     });
   }
   if (!connection.security().requires_authentication()) return Send(call, {});
@@ -156,31 +144,27 @@ void UnaryChannel::Begin(Pending& call) {
 
 void UnaryChannel::Authenticate(Pending& call) {
   --call.authentications_left;
-  RequestPass(call.caller,
-              [this, &call](const absl::StatusOr<std::string>& pass) {
-                if (!pass.ok()) {
-                  return End(call, {.reply = pass.status(),
-                                    .cancelled = call.caller.cancelled()});
-                }
-                call.peer->SetPass(*pass);
-                Send(call, *pass);
-              });
+  RequestPass(call.caller, [this, &call](const absl::StatusOr<std::string>& pass) {
+    if (!pass.ok()) {
+      return End(call, {.reply = pass.status(), .cancelled = call.caller.cancelled()});
+    }
+    call.peer->SetPass(*pass);
+    Send(call, *pass);
+  });
 }
 
 void UnaryChannel::Send(Pending& call, const std::string& pass) {
-  call.caller.Call(
-      call.path, call.request, pass, [this, &call](UnaryResult result) {
-        // If the peer rejects this node for good, it says so in Authenticate.
-        const bool again =
-            !result.sent && absl::IsUnauthenticated(result.reply.status()) &&
-            call.peer->connection.security().requires_authentication() &&
-            call.authentications_left > 0;
-        if (again) {
-          Authenticate(call);
-        } else {
-          End(call, std::move(result));
-        }
-      });
+  call.caller.Call(call.path, call.request, pass, [this, &call](UnaryResult result) {
+    // If the peer rejects this node for good, it says so in Authenticate.
+    const bool again = !result.sent && absl::IsUnauthenticated(result.reply.status()) &&
+                       call.peer->connection.security().requires_authentication() &&
+                       call.authentications_left > 0;
+    if (again) {
+      Authenticate(call);
+    } else {
+      End(call, std::move(result));
+    }
+  });
 }
 
 bool UnaryChannel::Redial(Pending& call) {
@@ -189,14 +173,13 @@ bool UnaryChannel::Redial(Pending& call) {
     MutexLock lock(mu_);
     if (call.caller.cancelled()) return false;
     const std::shared_ptr<Peer> peer = PeerAt(call.peer->connection.address());
-    next = new Pending{
-        .number = call.number,
-        .peer = peer,
-        .path = call.path,
-        .request = call.request,
-        .done = std::move(call.done),
-        .caller = UnaryCaller(loop_, peer->connection, call.caller.deadline()),
-        .redialled = true};
+    next = new Pending{.number = call.number,
+                       .peer = peer,
+                       .path = call.path,
+                       .request = call.request,
+                       .done = std::move(call.done),
+                       .caller = UnaryCaller(loop_, peer->connection, call.caller.deadline()),
+                       .redialled = true};
     calls_[next->number].reset(next);
   }
   Begin(*next);

@@ -40,15 +40,15 @@ class UnaryChannel {
 
   // When the credentials change, it connects anew. The last two are as for
   // MakeChannel().
-  UnaryChannel(GrpcLoop& loop, const Credentials& credentials,
-               size_t message_bytes_max, grpc::ChannelArguments arguments = {});
+  UnaryChannel(GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max,
+               grpc::ChannelArguments arguments = {});
   ~UnaryChannel();
 
   // Does not block. `done` is called once, on a thread of the loop and under no
   // lock, at the latest a moment after `timeout`. Returns the number for Cancel(),
   // or 0 after Close(): then `done` is not called.
-  uint64_t Call(const std::string& address, std::string path,
-                std::string request, absl::Duration timeout, Done done);
+  uint64_t Call(const std::string& address, std::string path, std::string request,
+                absl::Duration timeout, Done done);
   void Cancel(uint64_t call);
 
   // Until a call succeeds, each one checks whether the node has another endpoint
@@ -56,8 +56,7 @@ class UnaryChannel {
   void Doubt(const std::string& address);
   // Closes the connection when its calls have ended. The next call dials again,
   // without gRPC's back-off. With `only`: unless that one is replaced already.
-  void Disconnect(const std::string& address,
-                  const GrpcConnection* only = nullptr);
+  void Disconnect(const std::string& address, const GrpcConnection* only = nullptr);
   // Cancels all calls, and waits for their `done`. Idempotent.
   void Close();
 
@@ -65,8 +64,7 @@ class UnaryChannel {
   struct Peer;
   struct Pending;
 
-  std::shared_ptr<Peer> PeerAt(const std::string& address)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  std::shared_ptr<Peer> PeerAt(const std::string& address) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Begin(Pending& call);
   void Authenticate(Pending& call);
   void Send(Pending& call, const std::string& pass);

@@ -51,8 +51,7 @@ class GrpcClientStream {
   };
 
   // `path`: of the method, such as "/vigil.v1.Replication/Sync".
-  GrpcClientStream(GrpcLoop& loop, GrpcConnection connection, const char* path,
-                   Handler& handler)
+  GrpcClientStream(GrpcLoop& loop, GrpcConnection connection, const char* path, Handler& handler)
       : loop_(loop),
         connection_(std::move(connection)),
         path_(path),
@@ -92,14 +91,13 @@ class GrpcClientStream {
   void Authenticate() {
     if (connection_.channel() == nullptr) return End(connection_.Unresolved());
     if (!connection_.security().requires_authentication()) return Open({});
-    RequestPass(authentication_,
-                [this](const absl::StatusOr<std::string>& pass) {
-                  if (pass.ok()) {
-                    Open(*pass);
-                  } else {
-                    End(pass.status());
-                  }
-                });
+    RequestPass(authentication_, [this](const absl::StatusOr<std::string>& pass) {
+      if (pass.ok()) {
+        Open(*pass);
+      } else {
+        End(pass.status());
+      }
+    });
   }
 
   void Open(const std::string& pass) {
@@ -121,8 +119,7 @@ class GrpcClientStream {
 
   void OnRead(bool ok) {
     if (ok) {
-      error_ = CatchOutOfMemory(
-          [this] { return handler_.OnMessage(std::move(in_)); });
+      error_ = CatchOutOfMemory([this] { return handler_.OnMessage(std::move(in_)); });
       in_.Clear();
       if (error_.ok()) return Read();
     }
@@ -139,8 +136,7 @@ class GrpcClientStream {
   void OnFinished() {
     connection_.SwitchKindAfter(status_);  // for the owner's next stream
     // A write may not have ended yet.
-    writer_.Finish(
-        [this] { End(error_.ok() ? connection_.InWords(status_) : error_); });
+    writer_.Finish([this] { End(error_.ok() ? connection_.InWords(status_) : error_); });
   }
 
   void End(const absl::Status& why) {
@@ -157,8 +153,7 @@ class GrpcClientStream {
   const GrpcConnection connection_;
   const char* const path_;
   Handler& handler_;
-  UnaryCaller authentication_{loop_, connection_,
-                              SystemClock().Mono() + kAuthenticationTimeout};
+  UnaryCaller authentication_{loop_, connection_, SystemClock().Mono() + kAuthenticationTimeout};
   Writer writer_;
   grpc::ClientContext context_;
   std::unique_ptr<Rpc> rpc_;

@@ -19,8 +19,7 @@ std::string TargetOf(const std::string& endpoint) {
   return "ipv6:" + absl::StrReplaceAll(endpoint, {{"%", "%25"}});
 }
 
-std::shared_ptr<const Credentials::Version> OfOneKind(
-    Credentials::Version credentials, bool tls) {
+std::shared_ptr<const Credentials::Version> OfOneKind(Credentials::Version credentials, bool tls) {
   credentials.security.tls = tls;
   credentials.security.tls_is_optional = false;
   return std::make_shared<Credentials::Version>(std::move(credentials));
@@ -28,45 +27,38 @@ std::shared_ptr<const Credentials::Version> OfOneKind(
 
 }  // namespace
 
-GrpcConnection::GrpcConnection(
-    Resolver& resolver, std::string address,
-    std::shared_ptr<const Credentials::Version> credentials,
-    size_t message_bytes_max, grpc::ChannelArguments arguments, bool decompress)
+GrpcConnection::GrpcConnection(Resolver& resolver, std::string address,
+                               std::shared_ptr<const Credentials::Version> credentials,
+                               size_t message_bytes_max, grpc::ChannelArguments arguments,
+                               bool decompress)
     : resolver_(resolver),
       address_(std::move(address)),
       dialled_(resolver_.Follow(address_, SystemClock().Mono())),
       may_switch_kind_(credentials->security.tls_is_optional),
-      credentials_(may_switch_kind_
-                       ? OfOneKind(*credentials, resolver_.DialsTls(dialled_))
-                       : std::move(credentials)),
+      credentials_(may_switch_kind_ ? OfOneKind(*credentials, resolver_.DialsTls(dialled_))
+                                    : std::move(credentials)),
       endpoint_(resolver_.Resolve(dialled_, SystemClock().Mono())) {
   if (endpoint_.empty()) return;
   const std::string authority = AuthorityOf(address_);
   // Also the server name of the TLS handshake.
-  if (!address_.starts_with("unix:"))
-    arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, authority);
-  channel_ = MakeChannel(authority, security(), message_bytes_max,
-                         std::move(arguments), decompress, TargetOf(endpoint_));
+  if (!address_.starts_with("unix:")) arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, authority);
+  channel_ = MakeChannel(authority, security(), message_bytes_max, std::move(arguments), decompress,
+                         TargetOf(endpoint_));
 }
 
 absl::Status GrpcConnection::Unresolved() const {
-  const std::string trouble =
-      resolver_.DnsTrouble(dialled_, SystemClock().Mono());
-  return absl::UnavailableError(trouble.empty() ? "DNS has only just answered"
-                                                : trouble);
+  const std::string trouble = resolver_.DnsTrouble(dialled_, SystemClock().Mono());
+  return absl::UnavailableError(trouble.empty() ? "DNS has only just answered" : trouble);
 }
 
 void GrpcConnection::Reached() const {
   resolver_.Reached(dialled_, endpoint_, SystemClock().Mono());
 }
 
-void GrpcConnection::Failed() const {
-  resolver_.Failed(dialled_, endpoint_, SystemClock().Mono());
-}
+void GrpcConnection::Failed() const { resolver_.Failed(dialled_, endpoint_, SystemClock().Mono()); }
 
 bool GrpcConnection::Redirect(const std::string& to) const {
-  return dialled_ == address_ &&
-         resolver_.Redirect(address_, to, SystemClock().Mono());
+  return dialled_ == address_ && resolver_.Redirect(address_, to, SystemClock().Mono());
 }
 
 std::string GrpcConnection::NextEndpoint() const {
@@ -80,8 +72,7 @@ bool GrpcConnection::IsOutdated() const {
 }
 
 bool GrpcConnection::SwitchKindAfter(const grpc::Status& status) const {
-  if (!may_switch_kind_ || !SuggestsOtherKind(status, security().tls))
-    return false;
+  if (!may_switch_kind_ || !SuggestsOtherKind(status, security().tls)) return false;
   resolver_.SetDialsTls(dialled_, !security().tls);
   return true;
 }
@@ -94,18 +85,14 @@ absl::Status GrpcConnection::Explain(const absl::Status& why) const {
   if (channel_ == nullptr) return why;
   // It tried one address. And its "UNKNOWN" would read as the outcome of a write.
   std::string text = absl::StrReplaceAll(
-      why.message(),
-      {{"failed to connect to all addresses; last error", "cannot connect"},
-       {"UNKNOWN: ", ""},
-       {"UNKNOWN:", ""},
-       {"UNAVAILABLE: ", ""}});
-  if (absl::IsDeadlineExceeded(why))
-    text = absl::StrCat("no answer from ", endpoint_, " in time");
-  const std::string trouble =
-      resolver_.DnsTrouble(dialled_, SystemClock().Mono());
+      why.message(), {{"failed to connect to all addresses; last error", "cannot connect"},
+                      {"UNKNOWN: ", ""},
+                      {"UNKNOWN:", ""},
+                      {"UNAVAILABLE: ", ""}});
+  if (absl::IsDeadlineExceeded(why)) text = absl::StrCat("no answer from ", endpoint_, " in time");
+  const std::string trouble = resolver_.DnsTrouble(dialled_, SystemClock().Mono());
   if (!trouble.empty()) {
-    absl::StrAppend(&text, "; ", endpoint_, " is its last known address, and ",
-                    trouble);
+    absl::StrAppend(&text, "; ", endpoint_, " is its last known address, and ", trouble);
   }
   return engine::WithReason(engine::ReasonIn(why), {why.code(), text});
 }

@@ -28,17 +28,14 @@ class GrpcConnection {
  public:
   // Does not block. The last three are as for MakeChannel().
   GrpcConnection(Resolver& resolver, std::string address,
-                 std::shared_ptr<const Credentials::Version> credentials,
-                 size_t message_bytes_max, grpc::ChannelArguments arguments,
-                 bool decompress = false);
+                 std::shared_ptr<const Credentials::Version> credentials, size_t message_bytes_max,
+                 grpc::ChannelArguments arguments, bool decompress = false);
 
   const std::string& address() const { return address_; }
   // What was dialled: address(), unless that is redirected; and its endpoint.
   const std::string& dialled() const { return dialled_; }
   const std::string& endpoint() const { return endpoint_; }
-  const std::shared_ptr<const Credentials::Version>& credentials() const {
-    return credentials_;
-  }
+  const std::shared_ptr<const Credentials::Version>& credentials() const { return credentials_; }
   const Security& security() const { return credentials_->security; }
   // Null: the address has no endpoint yet, and Unresolved() says why.
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }

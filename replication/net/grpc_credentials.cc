@@ -25,9 +25,7 @@ namespace tls = grpc::experimental;
 
 constexpr char kVerdict[] = "this node does not believe ";
 
-std::string_view View(const grpc::string_ref& s) {
-  return {s.data(), s.size()};
-}
+std::string_view View(const grpc::string_ref& s) { return {s.data(), s.size()}; }
 
 // The part of "host:port" or "[host]:port" that a certificate is for. A Unix
 // socket has none: its folder's permissions say who may listen there.
@@ -43,13 +41,11 @@ class DialledVerifier final : public tls::ExternalCertificateVerifier {
   DialledVerifier(std::string authority, std::optional<std::string> host)
       : authority_(std::move(authority)), host_(std::move(host)) {}
 
-  bool Verify(tls::TlsCustomVerificationCheckRequest* request,
-              std::function<void(grpc::Status)>,
+  bool Verify(tls::TlsCustomVerificationCheckRequest* request, std::function<void(grpc::Status)>,
               grpc::Status* sync_status) override {
-    const absl::Status verdict =
-        VerifyPeer({.certificate = View(request->peer_cert()),
-                    .chain = View(request->peer_cert_full_chain())},
-                   authority_, Side::kIsDialled, host_);
+    const absl::Status verdict = VerifyPeer(
+        {.certificate = View(request->peer_cert()), .chain = View(request->peer_cert_full_chain())},
+        authority_, Side::kIsDialled, host_);
     if (!verdict.ok()) {
       *sync_status = grpc::Status(grpc::StatusCode::UNAUTHENTICATED,
                                   kVerdict + std::string(verdict.message()));
@@ -64,8 +60,7 @@ class DialledVerifier final : public tls::ExternalCertificateVerifier {
 };
 
 // gRPC has renamed all of this, and deprecated the old names.
-void SetMaterial(const Security& security,
-                 tls::TlsChannelCredentialsOptions& options) {
+void SetMaterial(const Security& security, tls::TlsChannelCredentialsOptions& options) {
   const TlsMaterial material = security.material.ForDialling();
 #if GRPC_CPP_VERSION_MAJOR > 1 || GRPC_CPP_VERSION_MINOR >= 83
   // The material has passed CheckMaterial(). Without it a handshake would fail.
@@ -79,19 +74,17 @@ void SetMaterial(const Security& security,
   options.set_identity_certificate_provider(provider);
 #else
   std::vector<tls::IdentityKeyCertPair> identity;
-  if (security.client_certificates)
-    identity.push_back({material.key, material.certificate});
+  if (security.client_certificates) identity.push_back({material.key, material.certificate});
   options.set_certificate_provider(
-      std::make_shared<tls::StaticDataCertificateProvider>(material.authority,
-                                                           identity));
+      std::make_shared<tls::StaticDataCertificateProvider>(material.authority, identity));
   options.watch_root_certs();
   if (!identity.empty()) options.watch_identity_key_cert_pairs();
 #endif
 }
 
 // Not the stable SslCredentials(): it cannot do without the check of the host.
-std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(
-    const Security& security, const std::string& address) {
+std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(const Security& security,
+                                                               const std::string& address) {
   if (!security.tls) return grpc::InsecureChannelCredentials();
   const TlsMaterial& material = security.material;
   tls::TlsChannelCredentialsOptions options;
@@ -100,10 +93,8 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(
   // whatever the reason.
   options.set_verify_server_certs(false);
   options.set_check_call_host(false);
-  options.set_certificate_verifier(
-      tls::ExternalCertificateVerifier::Create<DialledVerifier>(
-          material.authority,
-          security.check_host ? HostOf(address) : std::nullopt));
+  options.set_certificate_verifier(tls::ExternalCertificateVerifier::Create<DialledVerifier>(
+      material.authority, security.check_host ? HostOf(address) : std::nullopt));
   return tls::TlsCredentials(options);
 }
 
@@ -122,12 +113,10 @@ class FromCApi<Base, true> : public Base {
   explicit FromCApi(grpc_server_credentials* made) : made_(made) {}
   ~FromCApi() override { grpc_server_credentials_release(made_); }
 
-  void SetAuthMetadataProcessor(
-      const std::shared_ptr<grpc::AuthMetadataProcessor>&) override {}
+  void SetAuthMetadataProcessor(const std::shared_ptr<grpc::AuthMetadataProcessor>&) override {}
 
  private:
-  int AddPortToServer(const std::string& address,
-                      grpc_server* server) override {
+  int AddPortToServer(const std::string& address, grpc_server* server) override {
     return grpc_server_add_http2_port(server, address.c_str(), made_);
   }
 
@@ -155,17 +144,13 @@ class ReloadedServerCredentials {
     return static_cast<ReloadedServerCredentials*>(self)->Fetch(config);
   }
 
-  grpc_ssl_certificate_config_reload_status Fetch(
-      grpc_ssl_server_certificate_config** config) {
+  grpc_ssl_certificate_config_reload_status Fetch(grpc_ssl_server_certificate_config** config) {
     const auto now = credentials_.now();
     MutexLock lock(mu_);
-    if (now->number == fetched_)
-      return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
+    if (now->number == fetched_) return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
     const TlsMaterial& material = now->security.material;
-    const grpc_ssl_pem_key_cert_pair identity{material.key.c_str(),
-                                              material.certificate.c_str()};
-    *config = grpc_ssl_server_certificate_config_create(
-        material.authority.c_str(), &identity, 1);
+    const grpc_ssl_pem_key_cert_pair identity{material.key.c_str(), material.certificate.c_str()};
+    *config = grpc_ssl_server_certificate_config_create(material.authority.c_str(), &identity, 1);
     fetched_ = now->number;
     return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
   }
@@ -190,18 +175,15 @@ bool FailedToConnect(const grpc::Status& status) {
 // A read meets the end or a reset, a write a reset or a broken pipe: whichever
 // comes first.
 bool WasCut(std::string_view message) {
-  return message.find("Socket closed") != message.npos ||
-         message.find("reset") != message.npos ||
+  return message.find("Socket closed") != message.npos || message.find("reset") != message.npos ||
          message.find("Broken pipe") != message.npos;
 }
 
 }  // namespace
 
-std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
-                                           const Security& security,
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const Security& security,
                                            size_t message_bytes_max,
-                                           grpc::ChannelArguments arguments,
-                                           bool decompress,
+                                           grpc::ChannelArguments arguments, bool decompress,
                                            const std::string& target) {
   // gRPC limits the size of what it has inflated only afterwards.
   arguments.SetInt(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, decompress);
@@ -220,50 +202,42 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kDayMs);
   // gRPC would repeat a call on a new connection, to a peer that has proved
   // nothing.
-  if (security.requires_authentication())
-    arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
+  if (security.requires_authentication()) arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   // Members connect directly, even if the environment names a proxy.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   return grpc::CreateCustomChannel(target.empty() ? address : target,
-                                   ChannelCredentialsOf(security, address),
-                                   arguments);
+                                   ChannelCredentialsOf(security, address), arguments);
 }
 
-std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(
-    const Credentials& credentials) {
-  if (!credentials.now()->security.tls)
-    return grpc::InsecureServerCredentials();
+std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(const Credentials& credentials) {
+  if (!credentials.now()->security.tls) return grpc::InsecureServerCredentials();
   const auto owner = std::make_shared<ReloadedServerCredentials>(credentials);
   return {owner, owner->get()};
 }
 
 // gRPC tells only in words what happened in a TLS handshake. If the words
 // change, only the error message gets worse.
-absl::Status FailureInWords(const grpc::Status& status,
-                            const std::string& address, bool tls) {
+absl::Status FailureInWords(const grpc::Status& status, const std::string& address, bool tls) {
   const std::string& message = status.error_message();
   const auto code = static_cast<absl::StatusCode>(status.error_code());
-  if (code == absl::StatusCode::kUnauthenticated ||
-      code == absl::StatusCode::kPermissionDenied) {
+  if (code == absl::StatusCode::kUnauthenticated || code == absl::StatusCode::kPermissionDenied) {
     return {code, absl::StrCat(address, " refused this node: ", message)};
   }
   if (code != absl::StatusCode::kUnavailable) return {code, message};
-  if (const size_t verdict = message.find(kVerdict);
-      verdict != std::string::npos) {
-    return absl::UnauthenticatedError(
-        absl::StrCat("this node refused ", address, ": ",
-                     message.substr(verdict + sizeof(kVerdict) - 1)));
+  if (const size_t verdict = message.find(kVerdict); verdict != std::string::npos) {
+    return absl::UnauthenticatedError(absl::StrCat("this node refused ", address, ": ",
+                                                   message.substr(verdict + sizeof(kVerdict) - 1)));
   }
   if (tls && absl::StrContains(message, "wrong version number")) {
     return absl::UnauthenticatedError(
         absl::StrCat("this node refused ", address, ": it does not speak TLS"));
   }
   if (FailedToConnect(status) && WasCut(message)) {
-    return absl::UnavailableError(absl::StrCat(
-        address, " closed the connection before it answered: either it ",
-        tls ? "does not accept this node's certificate"
-            : "asks for TLS, which this node does not use",
-        ", or it ended (", message, ")"));
+    return absl::UnavailableError(
+        absl::StrCat(address, " closed the connection before it answered: either it ",
+                     tls ? "does not accept this node's certificate"
+                         : "asks for TLS, which this node does not use",
+                     ", or it ended (", message, ")"));
   }
   return absl::UnavailableError(message);
 }
@@ -272,8 +246,7 @@ absl::Status FailureInWords(const grpc::Status& status,
 bool SuggestsOtherKind(const grpc::Status& status, bool tls) {
   if (!FailedToConnect(status)) return false;
   const std::string message = status.error_message();
-  return tls ? !absl::StrContains(message, "Connection refused")
-             : WasCut(message);
+  return tls ? !absl::StrContains(message, "Connection refused") : WasCut(message);
 }
 
 }  // namespace vigil::replication

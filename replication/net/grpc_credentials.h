@@ -24,28 +24,23 @@ namespace vigil::replication {
 // `message_bytes_max` bounds messages in both directions. The channel keeps
 // these credentials: make another one for newer ones. `target`, if given, is the
 // URI that gRPC dials in place of `address` (grpc_connection.h).
-std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address,
-                                           const Security& security,
+std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const Security& security,
                                            size_t message_bytes_max,
                                            grpc::ChannelArguments arguments,
-                                           bool decompress = false,
-                                           const std::string& target = {});
+                                           bool decompress = false, const std::string& target = {});
 
 // Each connection uses the material that is current when it is accepted.
 // `credentials` and the result must outlive the server.
-std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(
-    const Credentials& credentials);
+std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(const Credentials& credentials);
 
 // gRPC and Abseil have the same numbers for their codes.
 inline grpc::Status ToGrpc(const absl::Status& status) {
-  return {static_cast<grpc::StatusCode>(status.code()),
-          std::string(status.message())};
+  return {static_cast<grpc::StatusCode>(status.code()), std::string(status.message())};
 }
 
 // Why a call failed, in words that say which side refused. kUnauthenticated:
 // one side did. Other errors that the peer returned keep their code.
-absl::Status FailureInWords(const grpc::Status& status,
-                            const std::string& address, bool tls);
+absl::Status FailureInWords(const grpc::Status& status, const std::string& address, bool tls);
 
 // Whether no connection came about, in a way that may mean that the peer is of the other kind:
 // without TLS if `tls`, else with it. Never if the port is closed, or if a connection that was

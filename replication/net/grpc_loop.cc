@@ -17,8 +17,7 @@ class UnknownCall {
  public:
   static void Await(GrpcLoop& loop, grpc::AsyncGenericService& service) {
     UnknownCall& call = *new UnknownCall(loop, service);
-    service.RequestCall(&call.context_, &call.stream_, loop.queue(),
-                        loop.queue(), &call.accepted_);
+    service.RequestCall(&call.context_, &call.stream_, loop.queue(), loop.queue(), &call.accepted_);
   }
 
  private:
@@ -43,9 +42,7 @@ class UnknownCall {
 }  // namespace
 
 GrpcLoop::GrpcLoop()
-    : queue_(builder_.AddCompletionQueue()), posted_event_{[this](bool) {
-        RunPosted();
-      }} {
+    : queue_(builder_.AddCompletionQueue()), posted_event_{[this](bool) { RunPosted(); }} {
   MutexLock lock(mu_);
   threads_.reserve(2);
   threads_.emplace_back("vigil-net", [this] { Run(/*polls=*/true); });
@@ -111,8 +108,7 @@ void GrpcLoop::RunPosted() {
 
 void GrpcLoop::Run(bool polls) {
   // Without memory one event is lost, and its call ends by a time-out. The others go on.
-  for (bool has_polled = polls; polls || RunWatchdog(has_polled);
-       has_polled = true)
+  for (bool has_polled = polls; polls || RunWatchdog(has_polled); has_polled = true)
     polls = !HadMemory([this] { Poll(); });
 }
 
@@ -165,9 +161,7 @@ bool GrpcLoop::RunWatchdog(bool has_polled) {
     // Another thread must be the watchdog now.
     watchdog_ = {};
     // If the system refuses one, that which was held up will be, when it returns.
-    if (auto next =
-            Thread::Start("vigil-net", [this] { Run(/*polls=*/false); });
-        next.ok())
+    if (auto next = Thread::Start("vigil-net", [this] { Run(/*polls=*/false); }); next.ok())
       threads_.push_back(*std::move(next));
     return true;
   }

@@ -104,14 +104,12 @@ class GrpcLoop {
   int server_calls_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<std::function<void()>> posted_ ABSL_GUARDED_BY(mu_);
   GrpcEvent posted_event_;
-  std::thread::id watchdog_
-      ABSL_GUARDED_BY(mu_);  // of no thread: there is none
+  std::thread::id watchdog_ ABSL_GUARDED_BY(mu_);  // of no thread: there is none
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Thread> threads_ ABSL_GUARDED_BY(mu_);
 
   Mutex alarm_mu_;
-  grpc::Alarm alarm_
-      ABSL_GUARDED_BY(alarm_mu_);  // wakes the poller for posted_
+  grpc::Alarm alarm_ ABSL_GUARDED_BY(alarm_mu_);  // wakes the poller for posted_
 };
 
 }  // namespace vigil::replication

@@ -39,11 +39,9 @@ Acceptor::Take AddIntake(grpc::ServerBuilder& builder,
   };
 #else
   using Intake = grpc::experimental::ExternalConnectionAcceptor;
-  const std::shared_ptr<Intake> intake =
-      builder.experimental().AddExternalConnectionAcceptor(
-          grpc::ServerBuilder::experimental_type::ExternalConnectionType::
-              FROM_FD,
-          std::move(credentials));
+  const std::shared_ptr<Intake> intake = builder.experimental().AddExternalConnectionAcceptor(
+      grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+      std::move(credentials));
   return [intake](int listener, int descriptor) {
     Intake::NewConnectionParameters connection;
     connection.listener_fd = listener;
@@ -70,16 +68,15 @@ absl::Status GrpcServer::Bind(const std::string& address) {
 
 absl::Status GrpcServer::Listen(const std::string& address,
                                 const std::vector<GrpcService*>& services,
-                                ConnectionTable& connections,
-                                const Credentials& credentials,
+                                ConnectionTable& connections, const Credentials& credentials,
                                 size_t message_bytes_max, Logger logger) {
   grpc::ServerBuilder& builder = loop_->builder();
   builder.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
   // gRPC compares a message with that bound only when all of it has arrived, and
   // before a handler can refuse the caller. Above the quota it cancels calls.
   // Members need far less: each has two streams, read a message at a time.
-  builder.SetResourceQuota(grpc::ResourceQuota().Resize(
-      kBufferBytes + kMessagesAtOnce * message_bytes_max));
+  builder.SetResourceQuota(
+      grpc::ResourceQuota().Resize(kBufferBytes + kMessagesAtOnce * message_bytes_max));
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kCallsMax);
   // No node compresses its requests. gRPC would inflate a stranger's message to
   // any size before a handler could refuse the caller.
@@ -89,20 +86,16 @@ absl::Status GrpcServer::Listen(const std::string& address,
   Acceptor::Intakes intakes{AddIntake(builder, credentials_)};
   if (credentials.now()->security.tls_is_optional)
     intakes.plain = AddIntake(builder, grpc::InsecureServerCredentials());
-  if (!loop_->StartServer(services))
-    return CannotListen(address, "gRPC does not start");
+  if (!loop_->StartServer(services)) return CannotListen(address, "gRPC does not start");
   if (!credentials.now()->security.requires_authentication() &&
       absl::c_any_of(endpoints_, IsReachableFromOtherMachines)) {
-    LogMessage(
-        logger, LogSeverity::kWarning,
-        "listens on " + address +
-            " without authentication: anyone who reaches it can read and "
-            "change all data. Set security.secrets, or security.tls that is "
-            "not optional");
+    LogMessage(logger, LogSeverity::kWarning,
+               "listens on " + address +
+                   " without authentication: anyone who reaches it can read and change all data. "
+                   "Set security.secrets, or security.tls that is not optional");
   }
-  acceptor_ =
-      std::make_unique<Acceptor>(std::move(sockets_), source_, connections,
-                                 std::move(intakes), std::move(logger));
+  acceptor_ = std::make_unique<Acceptor>(std::move(sockets_), source_, connections,
+                                         std::move(intakes), std::move(logger));
   return absl::OkStatus();
 }
 

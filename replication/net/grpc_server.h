@@ -45,11 +45,9 @@ class GrpcServer {
   // Serves on `address`. Call it once, after Bind(address). The services and the
   // credentials must live until Shutdown() has returned. `connections` are those
   // of the services' Authenticator.
-  absl::Status Listen(const std::string& address,
-                      const std::vector<GrpcService*>& services,
-                      ConnectionTable& connections,
-                      const Credentials& credentials, size_t message_bytes_max,
-                      Logger logger);
+  absl::Status Listen(const std::string& address, const std::vector<GrpcService*>& services,
+                      ConnectionTable& connections, const Credentials& credentials,
+                      size_t message_bytes_max, Logger logger);
   // What Bind() has bound.
   const std::vector<std::string>& endpoints() const { return endpoints_; }
 

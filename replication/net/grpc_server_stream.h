@@ -28,8 +28,7 @@
 namespace vigil::replication {
 
 template <typename In, typename Out>
-class GrpcServerStream
-    : public std::enable_shared_from_this<GrpcServerStream<In, Out>> {
+class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In, Out>> {
  public:
   using Rpc = grpc::ServerAsyncReaderWriter<Out, In>;
   using Writer = GrpcWriter<Rpc, Out>;
@@ -40,8 +39,8 @@ class GrpcServerStream
   void Await() {
     self_ = this->shared_from_this();
     grpc::ServerCompletionQueue* const queue = method_.loop->queue();
-    method_.service.RequestAsyncBidiStreaming(
-        method_.number, &call_->context, &call_->rpc, queue, queue, &accepted_);
+    method_.service.RequestAsyncBidiStreaming(method_.number, &call_->context, &call_->rpc, queue,
+                                              queue, &accepted_);
   }
 
  protected:
@@ -96,15 +95,12 @@ class GrpcServerStream
   void OnRead(bool ok) {
     absl::Status status;
     if (ok) {
-      status =
-          CatchOutOfMemory([this] { return OnMessage(std::move(call_->in)); });
+      status = CatchOutOfMemory([this] { return OnMessage(std::move(call_->in)); });
       call_->in.Clear();
-      if (status.ok())
-        return writer_.AwaitRoom(unsent_max_, [this] { Read(); });
+      if (status.ok()) return writer_.AwaitRoom(unsent_max_, [this] { Read(); });
     }
     HadMemory([&] { OnEnd(status); });
-    writer_.Finish(
-        [this, status] { call_->rpc.Finish(ToGrpc(status), &finished_); });
+    writer_.Finish([this, status] { call_->rpc.Finish(ToGrpc(status), &finished_); });
   }
 
   // The server cannot shut down before the call is freed, whoever still holds

@@ -19,8 +19,8 @@ class ServedUnaryCall {
 
   void Await() {
     grpc::ServerCompletionQueue* const queue = method_.loop->queue();
-    method_.service.RequestAsyncUnary(method_.number, &context_, &request_,
-                                      &responder_, queue, queue, &accepted_);
+    method_.service.RequestAsyncUnary(method_.number, &context_, &request_, &responder_, queue,
+                                      queue, &accepted_);
   }
 
  private:
@@ -33,8 +33,7 @@ class ServedUnaryCall {
     const absl::StatusOr<std::string> request = Admit();
     request_.Clear();
     if (!request.ok()) return Fail(request.status());
-    handler_.answer(context_, *request,
-                    [this](const auto& reply) { Respond(reply); });
+    handler_.answer(context_, *request, [this](const auto& reply) { Respond(reply); });
   }
 
   absl::StatusOr<std::string> Admit() const {
@@ -47,8 +46,7 @@ class ServedUnaryCall {
   }
 
   void Respond(const absl::StatusOr<std::string>& reply) {
-    if (reply.ok())
-      return responder_.Finish(ToBuffer(*reply), grpc::Status::OK, &finished_);
+    if (reply.ok()) return responder_.Finish(ToBuffer(*reply), grpc::Status::OK, &finished_);
     context_.AddTrailingMetadata(kAnsweredTrailer, "1");
     Fail(reply.status());
   }
@@ -78,19 +76,15 @@ void GrpcService::AddUnary(std::string path, UnaryMethod method) {
       });
 }
 
-void GrpcService::AddStream(std::string path,
-                            std::function<void(const Method&)> await) {
-  Add(std::move(path), grpc::internal::RpcMethod::BIDI_STREAMING,
-      std::move(await));
+void GrpcService::AddStream(std::string path, std::function<void(const Method&)> await) {
+  Add(std::move(path), grpc::internal::RpcMethod::BIDI_STREAMING, std::move(await));
 }
 
 void GrpcService::Add(std::string path, grpc::internal::RpcMethod::RpcType type,
                       std::function<void(const Method&)> await) {
-  added_.push_back({*this, static_cast<int>(added_.size()), std::move(path),
-                    std::move(await)});
+  added_.push_back({*this, static_cast<int>(added_.size()), std::move(path), std::move(await)});
   // Without a handler gRPC leaves the calls to the queue.
-  AddMethod(new grpc::internal::RpcServiceMethod(added_.back().path.c_str(),
-                                                 type, nullptr));
+  AddMethod(new grpc::internal::RpcServiceMethod(added_.back().path.c_str(), type, nullptr));
 }
 
 void GrpcService::Serve(GrpcLoop& loop) {

@@ -33,8 +33,7 @@ struct UnaryMethod {
   // take thirty times its size.
   size_t request_bytes_max = 0;
   // Calls `respond` once, now or later, on any thread. Until then the context lives.
-  std::function<void(const grpc::ServerContext&, const std::string& request,
-                     Respond respond)>
+  std::function<void(const grpc::ServerContext&, const std::string& request, Respond respond)>
       answer;
 };
 

@@ -22,8 +22,7 @@ void ShowPass(const std::string& pass, grpc::ClientContext& context) {
   if (!pass.empty()) context.AddMetadata(kPassHeader, pass);
 }
 
-void UnaryCaller::Call(const std::string& path, const std::string& request,
-                       const std::string& pass,
+void UnaryCaller::Call(const std::string& path, const std::string& request, const std::string& pass,
                        std::function<void(UnaryResult)> done) {
   grpc::ClientContext* context = nullptr;
   {
@@ -32,9 +31,9 @@ void UnaryCaller::Call(const std::string& path, const std::string& request,
     if (cancelled_) context->TryCancel();
   }
   const absl::Duration left = deadline_ - SystemClock().Mono();
-  context->set_deadline(gpr_time_add(
-      gpr_now(GPR_CLOCK_MONOTONIC),
-      gpr_time_from_nanos(absl::ToInt64Nanoseconds(left), GPR_TIMESPAN)));
+  context->set_deadline(
+      gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
+                   gpr_time_from_nanos(absl::ToInt64Nanoseconds(left), GPR_TIMESPAN)));
   ShowPass(pass, *context);
   done_ = std::move(done);
   rpc_ = grpc::GenericStub(connection_.channel())
@@ -58,24 +57,19 @@ UnaryResult UnaryCaller::TakeResult() {
   rpc_ = nullptr;  // before its context, which has its memory
   switched_kind_ = connection_.SwitchKindAfter(status_);
   if (status_.ok()) return {.reply = FromBuffer(reply_), .sent = true};
-  absl::Status error(static_cast<absl::StatusCode>(status_.error_code()),
-                     status_.error_message());
+  absl::Status error(static_cast<absl::StatusCode>(status_.error_code()), status_.error_message());
   MutexLock lock(mu_);
   const auto& trailers = context_->GetServerTrailingMetadata();
   if (const auto why = trailers.find(kReasonTrailer); why != trailers.end()) {
-    error.SetPayload(
-        engine::kReasonPayload,
-        absl::Cord(std::string(why->second.begin(), why->second.end())));
+    error.SetPayload(engine::kReasonPayload,
+                     absl::Cord(std::string(why->second.begin(), why->second.end())));
   }
-  const bool refused = trailers.contains(kAnsweredTrailer) ||
-                       absl::IsPermissionDenied(error) ||
+  const bool refused = trailers.contains(kAnsweredTrailer) || absl::IsPermissionDenied(error) ||
                        absl::IsResourceExhausted(error);
-  return {
-      .reply = engine::WithReason(engine::ReasonIn(error),
-                                  connection_.InWords(status_)),
-      .refusal = refused ? error : absl::OkStatus(),
-      .sent = !absl::IsUnauthenticated(error) && !absl::IsUnimplemented(error),
-      .cancelled = cancelled_};
+  return {.reply = engine::WithReason(engine::ReasonIn(error), connection_.InWords(status_)),
+          .refusal = refused ? error : absl::OkStatus(),
+          .sent = !absl::IsUnauthenticated(error) && !absl::IsUnimplemented(error),
+          .cancelled = cancelled_};
 }
 
 }  // namespace vigil::replication

@@ -58,16 +58,15 @@ struct UnaryResult {
 
 class UnaryCaller {
  public:
-  UnaryCaller(GrpcLoop& loop, const GrpcConnection& connection,
-              MonoTime deadline)
+  UnaryCaller(GrpcLoop& loop, const GrpcConnection& connection, MonoTime deadline)
       : loop_(loop), connection_(connection), deadline_(deadline) {}
 
   const GrpcConnection& connection() const { return connection_; }
 
   // Calls `done` once, on a thread of the loop, and at the latest a moment after
   // the deadline or Cancel(). REQUIRES: the connection has a channel.
-  void Call(const std::string& path, const std::string& request,
-            const std::string& pass, std::function<void(UnaryResult)> done);
+  void Call(const std::string& path, const std::string& request, const std::string& pass,
+            std::function<void(UnaryResult)> done);
   // Also cancels all later calls. Does not block.
   void Cancel();
   bool cancelled() const;
@@ -90,8 +89,7 @@ class UnaryCaller {
   grpc::Status status_;
   bool switched_kind_ = false;
   std::function<void(UnaryResult)> done_;
-  GrpcEvent finished_{
-      [this](bool) { std::exchange(done_, nullptr)(TakeResult()); }};
+  GrpcEvent finished_{[this](bool) { std::exchange(done_, nullptr)(TakeResult()); }};
 };
 
 // Sends the pass along with a call (grpc_authentication.h).

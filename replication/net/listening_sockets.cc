@@ -34,9 +34,8 @@ absl::Status CannotListen(const std::string& address, const std::string& why) {
 absl::StatusOr<std::unique_ptr<ListeningSockets>> ListeningSockets::Open(
     const std::string& address) {
   std::unique_ptr<ListeningSockets> sockets(new ListeningSockets);
-  const absl::Status opened = address.starts_with("unix:")
-                                  ? sockets->OpenUnix(address)
-                                  : sockets->OpenTcp(address);
+  const absl::Status opened =
+      address.starts_with("unix:") ? sockets->OpenUnix(address) : sockets->OpenTcp(address);
   if (!opened.ok()) return CannotListen(address, std::string(opened.message()));
   for (const int descriptor : sockets->descriptors_) CloseOnFork(descriptor);
   return sockets;
@@ -54,8 +53,7 @@ void ListeningSockets::Stop() {
 }
 
 absl::Status ListeningSockets::OpenUnix(const std::string& address) {
-  const std::string path =
-      address.substr(address.starts_with("unix://") ? 7 : 5);
+  const std::string path = address.substr(address.starts_with("unix://") ? 7 : 5);
   absl::StatusOr<Descriptor> socket = ListenOnUnixSocket(path);
   if (!socket.ok()) return socket.status();
   descriptors_.push_back(socket->Release());
@@ -66,8 +64,8 @@ absl::Status ListeningSockets::OpenUnix(const std::string& address) {
 absl::Status ListeningSockets::OpenTcp(const std::string& address) {
   const std::string host = HostIn(address);
   const std::string port = address.substr(address.rfind(':') + 1);
-  auto sockets = ListenOnTcp(IsLocalhost(host) ? nullptr : host.c_str(), port,
-                             AF_UNSPEC, SetTcpOptions);
+  auto sockets =
+      ListenOnTcp(IsLocalhost(host) ? nullptr : host.c_str(), port, AF_UNSPEC, SetTcpOptions);
   if (host == "::" && absl::IsNotFound(sockets.status()))
     return OpenTcp("0.0.0.0:" + port);  // a system without IPv6
   if (!sockets.ok()) return sockets.status();
@@ -83,8 +81,7 @@ std::vector<std::string> ListeningSockets::endpoints() const {
     sockaddr_storage storage{};
     sockaddr* const name = reinterpret_cast<sockaddr*>(&storage);
     socklen_t name_bytes = sizeof(storage);
-    if (getsockname(descriptor, name, &name_bytes) == 0)
-      endpoints.push_back(EndpointOf(*name));
+    if (getsockname(descriptor, name, &name_bytes) == 0) endpoints.push_back(EndpointOf(*name));
   }
   return endpoints;
 }

@@ -25,8 +25,7 @@ class ListeningSockets {
  public:
   // `address` is "host:port" or "unix:/path". kUnavailable says why the node
   // cannot listen there.
-  static absl::StatusOr<std::unique_ptr<ListeningSockets>> Open(
-      const std::string& address);
+  static absl::StatusOr<std::unique_ptr<ListeningSockets>> Open(const std::string& address);
   ~ListeningSockets();
   ListeningSockets(const ListeningSockets&) = delete;
   ListeningSockets& operator=(const ListeningSockets&) = delete;

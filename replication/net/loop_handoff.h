@@ -29,9 +29,7 @@ class LoopHandoff {
   uint64_t Begin() { return ++state_; }
 
   // The work is done. False: another thread has taken over meanwhile.
-  bool End(uint64_t work) {
-    return state_.compare_exchange_strong(work, work + 1);
-  }
+  bool End(uint64_t work) { return state_.compare_exchange_strong(work, work + 1); }
 
   // Takes over if the holder is still busy with the piece of work of which
   // the last call left the number in `seen`.
@@ -47,8 +45,7 @@ class LoopHandoff {
   // The watchdog's next pause, from what it has seen before and after `pause`.
   // A look costs an idle node about as much as a piece of work, so it looks once
   // for several of them. Infinite: until the holder begins the next one.
-  static absl::Duration NextPause(absl::Duration pause, uint64_t before,
-                                  uint64_t seen) {
+  static absl::Duration NextPause(absl::Duration pause, uint64_t before, uint64_t seen) {
     constexpr uint64_t kPiecesPerLook = 8;
     if (IsWorking(seen)) return kPauseMin;
     if (seen == before && pause >= kPauseMax) return absl::InfiniteDuration();

@@ -165,13 +165,11 @@ struct ApplyFailed {
   std::string why;
 };
 
-using Event =
-    std::variant<LogProgressed, GateClosed, StorageFailed, Ticked,
-                 OptionsChanged, FenceAsked, PromoteAsked, ReplicaOfAsked,
-                 ReadAsked, CommitAsked, RecordAsked, ReadGivenUp, ChangeAsked,
-                 ConfigurationAppended, MessageReceived, LinkClosed, TailRead,
-                 ApplyFailed, DrainAsked, ReplicationBegun, CheckAsked,
-                 DigestTaken, VerdictApplied, DetachAsked>;
+using Event = std::variant<LogProgressed, GateClosed, StorageFailed, Ticked, OptionsChanged,
+                           FenceAsked, PromoteAsked, ReplicaOfAsked, ReadAsked, CommitAsked,
+                           RecordAsked, ReadGivenUp, ChangeAsked, ConfigurationAppended,
+                           MessageReceived, LinkClosed, TailRead, ApplyFailed, DrainAsked,
+                           ReplicationBegun, CheckAsked, DigestTaken, VerdictApplied, DetachAsked>;
 
 // --- Actions
 
@@ -351,18 +349,16 @@ struct AnswerCheck {
 struct Report {
   bool warning = false;
   bool about_role = false;  // says why the role or the master changed
-  bool step = false;  // of a change that another line sums up: for debugging
+  bool step = false;        // of a change that another line sums up: for debugging
   std::string line;
 };
 
-using Action =
-    std::variant<Persist, CloseGate, OpenGate, Dial, CloseLink, Feed, FeedKeys,
-                 SendAck, AskRound, TellRead, RequestSync, SendToMaster, Apply,
-                 KeepDropped, BeginRewind, BeginStaging, StageEntries, StageLog,
-                 CommitStaging, DropStaging, SettleDropped, AnswerFence,
-                 AnswerPromote, AnswerReplicaOf, AnswerRead, AnswerChange,
-                 AppendConfiguration, Report, ReopenGate, ReplicateDurably,
-                 SyncLog, TakeDigest, AppendVerdict, AnswerCheck>;
+using Action = std::variant<Persist, CloseGate, OpenGate, Dial, CloseLink, Feed, FeedKeys, SendAck,
+                            AskRound, TellRead, RequestSync, SendToMaster, Apply, KeepDropped,
+                            BeginRewind, BeginStaging, StageEntries, StageLog, CommitStaging,
+                            DropStaging, SettleDropped, AnswerFence, AnswerPromote, AnswerReplicaOf,
+                            AnswerRead, AnswerChange, AppendConfiguration, Report, ReopenGate,
+                            ReplicateDurably, SyncLog, TakeDigest, AppendVerdict, AnswerCheck>;
 using Actions = std::vector<Action>;
 
 }  // namespace vigil::replication

@@ -14,8 +14,7 @@ namespace {
 using Members = std::vector<Member>;
 
 bool Erase(Members& from, const std::string& name) {
-  return std::erase_if(from, [&](const Member& m) { return m.name == name; }) >
-         0;
+  return std::erase_if(from, [&](const Member& m) { return m.name == name; }) > 0;
 }
 
 bool Names(const Members& members, NodeId id) {
@@ -27,38 +26,34 @@ bool HasName(const Members& members, const std::string& name) {
 }
 
 absl::Status NotFound(const std::string& name) {
-  return absl::NotFoundError(
-      absl::StrCat("there is no member and no read replica '", name, "'"));
+  return absl::NotFoundError(absl::StrCat("there is no member and no read replica '", name, "'"));
 }
 
 // The replica of this name that is not a member.
-absl::StatusOr<Member> Newcomer(const std::string& name,
-                                const Configuration& from,
+absl::StatusOr<Member> Newcomer(const std::string& name, const Configuration& from,
                                 const Members& replicas) {
   const Member* found = nullptr;
   for (const Member& replica : replicas) {
     if (replica.name != name || Names(from.members, replica.id)) continue;
     if (found != nullptr && found->address != replica.address) {
-      return absl::UnavailableError(absl::StrCat(
-          "two nodes '", name, "' follow the master, at ", found->address,
-          " and ", replica.address, ": close the one that is not meant"));
+      return absl::UnavailableError(absl::StrCat("two nodes '", name, "' follow the master, at ",
+                                                 found->address, " and ", replica.address,
+                                                 ": close the one that is not meant"));
     }
     if (found == nullptr) found = &replica;
   }
   if (found != nullptr) return *found;
   return absl::UnavailableError(
       absl::StrCat("no node '", name,
-                   "' that is not a member follows the "
-                   "master: it has to join the group first"));
+                   "' that is not a member follows the master: it has to join the group first"));
 }
 
 // `newcomer`, if any, gets a vote and is no longer a read replica.
-absl::StatusOr<ConfigurationChange> Joint(const Configuration& from,
-                                          Members members,
+absl::StatusOr<ConfigurationChange> Joint(const Configuration& from, Members members,
                                           std::optional<Member> newcomer) {
   if (members.size() > kMembersMax) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the group has ", from.size(), " members; range: 1 to ", kMembersMax));
+    return absl::InvalidArgumentError(
+        absl::StrCat("the group has ", from.size(), " members; range: 1 to ", kMembersMax));
   }
   if (members.empty()) {
     return absl::InvalidArgumentError("the last member cannot be removed");
@@ -73,12 +68,10 @@ absl::StatusOr<ConfigurationChange> Joint(const Configuration& from,
   return change;
 }
 
-absl::StatusOr<ConfigurationChange> AddMember(const std::string& name,
-                                              const Configuration& from,
+absl::StatusOr<ConfigurationChange> AddMember(const std::string& name, const Configuration& from,
                                               const Members& replicas) {
   if (HasName(from.members, name)) {
-    return absl::AlreadyExistsError(
-        absl::StrCat("'", name, "' is a member already"));
+    return absl::AlreadyExistsError(absl::StrCat("'", name, "' is a member already"));
   }
   absl::StatusOr<Member> newcomer = Newcomer(name, from, replicas);
   if (!newcomer.ok()) return newcomer.status();
@@ -89,8 +82,7 @@ absl::StatusOr<ConfigurationChange> AddMember(const std::string& name,
 
 // Read replicas have no vote, so they change in one step. `newcomer` takes the
 // place of the read replica `name`, if there is one.
-absl::StatusOr<ConfigurationChange> WithReader(const Configuration& from,
-                                               const std::string& name,
+absl::StatusOr<ConfigurationChange> WithReader(const Configuration& from, const std::string& name,
                                                Member newcomer) {
   if (Names(from.readers, newcomer.id)) {
     return absl::AlreadyExistsError(
@@ -102,28 +94,25 @@ absl::StatusOr<ConfigurationChange> WithReader(const Configuration& from,
   Erase(readers, name);
   Erase(readers, newcomer.name);  // a node that lost its identity
   if (static_cast<int>(readers.size()) >= kReadersMax) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "the group has ", kReadersMax, " read replicas, which is the limit"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("the group has ", kReadersMax, " read replicas, which is the limit"));
   }
   readers.push_back(std::move(newcomer));
   return change;
 }
 
-absl::StatusOr<ConfigurationChange> AddReader(const std::string& name,
-                                              const Configuration& from,
+absl::StatusOr<ConfigurationChange> AddReader(const std::string& name, const Configuration& from,
                                               const Members& replicas) {
   if (HasName(from.members, name)) {
-    return absl::AlreadyExistsError(absl::StrCat(
-        "'", name,
-        "' is a member: remove it before adding it as a read replica"));
+    return absl::AlreadyExistsError(
+        absl::StrCat("'", name, "' is a member: remove it before adding it as a read replica"));
   }
   absl::StatusOr<Member> newcomer = Newcomer(name, from, replicas);
   if (!newcomer.ok()) return newcomer.status();
   return WithReader(from, name, *std::move(newcomer));
 }
 
-absl::StatusOr<ConfigurationChange> Remove(const std::string& name,
-                                           const Configuration& from) {
+absl::StatusOr<ConfigurationChange> Remove(const std::string& name, const Configuration& from) {
   Members members = from.members;
   if (Erase(members, name)) return Joint(from, std::move(members), {});
   ConfigurationChange change{.target = from, .newcomer = {}};
@@ -132,31 +121,24 @@ absl::StatusOr<ConfigurationChange> Remove(const std::string& name,
   return NotFound(name);
 }
 
-absl::StatusOr<ConfigurationChange> ReplaceReader(const std::string& name,
-                                                  const std::string& by,
+absl::StatusOr<ConfigurationChange> ReplaceReader(const std::string& name, const std::string& by,
                                                   const Configuration& from,
                                                   const Members& replicas) {
   // The old one may still run, under the same name.
   Members others = replicas;
-  std::erase_if(others,
-                [&](const Member& m) { return Names(from.readers, m.id); });
-  absl::StatusOr<Member> newcomer =
-      Newcomer(by, from, HasName(others, by) ? others : replicas);
+  std::erase_if(others, [&](const Member& m) { return Names(from.readers, m.id); });
+  absl::StatusOr<Member> newcomer = Newcomer(by, from, HasName(others, by) ? others : replicas);
   if (!newcomer.ok()) return newcomer.status();
   return WithReader(from, name, *std::move(newcomer));
 }
 
-absl::StatusOr<ConfigurationChange> Replace(const std::string& name,
-                                            const std::string& by,
-                                            const Configuration& from,
-                                            const Members& replicas) {
+absl::StatusOr<ConfigurationChange> Replace(const std::string& name, const std::string& by,
+                                            const Configuration& from, const Members& replicas) {
   Members members = from.members;
   const auto place = std::ranges::find(members, name, &Member::name);
-  if (place == members.end() && !HasName(from.readers, name))
-    return NotFound(name);
+  if (place == members.end() && !HasName(from.readers, name)) return NotFound(name);
   if (by != name && HasName(members, by)) {
-    return absl::AlreadyExistsError(
-        absl::StrCat("'", by, "' is a member already"));
+    return absl::AlreadyExistsError(absl::StrCat("'", by, "' is a member already"));
   }
   if (place == members.end()) return ReplaceReader(name, by, from, replicas);
   absl::StatusOr<Member> newcomer = Newcomer(by, from, replicas);
@@ -171,8 +153,7 @@ absl::StatusOr<ConfigurationChange> Replace(const std::string& name,
 }
 
 // The identities stay, and so do all quorums: one record is enough.
-absl::StatusOr<ConfigurationChange> Move(const std::string& name,
-                                         const std::string& address,
+absl::StatusOr<ConfigurationChange> Move(const std::string& name, const std::string& address,
                                          const Configuration& from) {
   ConfigurationChange change{.target = from, .newcomer = {}};
   ++change.target.version;
@@ -201,8 +182,7 @@ ConfigurationChange Retain(const ChangeRequest& request, Configuration next) {
 }
 
 // As MustBeInformed, for the nodes that were opened with `list`.
-const Member* MustBeInformedOf(const Configuration& list,
-                               const Configuration& joint,
+const Member* MustBeInformedOf(const Configuration& list, const Configuration& joint,
                                const std::vector<Follower>& informed) {
   const Member* absent = nullptr;
   int vouching = 0;
@@ -223,9 +203,8 @@ const Member* MustBeInformedOf(const Configuration& list,
 
 }  // namespace
 
-absl::StatusOr<ConfigurationChange> Decide(
-    const ChangeRequest& request, const Configuration& from,
-    const std::vector<Member>& replicas) {
+absl::StatusOr<ConfigurationChange> Decide(const ChangeRequest& request, const Configuration& from,
+                                           const std::vector<Member>& replicas) {
   assert(!from.joint());
   switch (request.kind) {
     case ChangeRequest::Kind::kAddMember:
@@ -246,14 +225,11 @@ absl::StatusOr<ConfigurationChange> Decide(
   return absl::InvalidArgumentError("no change of a known kind");
 }
 
-const Member* MustBeInformed(const Configuration& joint,
-                             const std::vector<Follower>& informed) {
-  if (!joint.joint() || SameMembers(joint, {.members = joint.before}))
-    return nullptr;
+const Member* MustBeInformed(const Configuration& joint, const std::vector<Follower>& informed) {
+  if (!joint.joint() || SameMembers(joint, {.members = joint.before})) return nullptr;
   for (const Follower& node : informed) {
     if (!node.opened.memory_only) continue;
-    if (const Member* absent =
-            MustBeInformedOf({.members = node.opened.listed}, joint, informed))
+    if (const Member* absent = MustBeInformedOf({.members = node.opened.listed}, joint, informed))
       return absent;
   }
   return nullptr;
@@ -275,8 +251,7 @@ std::string ToString(const ChangeRequest& request) {
     case ChangeRequest::Kind::kRemove:
       return absl::StrCat("remove '", request.name, "'");
     case ChangeRequest::Kind::kReplace:
-      return absl::StrCat("replace '", request.name, "' by '", request.newcomer,
-                          "'");
+      return absl::StrCat("replace '", request.name, "' by '", request.newcomer, "'");
     case ChangeRequest::Kind::kMove:
       return absl::StrCat("move '", request.name, "' to ", request.address);
     case ChangeRequest::Kind::kRetain:

@@ -15,12 +15,12 @@ namespace vigil::replication {
 
 struct ChangeRequest {
   enum class Kind {
-    kAddMember,  // adds `name`, which follows the master, as a voter
-    kAddReader,  // adds `name`, which follows the master, as a read replica
-    kRemove,     // removes `name`, a member or a read replica
-    kReplace,    // `newcomer` takes the place of `name`, and may have its name
-    kMove,       // `name`, a member or a read replica, gets `address`
-    kRetain,  // the policy gets `max_memory` and `spared`, where they are set
+    kAddMember,      // adds `name`, which follows the master, as a voter
+    kAddReader,      // adds `name`, which follows the master, as a read replica
+    kRemove,         // removes `name`, a member or a read replica
+    kReplace,        // `newcomer` takes the place of `name`, and may have its name
+    kMove,           // `name`, a member or a read replica, gets `address`
+    kRetain,         // the policy gets `max_memory` and `spared`, where they are set
     kFinishUpgrade,  // ends the rollback windows; not for Decide
   };
   Kind kind = Kind::kAddMember;
@@ -50,8 +50,7 @@ struct ConfigurationChange {
 //   kAlreadyExists       the node has this role already; the address is taken
 //   kNotFound            no member or read replica has this name
 //   kUnavailable         no node of this name follows the master, or two do
-absl::StatusOr<ConfigurationChange> Decide(const ChangeRequest& request,
-                                           const Configuration& from,
+absl::StatusOr<ConfigurationChange> Decide(const ChangeRequest& request, const Configuration& from,
                                            const std::vector<Member>& replicas);
 
 // A member that has to learn of the change `joint` before it is complete; nullptr: it is
@@ -61,8 +60,7 @@ absl::StatusOr<ConfigurationChange> Decide(const ChangeRequest& request,
 // elect any one of it that has data. If that one has missed the change, the group's writes
 // are lost. So either nobody misses it, or those restarts must also take the majority
 // of the new members, after which nothing is promised.
-const Member* MustBeInformed(const Configuration& joint,
-                             const std::vector<Follower>& informed);
+const Member* MustBeInformed(const Configuration& joint, const std::vector<Follower>& informed);
 
 // The configuration to append when `joint` is committed.
 Configuration FinalOf(const Configuration& joint);

@@ -25,8 +25,7 @@ struct CommitPoint {
 
 // How far a replica has come in the log of its master.
 struct FollowedLog {
-  Epoch
-      epoch;  // of that master; {}: this node has no stream, or is in a resync
+  Epoch epoch;  // of that master; {}: this node has no stream, or is in a resync
   uint64_t last = 0;
   uint64_t commit = 0;
   // What this node and the master hold is committed (protocol.md, "Acknowledgement").

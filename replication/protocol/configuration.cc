@@ -15,9 +15,7 @@ using Members = std::vector<Member>;
 // In the text, for the member of a private store.
 constexpr char kNoAddress[] = "-";
 
-int CommitQuorum(const Members& members) {
-  return static_cast<int>(members.size()) / 2 + 1;
-}
+int CommitQuorum(const Members& members) { return static_cast<int>(members.size()) / 2 + 1; }
 
 int FenceQuorum(const Members& members) {
   return static_cast<int>(members.size()) - CommitQuorum(members) + 1;
@@ -27,8 +25,7 @@ bool Reach(const Members& members, int quorum, Configuration::Test has) {
   return std::count_if(members.begin(), members.end(), has) >= quorum;
 }
 
-uint64_t AgreedOf(const Members& members,
-                  absl::FunctionRef<uint64_t(const Member&)> value) {
+uint64_t AgreedOf(const Members& members, absl::FunctionRef<uint64_t(const Member&)> value) {
   if (members.empty()) return 0;
   std::vector<uint64_t> values;
   values.reserve(members.size());
@@ -46,8 +43,7 @@ const Member* FindIn(const Members& members, Match match) {
 
 void AppendLines(const char* word, const Members& members, std::string& text) {
   for (const Member& m : members) {
-    absl::StrAppend(&text, word, " ", m.name, " ",
-                    m.address.empty() ? kNoAddress : m.address, " ",
+    absl::StrAppend(&text, word, " ", m.name, " ", m.address.empty() ? kNoAddress : m.address, " ",
                     ToString(m.id), "\n");
   }
 }
@@ -63,9 +59,8 @@ std::optional<Policy> ParsePolicy(const std::vector<std::string>& words) {
   Policy policy;
   uint64_t mode = 0;
   size_t i = 0;
-  for (uint64_t* to :
-       {&mode, &policy.max_memory.value, &policy.max_memory.opened,
-        &policy.spared.value, &policy.spared.opened, &policy.founded_ms}) {
+  for (uint64_t* to : {&mode, &policy.max_memory.value, &policy.max_memory.opened,
+                       &policy.spared.value, &policy.spared.opened, &policy.founded_ms}) {
     const auto number = ParseNumber(words[++i]);
     if (!number) return std::nullopt;
     *to = *number;
@@ -76,8 +71,7 @@ std::optional<Policy> ParsePolicy(const std::vector<std::string>& words) {
 }
 
 std::optional<GroupLimits> ParseLimits(const std::vector<std::string>& words) {
-  const GroupLimits limits{ParseNumber(words[1]).value_or(0),
-                           ParseNumber(words[2]).value_or(0),
+  const GroupLimits limits{ParseNumber(words[1]).value_or(0), ParseNumber(words[2]).value_or(0),
                            ParseNumber(words[3]).value_or(0)};
   if (limits != limits.Clamped()) return std::nullopt;
   return limits;
@@ -131,16 +125,13 @@ bool Configuration::IsAll(Test has) const {
          std::all_of(before.begin(), before.end(), has);
 }
 
-uint64_t Configuration::Agreed(
-    absl::FunctionRef<uint64_t(const Member&)> value) const {
+uint64_t Configuration::Agreed(absl::FunctionRef<uint64_t(const Member&)> value) const {
   const uint64_t agreed = AgreedOf(members, value);
   return joint() ? std::min(agreed, AgreedOf(before, value)) : agreed;
 }
 
-Configuration TakenOver(Configuration from, const Member& node,
-                        const Epoch& recovery) {
-  std::erase_if(from.readers,
-                [&](const Member& each) { return each.name == node.name; });
+Configuration TakenOver(Configuration from, const Member& node, const Epoch& recovery) {
+  std::erase_if(from.readers, [&](const Member& each) { return each.name == node.name; });
   ++from.version;
   from.members = {node};
   from.before.clear();
@@ -171,14 +162,12 @@ std::string EncodeConfiguration(const Configuration& configuration) {
     absl::StrAppend(&text, "recovery ", ToString(configuration.recovery), "\n");
   absl::StrAppend(&text, "protocol ", configuration.protocol, "\n");
   if (const std::optional<Policy>& policy = configuration.policy) {
-    absl::StrAppend(&text, "policy ", static_cast<int>(policy->mode), " ",
-                    policy->max_memory.value, " ", policy->max_memory.opened,
-                    " ", policy->spared.value, " ", policy->spared.opened, " ",
-                    policy->founded_ms, "\n");
+    absl::StrAppend(&text, "policy ", static_cast<int>(policy->mode), " ", policy->max_memory.value,
+                    " ", policy->max_memory.opened, " ", policy->spared.value, " ",
+                    policy->spared.opened, " ", policy->founded_ms, "\n");
     if (const std::optional<GroupLimits>& limits = policy->limits) {
-      absl::StrAppend(&text, "limits ", limits->databases, " ",
-                      limits->max_key_bytes, " ", limits->max_value_bytes,
-                      "\n");
+      absl::StrAppend(&text, "limits ", limits->databases, " ", limits->max_key_bytes, " ",
+                      limits->max_value_bytes, "\n");
     }
   }
   if (configuration.taken_over) text += "taken_over\n";
@@ -198,8 +187,7 @@ absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
       configuration.version = *version;
     } else if (words.size() == 2 && words[0] == "recovery") {
       const auto epoch = ParseEpoch(words[1]);
-      if (!epoch || !*epoch)
-        return absl::DataLossError("configuration: bad recovery");
+      if (!epoch || !*epoch) return absl::DataLossError("configuration: bad recovery");
       configuration.recovery = *epoch;
     } else if (words.size() == 2 && words[0] == "protocol") {
       const auto protocol = ParseNumber(words[1]);
@@ -210,23 +198,20 @@ absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
       if (!(configuration.policy = ParsePolicy(words)))
         return absl::DataLossError("configuration: bad policy");
     } else if (words.size() == 4 && words[0] == "limits") {
-      if (!configuration.policy ||
-          !(configuration.policy->limits = ParseLimits(words)))
+      if (!configuration.policy || !(configuration.policy->limits = ParseLimits(words)))
         return absl::DataLossError("configuration: bad limits");
     } else if (words.size() == 1 && words[0] == "taken_over") {
       configuration.taken_over = true;
     } else if (words.size() == 4 && list != nullptr) {
       const auto id = ParseHex(words[3]);
       if (!id) return absl::DataLossError("configuration: bad member id");
-      list->push_back(
-          {words[1], words[2] == kNoAddress ? "" : words[2], NodeId{*id}});
+      list->push_back({words[1], words[2] == kNoAddress ? "" : words[2], NodeId{*id}});
     } else {
       return absl::DataLossError("configuration: unknown line");
     }
   }
   // A node that joins a group does not know its members yet.
-  if (configuration.members.empty() &&
-      (configuration.version > 0 || bytes.empty())) {
+  if (configuration.members.empty() && (configuration.version > 0 || bytes.empty())) {
     return absl::DataLossError("configuration: no members");
   }
   return configuration;

@@ -91,8 +91,7 @@ struct Configuration {
 };
 
 // What follows `from` when `node` takes over: it is the only voter.
-Configuration TakenOver(Configuration from, const Member& node,
-                        const Epoch& recovery);
+Configuration TakenOver(Configuration from, const Member& node, const Epoch& recovery);
 
 // Whether both have the same names at the same addresses, in any order and with
 // any identities.

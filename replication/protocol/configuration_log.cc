@@ -36,8 +36,7 @@ void ConfigurationLog::TrimTo(uint64_t last) {
   while (!entries_.empty() && entries_.back().index > last) entries_.pop_back();
 }
 
-void ConfigurationLog::Continue(const ConfigurationLog& other,
-                                uint64_t common) {
+void ConfigurationLog::Continue(const ConfigurationLog& other, uint64_t common) {
   TrimTo(common);
   // The configuration of the options counts only until one is recorded.
   if (newest().version == 0) entries_.clear();
@@ -60,23 +59,20 @@ bool ConfigurationLog::AppendMissing(const std::vector<Entry>& entries) {
 const Configuration& ConfigurationLog::At(uint64_t last) const {
   static const auto* const kNone = new Configuration;
   if (entries_.empty()) return *kNone;
-  const auto after = std::upper_bound(
-      entries_.begin(), entries_.end(), last,
-      [](uint64_t i, const Entry& entry) { return i < entry.index; });
-  return after == entries_.begin() ? after->configuration
-                                   : std::prev(after)->configuration;
+  const auto after =
+      std::upper_bound(entries_.begin(), entries_.end(), last,
+                       [](uint64_t i, const Entry& entry) { return i < entry.index; });
+  return after == entries_.begin() ? after->configuration : std::prev(after)->configuration;
 }
 
-std::vector<ConfigurationLog::Entry> ConfigurationsIn(
-    std::string_view records) {
+std::vector<ConfigurationLog::Entry> ConfigurationsIn(std::string_view records) {
   std::vector<ConfigurationLog::Entry> found;
-  engine::ForEachOfType(
-      records, engine::RecordType::kConfiguration,
-      [&](const engine::RecordView& record) {
-        auto configuration = DecodeConfiguration(record.value);
-        if (configuration.ok())
-          found.push_back({record.index, *std::move(configuration)});
-      });
+  engine::ForEachOfType(records, engine::RecordType::kConfiguration,
+                        [&](const engine::RecordView& record) {
+                          auto configuration = DecodeConfiguration(record.value);
+                          if (configuration.ok())
+                            found.push_back({record.index, *std::move(configuration)});
+                        });
   return found;
 }
 

@@ -54,13 +54,10 @@ class ConfigurationLog {
   const Configuration& At(uint64_t last) const;
   // The last configuration, whether its record is in the log or not.
   const Configuration& newest() const { return At(UINT64_MAX); }
-  uint64_t newest_index() const {
-    return entries_.empty() ? 0 : entries_.back().index;
-  }
+  uint64_t newest_index() const { return entries_.empty() ? 0 : entries_.back().index; }
 
   const std::vector<Entry>& entries() const { return entries_; }
-  friend bool operator==(const ConfigurationLog&,
-                         const ConfigurationLog&) = default;
+  friend bool operator==(const ConfigurationLog&, const ConfigurationLog&) = default;
 
  private:
   std::vector<Entry> entries_;  // indexes rise

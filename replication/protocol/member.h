@@ -18,10 +18,8 @@ class MemberPort {
   virtual ~MemberPort() = default;
 
   virtual MemberView view() const = 0;
-  virtual void Fence(const FenceRequest& request,
-                     std::function<void(FenceReply)> answer) = 0;
-  virtual void Promote(const PromoteRequest& request,
-                       std::function<void(PromoteReply)> answer) = 0;
+  virtual void Fence(const FenceRequest& request, std::function<void(FenceReply)> answer) = 0;
+  virtual void Promote(const PromoteRequest& request, std::function<void(PromoteReply)> answer) = 0;
   virtual void ReplicaOf(const ReplicaOfRequest& request,
                          std::function<void(ReplicaOfReply)> answer) = 0;
   // Keeps its order with the requests above, and is never dropped.

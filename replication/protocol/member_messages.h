@@ -53,8 +53,8 @@ struct MemberView {
   Configuration configuration;
   // The highest epoch of its history, with or without a record.
   Epoch history_epoch;
-  bool application_healthy = true;  // Node::SetHealth
-  bool interim = false;             // a master: see PromoteRequest::interim
+  bool application_healthy = true;       // Node::SetHealth
+  bool interim = false;                  // a master: see PromoteRequest::interim
   DrainState drain = DrainState::kNone;  // only its own sentinel learns it
   bool memory_only = false;              // it has no directory
   // It is unformed, and knows of other members beyond the end of its log. (New
@@ -86,11 +86,10 @@ struct MemberView {
 // What a node with MemberView::old_copy says of itself.
 inline const char* OldCopyAdvice(bool expelled) {
   return expelled
-             ? "the group was recovered without this node, which may have "
-               "writes that the group lacks. It keeps its data, and stays out. "
-               "To have it join again, rename its data_dir"
-             : "an old copy of this node's data_dir was put back. It follows "
-               "the master, but has no vote until it is opened again";
+             ? "the group was recovered without this node, which may have writes that the group "
+               "lacks. It keeps its data, and stays out. To have it join again, rename its data_dir"
+             : "an old copy of this node's data_dir was put back. It follows the master, but has "
+               "no vote until it is opened again";
 }
 
 struct FenceRequest {
@@ -172,8 +171,7 @@ struct ReplicaOfRequest {
   bool observer = false;
   // The master is out of reach, so the observer gets the log from the replica at this address.
   std::string relay = {};
-  friend bool operator==(const ReplicaOfRequest&,
-                         const ReplicaOfRequest&) = default;
+  friend bool operator==(const ReplicaOfRequest&, const ReplicaOfRequest&) = default;
 };
 
 struct ReplicaOfReply {

@@ -77,8 +77,7 @@ absl::Status ReadConfigurations(std::string_view text, MemberState& state) {
     if (lines.empty() || lines[0].size() != 2) break;
     const auto& words = lines[0];
     const auto at = ParseNumber(words[1]);
-    const size_t next =
-        std::min(text.find("\nconfiguration "), text.find("\nappending "));
+    const size_t next = std::min(text.find("\nconfiguration "), text.find("\nappending "));
     const size_t size = next == std::string_view::npos ? text.size() : next + 1;
     auto configuration = DecodeConfiguration(text.substr(0, size));
     if (!configuration.ok()) return configuration.status();
@@ -108,20 +107,18 @@ std::string EncodeMemberState(const MemberState& state) {
   absl::StrAppend(&text, "\nlineage ", ToString(state.lineage));
   absl::StrAppend(&text, "\npromise ", ToString(state.promise));
   absl::StrAppend(&text, "\nformed ", state.formed ? 1 : 0);
-  if (state.old_copy)
-    absl::StrAppend(&text, "\nold_copy 1\nexpelled ", state.expelled ? 1 : 0);
+  if (state.old_copy) absl::StrAppend(&text, "\nold_copy 1\nexpelled ", state.expelled ? 1 : 0);
   if (state.unverified) absl::StrAppend(&text, "\nunverified 1");
   absl::StrAppend(&text, "\nbuild ", state.build_protocol, " ",
                   static_cast<uint64_t>(state.build_since.ms));
   absl::StrAppend(&text, "\nboot ", state.boot, "\n");
   for (const History::Entry& entry : state.history.entries()) {
-    absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ",
-                    ToString(entry.epoch), " ", entry.first_index, "\n");
+    absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ", ToString(entry.epoch), " ",
+                    entry.first_index, "\n");
   }
   // Last, because each configuration is a text of several lines.
   for (const auto& [index, configuration] : state.configurations.entries()) {
-    absl::StrAppend(&text, "configuration ", index, "\n",
-                    EncodeConfiguration(configuration));
+    absl::StrAppend(&text, "configuration ", index, "\n", EncodeConfiguration(configuration));
   }
   if (state.appending.has_value()) {
     absl::StrAppend(&text, "appending ", state.appending->after, "\n",
@@ -138,20 +135,16 @@ absl::StatusOr<MemberState> DecodeMemberState(std::string_view bytes) {
   }
   MemberState state;
   std::vector<History::Entry> history;
-  for (const auto& words :
-       SplitLines(bytes.substr(kFormat.size(), tail - kFormat.size()))) {
+  for (const auto& words : SplitLines(bytes.substr(kFormat.size(), tail - kFormat.size()))) {
     if (!ReadLine(words, state, history)) {
-      return absl::DataLossError(
-          absl::StrCat("member state: bad line '", words[0], "'"));
+      return absl::DataLossError(absl::StrCat("member state: bad line '", words[0], "'"));
     }
   }
   state.history = History(std::move(history));
-  if (absl::Status read = ReadConfigurations(bytes.substr(tail + 1), state);
-      !read.ok()) {
+  if (absl::Status read = ReadConfigurations(bytes.substr(tail + 1), state); !read.ok()) {
     return read;
   }
-  if (!state.id || state.group.empty() || state.name.empty() ||
-      state.boot.empty()) {
+  if (!state.id || state.group.empty() || state.name.empty() || state.boot.empty()) {
     return absl::DataLossError("member state: no identity");
   }
   return state;

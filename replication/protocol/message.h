@@ -29,9 +29,9 @@ namespace vigil::replication {
 
 // How far a full sync had come when its stream broke.
 struct StagedSync {
-  Epoch epoch;                // of the master: only it can resume its snapshot
-  uint64_t last = 0;          // the end of the staged log
-  engine::SnapshotResume at;  // in the snapshot
+  Epoch epoch;                     // of the master: only it can resume its snapshot
+  uint64_t last = 0;               // the end of the staged log
+  engine::SnapshotResume at;       // in the snapshot
   bool snapshot_complete = false;  // only log records are missing
 };
 
@@ -47,8 +47,8 @@ struct Hello {
   History history;
   uint64_t nonce = 0;  // random, one per start of the replica's process
   bool formed = false;
-  bool no_rewind = false;  // asks for a full sync instead of a rewind
-  bool chained = false;    // it asks another replica instead of the master
+  bool no_rewind = false;            // asks for a full sync instead of a rewind
+  bool chained = false;              // it asks another replica instead of the master
   std::optional<StagedSync> staged;  // a full sync that it can resume
   OpenedWith opened = {};
   bool damaged = false;     // it asks for a full sync, whatever its log has
@@ -86,15 +86,15 @@ struct Welcome {
   History history;
   ConfigurationLog configurations;
   bool full = false;
-  bool resumed = false;  // full sync: continues Hello::staged
-  bool rewind = false;   // the group lacks the records above `from`
-  uint64_t from = 0;     // index before the first record that will come
-  uint64_t target = 0;   // the master's last index when it had read the Hello
-  uint64_t nonce = 0;    // the Hello's
-  uint64_t keys = 0;     // full sync: approximate number of entries; 0: unknown
+  bool resumed = false;                   // full sync: continues Hello::staged
+  bool rewind = false;                    // the group lacks the records above `from`
+  uint64_t from = 0;                      // index before the first record that will come
+  uint64_t target = 0;                    // the master's last index when it had read the Hello
+  uint64_t nonce = 0;                     // the Hello's
+  uint64_t keys = 0;                      // full sync: approximate number of entries; 0: unknown
   engine::SnapshotCursor snapshot_begin;  // full sync: the first cursor
-  uint64_t hash_seed = 0;      // full sync: of the hash that orders the entries
-  bool takes_digests = false;  // only a replica of version 0.4 reads it
+  uint64_t hash_seed = 0;                 // full sync: of the hash that orders the entries
+  bool takes_digests = false;             // only a replica of version 0.4 reads it
 };
 
 struct Refused {
@@ -152,9 +152,8 @@ inline constexpr absl::Duration kLateRecords = absl::Milliseconds(50);
 // From the transport: a part of a large message has arrived.
 struct Arriving {};
 
-using Message =
-    std::variant<Hello, ReplicaAck, RewindKeys, Welcome, Refused, Entries,
-                 EntriesEnd, Records, Arriving, DigestReport>;
+using Message = std::variant<Hello, ReplicaAck, RewindKeys, Welcome, Refused, Entries, EntriesEnd,
+                             Records, Arriving, DigestReport>;
 
 // The size of the log records, entries or keys in `message`.
 inline size_t RecordBytes(const Message& message) {

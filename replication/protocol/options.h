@@ -85,9 +85,7 @@ struct Options {
     return {listed, memory_only, autopilot.has_value(), policy, zone};
   }
   // How long either end of a new stream waits for its first message.
-  absl::Duration first_message_timeout() const {
-    return std::max(dial_timeout, link_timeout);
-  }
+  absl::Duration first_message_timeout() const { return std::max(dial_timeout, link_timeout); }
   // How often the core is told that time has passed.
   absl::Duration tick() const { return std::min(heartbeat / 2, tick_max); }
 };

@@ -12,8 +12,7 @@ GroupLimits NextLimits(const GroupLimits& recorded, const GroupLimits& own,
                        const std::vector<std::optional<Policy>>& others) {
   GroupLimits next = recorded;
   for (uint64_t GroupLimits::*limit :
-       {&GroupLimits::databases, &GroupLimits::max_key_bytes,
-        &GroupLimits::max_value_bytes}) {
+       {&GroupLimits::databases, &GroupLimits::max_key_bytes, &GroupLimits::max_value_bytes}) {
     const auto agrees = [&](const std::optional<Policy>& other) {
       return other && other->limits && *other->limits.*limit == own.*limit;
     };
@@ -32,8 +31,8 @@ GroupLimits GroupLimits::Clamped() const {
 }
 
 Policy NextPolicy(Policy recorded, const Policy& own,
-                  const std::vector<std::optional<Policy>>& others,
-                  bool all_hold, bool inherits_spared) {
+                  const std::vector<std::optional<Policy>>& others, bool all_hold,
+                  bool inherits_spared) {
   const auto all_agree = [&](auto value_in) {
     return std::ranges::all_of(others, [&](const std::optional<Policy>& other) {
       return other && value_in(*other) == value_in(own);
@@ -47,14 +46,11 @@ Policy NextPolicy(Policy recorded, const Policy& own,
       recorded.*setting = own.*setting;
   }
   if (own.limits) {
-    recorded.limits =
-        NextLimits(recorded.limits.value_or(*own.limits), *own.limits, others);
+    recorded.limits = NextLimits(recorded.limits.value_or(*own.limits), *own.limits, others);
   }
-  if (recorded.mode == own.mode ||
-      !all_agree([](const Policy& of) { return of.mode; }))
+  if (recorded.mode == own.mode || !all_agree([](const Policy& of) { return of.mode; }))
     return recorded;
-  const bool is_prepared =
-      others.empty() || (recorded.mode == Mode::kChanging && all_hold);
+  const bool is_prepared = others.empty() || (recorded.mode == Mode::kChanging && all_hold);
   recorded.mode = is_prepared ? own.mode : Mode::kChanging;
   return recorded;
 }

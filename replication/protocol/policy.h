@@ -68,8 +68,8 @@ struct Policy {
 //
 // `inherits_spared`: the master has not chosen an eviction policy, so the recorded `spared` stays.
 Policy NextPolicy(Policy recorded, const Policy& own,
-                  const std::vector<std::optional<Policy>>& others,
-                  bool all_hold, bool inherits_spared = false);
+                  const std::vector<std::optional<Policy>>& others, bool all_hold,
+                  bool inherits_spared = false);
 
 }  // namespace vigil::replication
 

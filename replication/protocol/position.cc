@@ -10,23 +10,18 @@ namespace vigil {
 
 std::string ToString(NodeId id) { return Sprintf("%016x", id.value); }
 
-std::string ToString(Lineage lineage) {
-  return Sprintf("%016x", lineage.value);
-}
+std::string ToString(Lineage lineage) { return Sprintf("%016x", lineage.value); }
 
 std::string ToString(const Epoch& epoch) {
   return Sprintf("%d.%s", epoch.number, ToString(epoch.leader));
 }
 
-std::string ToString(const Position& at) {
-  return Sprintf("%d/%d", at.epoch.number, at.index);
-}
+std::string ToString(const Position& at) { return Sprintf("%d/%d", at.epoch.number, at.index); }
 
 History::History(std::vector<Entry> entries) {
   for (Entry& entry : entries) {
-    const bool rises =
-        entries_.empty() || (entry.epoch > entries_.back().epoch &&
-                             entry.first_index > entries_.back().first_index);
+    const bool rises = entries_.empty() || (entry.epoch > entries_.back().epoch &&
+                                            entry.first_index > entries_.back().first_index);
     if (rises && entry.epoch && entry.first_index > 0) {
       entries_.push_back(std::move(entry));
     }
@@ -47,9 +42,9 @@ void History::TrimTo(uint64_t last_index) {
 }
 
 Epoch History::EpochAt(uint64_t index) const {
-  const auto after = std::upper_bound(
-      entries_.begin(), entries_.end(), index,
-      [](uint64_t i, const Entry& entry) { return i < entry.first_index; });
+  const auto after =
+      std::upper_bound(entries_.begin(), entries_.end(), index,
+                       [](uint64_t i, const Entry& entry) { return i < entry.first_index; });
   return after == entries_.begin() ? Epoch{} : std::prev(after)->epoch;
 }
 
@@ -59,9 +54,7 @@ Epoch History::last_leap() const {
   return last == entries_.rend() ? Epoch{} : last->epoch;
 }
 
-Epoch History::last_epoch() const {
-  return entries_.empty() ? Epoch{} : entries_.back().epoch;
-}
+Epoch History::last_epoch() const { return entries_.empty() ? Epoch{} : entries_.back().epoch; }
 
 namespace {
 
@@ -74,8 +67,7 @@ uint64_t LastIndexIn(const History& history, size_t i, uint64_t last) {
 
 }  // namespace
 
-uint64_t CommonIndex(const History& a, uint64_t a_last, const History& b,
-                     uint64_t b_last) {
+uint64_t CommonIndex(const History& a, uint64_t a_last, const History& b, uint64_t b_last) {
   History mine = a;
   History theirs = b;
   mine.TrimTo(a_last);
@@ -84,8 +76,7 @@ uint64_t CommonIndex(const History& a, uint64_t a_last, const History& b,
   for (size_t i = mine.entries().size(); i-- > 0;) {
     for (size_t j = theirs.entries().size(); j-- > 0;) {
       if (mine.entries()[i].epoch == theirs.entries()[j].epoch) {
-        return std::min(LastIndexIn(mine, i, a_last),
-                        LastIndexIn(theirs, j, b_last));
+        return std::min(LastIndexIn(mine, i, a_last), LastIndexIn(theirs, j, b_last));
       }
     }
   }

@@ -108,8 +108,7 @@ class History {
 
 // The last index up to which two logs are the same: in the last epoch that both
 // histories share, the smaller of their last indexes in it. 0: nothing shared.
-uint64_t CommonIndex(const History& a, uint64_t a_last, const History& b,
-                     uint64_t b_last);
+uint64_t CommonIndex(const History& a, uint64_t a_last, const History& b, uint64_t b_last);
 
 }  // namespace vigil
 

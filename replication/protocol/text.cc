@@ -12,8 +12,7 @@ std::vector<std::vector<std::string>> SplitLines(std::string_view text) {
   std::vector<std::vector<std::string>> lines;
   const absl::string_view all(text.data(), text.size());
   for (absl::string_view line : absl::StrSplit(all, '\n', absl::SkipEmpty())) {
-    std::vector<std::string> words =
-        absl::StrSplit(line, ' ', absl::SkipEmpty());
+    std::vector<std::string> words = absl::StrSplit(line, ' ', absl::SkipEmpty());
     if (!words.empty()) lines.push_back(std::move(words));
   }
   return lines;
@@ -31,13 +30,9 @@ std::optional<uint64_t> Parse(std::string_view word, int base) {
 
 }  // namespace
 
-std::optional<uint64_t> ParseNumber(std::string_view word) {
-  return Parse(word, 10);
-}
+std::optional<uint64_t> ParseNumber(std::string_view word) { return Parse(word, 10); }
 
-std::optional<uint64_t> ParseHex(std::string_view word) {
-  return Parse(word, 16);
-}
+std::optional<uint64_t> ParseHex(std::string_view word) { return Parse(word, 16); }
 
 std::optional<Epoch> ParseEpoch(std::string_view word) {
   const size_t dot = word.find('.');

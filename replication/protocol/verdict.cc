@@ -15,9 +15,7 @@ namespace vigil {
 auto TupleMembers(MaybeConst<CopyReport> auto& s) {
   return std::tie(s.name, s.compared, s.differs, s.keys, s.digest);
 }
-auto TupleMembers(MaybeConst<DifferingKey> auto& s) {
-  return std::tie(s.database, s.key);
-}
+auto TupleMembers(MaybeConst<DifferingKey> auto& s) { return std::tie(s.database, s.key); }
 auto TupleMembers(MaybeConst<CheckReport> auto& s) {
   return std::tie(s.index, s.copies, s.majority, s.keys);
 }
@@ -34,21 +32,18 @@ std::string ToString(const CheckReport& report) {
   if (report.index == 0) return "the copies have not been compared yet";
   const std::vector<std::string> names = DifferingCopies(report);
   if (names.empty()) {
-    const auto compared =
-        std::ranges::count(report.copies, true, &CopyReport::compared);
-    return absl::StrCat(compared, " of ", report.copies.size(),
-                        " copies were compared at index ", report.index,
-                        ", and none differs");
+    const auto compared = std::ranges::count(report.copies, true, &CopyReport::compared);
+    return absl::StrCat(compared, " of ", report.copies.size(), " copies were compared at index ",
+                        report.index, ", and none differs");
   }
-  std::string text = absl::StrCat(
-      absl::StrJoin(names, ", "), names.size() == 1 ? " differs" : " differ",
-      report.majority ? " from the majority" : ", and there is no majority,",
-      " at index ", report.index);
+  std::string text =
+      absl::StrCat(absl::StrJoin(names, ", "), names.size() == 1 ? " differs" : " differ",
+                   report.majority ? " from the majority" : ", and there is no majority,",
+                   " at index ", report.index);
   for (const DifferingKey& each : report.keys) {
     absl::StrAppend(&text, &each == &report.keys[0] ? ", in '" : ", '",
                     absl::Utf8SafeCHexEscape(each.key), "'");
-    if (each.database != 0)
-      absl::StrAppend(&text, " (database ", each.database, ")");
+    if (each.database != 0) absl::StrAppend(&text, " (database ", each.database, ")");
   }
   return text;
 }
@@ -77,19 +72,17 @@ std::optional<uint64_t> MajorityOf(const Configuration& group,
 
 }  // namespace
 
-CheckReport Judge(const Configuration& group, uint64_t index,
-                  const Digests& digests, const std::set<NodeId>& unverified,
-                  const CheckReport& previous) {
+CheckReport Judge(const Configuration& group, uint64_t index, const Digests& digests,
+                  const std::set<NodeId>& unverified, const CheckReport& previous) {
   std::map<NodeId, uint64_t> sums;
   std::set<uint64_t> distinct;
   for (const Member& member : group.everybody()) {
     if (const auto it = digests.find(member.id); it != digests.end())
       distinct.insert(sums[member.id] = it->second.sum());
   }
-  const bool is_unanimous =
-      distinct.size() == 1 && group.IsAll([&](const Member& member) {
-        return sums.contains(member.id);
-      });
+  const bool is_unanimous = distinct.size() == 1 && group.IsAll([&](const Member& member) {
+    return sums.contains(member.id);
+  });
   std::map<NodeId, uint64_t> votes = sums;
   if (!is_unanimous) {
     for (const NodeId id : unverified) votes.erase(id);
@@ -104,15 +97,13 @@ CheckReport Judge(const Configuration& group, uint64_t index,
     if (!copy.compared) continue;
     copy.keys = digests.at(member.id).keys();
     copy.digest = sums[member.id];
-    copy.differs =
-        report.majority ? copy.digest != *report.majority : distinct.size() > 1;
+    copy.differs = report.majority ? copy.digest != *report.majority : distinct.size() > 1;
   }
   if (DifferingCopies(report) == differed) report.keys = previous.keys;
   return report;
 }
 
-std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(
-    const Digests& digests) {
+std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(const Digests& digests) {
   std::map<uint64_t, engine::Digest::Bucket> buckets;
   std::map<std::pair<uint64_t, uint64_t>, size_t> holders;  // by prefix and sum
   for (const auto& [id, digest] : digests) {

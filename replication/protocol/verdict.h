@@ -20,13 +20,11 @@ using Digests = std::map<NodeId, engine::Digest>;
 
 // `digests` are of all keys at `index`. A node without one keeps what `previous` says of it.
 // `unverified` (MemberState) count towards a majority only if nobody is left to contradict them.
-CheckReport Judge(const Configuration& group, uint64_t index,
-                  const Digests& digests, const std::set<NodeId>& unverified,
-                  const CheckReport& previous);
+CheckReport Judge(const Configuration& group, uint64_t index, const Digests& digests,
+                  const std::set<NodeId>& unverified, const CheckReport& previous);
 
 // The buckets that are not the same in all `digests`, by prefix. Each is that with the most keys.
-std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(
-    const Digests& digests);
+std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(const Digests& digests);
 
 std::string EncodeVerdict(const CheckReport& report);
 // Any bytes are some report. A verdict with unknown fields has no majority, so it starts no repair.

@@ -10,25 +10,22 @@ namespace vigil::replication {
 std::string ProtocolRefusal(uint32_t theirs) {
   const uint32_t own = OwnProtocol();
   if (theirs >= own - 1 && theirs <= own + 1) return {};
-  return absl::StrCat("protocol ", theirs, " does not work with protocol ", own,
-                      ", so these two versions of Vigil cannot be mixed (see "
-                      "\"Upgrading\" in docs/operations.md)");
+  return absl::StrCat(
+      "protocol ", theirs, " does not work with protocol ", own,
+      ", so these two versions of Vigil cannot be mixed (see \"Upgrading\" in docs/operations.md)");
 }
 
-std::string TooOld(const std::string& name, uint32_t of_node,
-                   uint32_t of_group) {
+std::string TooOld(const std::string& name, uint32_t of_node, uint32_t of_group) {
   if (of_node >= of_group) return {};
   return absl::StrCat("'", name, "' knows only protocol ", of_node,
-                      ", but its group uses protocol ", of_group,
-                      ": upgrade Vigil on that node");
+                      ", but its group uses protocol ", of_group, ": upgrade Vigil on that node");
 }
 
 std::string UnfinishedUpgrade(uint32_t of_group) {
   if (of_group >= kOldestProtocol) return {};
   return absl::StrCat("the group still uses protocol ", of_group,
-                      ", which is older than version 0.4. Finish the upgrade "
-                      "with 0.4 first: start 0.4 on all nodes, and run "
-                      "`vigil-cli upgrade finish`");
+                      ", which is older than version 0.4. Finish the upgrade with 0.4 first: start "
+                      "0.4 on all nodes, and run `vigil-cli upgrade finish`");
 }
 
 }  // namespace vigil::replication

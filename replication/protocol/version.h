@@ -22,8 +22,7 @@ uint32_t OwnProtocol();
 std::string ProtocolRefusal(uint32_t theirs);
 
 // Why the node `name` could not read the log of its group; empty: it can.
-std::string TooOld(const std::string& name, uint32_t of_node,
-                   uint32_t of_group);
+std::string TooOld(const std::string& name, uint32_t of_node, uint32_t of_group);
 
 // Why this version cannot take part in a group of that protocol; empty: it can.
 std::string UnfinishedUpgrade(uint32_t of_group);

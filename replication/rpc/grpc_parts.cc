@@ -30,10 +30,8 @@ constexpr RecordsTags kOfEntries{TagOf(v1::FromMaster::kEntriesFieldNumber),
 
 // Null: it is of a kind without records.
 std::string* RecordsIn(v1::FromMaster& message) {
-  if (message.has_records())
-    return message.mutable_records()->mutable_records();
-  if (message.has_entries())
-    return message.mutable_entries()->mutable_records();
+  if (message.has_records()) return message.mutable_records()->mutable_records();
+  if (message.has_entries()) return message.mutable_entries()->mutable_records();
   return nullptr;
 }
 
@@ -74,23 +72,18 @@ bool SendInParts(Message message, SendPart send) {
   if (!ToProto(std::move(message), &out)) return false;
   if (records.empty()) {
     if (out.ByteSizeLong() <= kWholeBytesMax) return send(std::move(out));
-    if (RecordsIn(out) == nullptr)
-      return SendPieces({out.SerializeAsString()}, send);
+    if (RecordsIn(out) == nullptr) return SendPieces({out.SerializeAsString()}, send);
     records = std::exchange(*RecordsIn(out), {});
   }
-  const std::string others = out.has_records()
-                                 ? out.records().SerializeAsString()
-                                 : out.entries().SerializeAsString();
+  const std::string others =
+      out.has_records() ? out.records().SerializeAsString() : out.entries().SerializeAsString();
   const RecordsTags tags = out.has_records() ? kOfRecords : kOfEntries;
-  return SendPieces(
-      {HeadOf(tags, records.size(), others.size()), records, others}, send);
+  return SendPieces({HeadOf(tags, records.size(), others.size()), records, others}, send);
 }
 
-absl::StatusOr<std::optional<v1::FromMaster>> PartCollector::Add(
-    v1::FromMaster&& read) {
+absl::StatusOr<std::optional<v1::FromMaster>> PartCollector::Add(v1::FromMaster&& read) {
   if (!read.has_part()) {
-    if (taken_ != 0)
-      return absl::InvalidArgumentError("a message between parts of another");
+    if (taken_ != 0) return absl::InvalidArgumentError("a message between parts of another");
     return std::move(read);
   }
   std::string_view bytes = read.part().bytes();

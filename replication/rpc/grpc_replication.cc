@@ -24,12 +24,11 @@ constexpr char kSyncPath[] = "/vigil.v1.Replication/Sync";
 constexpr int kFrameBytes = 1 << 20;
 constexpr int kWindowBytes = 4 << 20;
 
-class ClientLink final
-    : public Link,
-      private GrpcClientStream<v1::FromReplica, v1::FromMaster>::Handler {
+class ClientLink final : public Link,
+                         private GrpcClientStream<v1::FromReplica, v1::FromMaster>::Handler {
  public:
-  ClientLink(GrpcLoop& loop, GrpcConnection connection, LinkId id,
-             LinkHandler& handler, size_t message_bytes_max)
+  ClientLink(GrpcLoop& loop, GrpcConnection connection, LinkId id, LinkHandler& handler,
+             size_t message_bytes_max)
       : id_(id),
         handler_(handler),
         parts_(message_bytes_max),
@@ -37,8 +36,7 @@ class ClientLink final
 
   bool Send(Message message) override {
     v1::FromReplica out;
-    return ToProto(std::move(message), &out) &&
-           stream_.writer().Send(std::move(out));
+    return ToProto(std::move(message), &out) && stream_.writer().Send(std::move(out));
   }
 
   bool HasRoom() override { return stream_.writer().HasRoom(); }
@@ -71,11 +69,8 @@ class ClientLink final
 
 class GrpcTransport final : public Transport {
  public:
-  GrpcTransport(GrpcLoop& loop, const Credentials& credentials,
-                size_t message_bytes_max)
-      : loop_(loop),
-        credentials_(credentials),
-        message_bytes_max_(message_bytes_max) {}
+  GrpcTransport(GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max)
+      : loop_(loop), credentials_(credentials), message_bytes_max_(message_bytes_max) {}
 
   std::unique_ptr<Link> Dial(const std::string& address, LinkId link,
                              LinkHandler& handler) override {
@@ -86,11 +81,11 @@ class GrpcTransport final : public Transport {
     arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kWindowBytes);
     // Only a master's stream may be compressed. It has no larger messages,
     // because those are sent in parts (grpc_parts.h).
-    GrpcConnection connection(loop_.resolver(), address, credentials_.now(),
-                              kWholeBytesMax, std::move(arguments),
+    GrpcConnection connection(loop_.resolver(), address, credentials_.now(), kWholeBytesMax,
+                              std::move(arguments),
                               /*decompress=*/true);
-    return std::make_unique<ClientLink>(loop_, std::move(connection), link,
-                                        handler, message_bytes_max_);
+    return std::make_unique<ClientLink>(loop_, std::move(connection), link, handler,
+                                        message_bytes_max_);
   }
 
  private:
@@ -109,9 +104,7 @@ constexpr size_t kCompressedBytesMin = 1 << 10;
 constexpr size_t kUnsentMax = 64;
 
 // May outlive its stream: Send() returns false after the call has ended.
-class ServerLink final
-    : public Link,
-      public GrpcServerStream<v1::FromReplica, v1::FromMaster> {
+class ServerLink final : public Link, public GrpcServerStream<v1::FromReplica, v1::FromMaster> {
  public:
   ServerLink(const GrpcService::Method& method, LinkAcceptor& acceptor,
              Authenticator& authenticator, bool compress)
@@ -124,8 +117,7 @@ class ServerLink final
     return SendInParts(std::move(message), [this](v1::FromMaster part) {
       grpc::WriteOptions options;
       // Changes nothing if the stream is not compressed.
-      if (part.ByteSizeLong() < kCompressedBytesMin)
-        options.set_no_compression();
+      if (part.ByteSizeLong() < kCompressedBytesMin) options.set_no_compression();
       return writer().Send(std::move(part), options);
     });
   }
@@ -135,11 +127,9 @@ class ServerLink final
 
  private:
   absl::Status OnCall(grpc::ServerContext& context) override {
-    if (absl::Status s = authenticator_.Authenticate(context); !s.ok())
-      return s;
+    if (absl::Status s = authenticator_.Authenticate(context); !s.ok()) return s;
     if (compress_) context.set_compression_algorithm(GRPC_COMPRESS_DEFLATE);
-    id_ = acceptor_.OnAccepted(
-        std::static_pointer_cast<ServerLink>(shared_from_this()));
+    id_ = acceptor_.OnAccepted(std::static_pointer_cast<ServerLink>(shared_from_this()));
     return absl::OkStatus();
   }
 
@@ -152,8 +142,8 @@ class ServerLink final
 
   void OnEnd(const absl::Status& status) override {
     Close();
-    acceptor_.OnClosed(id_, status.ok() ? "the replica closed the stream"
-                                        : std::string(status.message()));
+    acceptor_.OnClosed(
+        id_, status.ok() ? "the replica closed the stream" : std::string(status.message()));
   }
 
   LinkAcceptor& acceptor_;
@@ -164,21 +154,17 @@ class ServerLink final
 
 }  // namespace
 
-std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
-                                             const Credentials& credentials,
+std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop, const Credentials& credentials,
                                              size_t message_bytes_max) {
   return std::make_unique<GrpcTransport>(loop, credentials, message_bytes_max);
 }
 
-std::unique_ptr<GrpcService> MakeLinkService(LinkAcceptor& acceptor,
-                                             Authenticator& authenticator,
+std::unique_ptr<GrpcService> MakeLinkService(LinkAcceptor& acceptor, Authenticator& authenticator,
                                              bool compress) {
   auto service = std::make_unique<GrpcService>();
-  service->AddStream(
-      kSyncPath, [&, compress](const GrpcService::Method& method) {
-        std::make_shared<ServerLink>(method, acceptor, authenticator, compress)
-            ->Await();
-      });
+  service->AddStream(kSyncPath, [&, compress](const GrpcService::Method& method) {
+    std::make_shared<ServerLink>(method, acceptor, authenticator, compress)->Await();
+  });
   return service;
 }
 

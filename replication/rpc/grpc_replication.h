@@ -19,15 +19,13 @@ class GrpcService;
 // `loop` and `credentials` must outlive it. `message_bytes_max` bounds a message
 // of the peer. If one side refuses the other's credentials, the link delivers a
 // Refused that says so.
-std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
-                                             const Credentials& credentials,
+std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop, const Credentials& credentials,
                                              size_t message_bytes_max);
 
 // The master's end: accepts replicas. `acceptor` and `authenticator` must
 // outlive it.
 // `compress`: compresses messages that are large enough to be worth it.
-std::unique_ptr<GrpcService> MakeLinkService(LinkAcceptor& acceptor,
-                                             Authenticator& authenticator,
+std::unique_ptr<GrpcService> MakeLinkService(LinkAcceptor& acceptor, Authenticator& authenticator,
                                              bool compress = false);
 
 }  // namespace vigil::replication

@@ -32,19 +32,17 @@
 // in the namespace of its value, or in vigil::replication.
 #define VIGIL_PROTO_FIELDS(Proto, ...) \
   void VisitProto(const Proto&, auto& value, auto&& visit) { __VA_ARGS__; }
-#define VIGIL_PROTO_FIELD(name, ...) \
-  VIGIL_PROTO_FIELD_AS(name, name __VA_OPT__(, ) __VA_ARGS__)
+#define VIGIL_PROTO_FIELD(name, ...) VIGIL_PROTO_FIELD_AS(name, name __VA_OPT__(, ) __VA_ARGS__)
 #define VIGIL_PROTO_FIELD_AS(field, member, ...) \
   visit(VIGIL_PROTO_ACCESSORS(field), value.member __VA_OPT__(, ) __VA_ARGS__)
 #define VIGIL_PROTO_ONE_OF(field, variant, Type) \
   visit.template OneOf<Type>(VIGIL_PROTO_ACCESSORS(field), variant)
 
-#define VIGIL_PROTO_ACCESSORS(field)                               \
-  ::vigil::replication::AccessorsOf(                               \
-      [](auto& proto) -> decltype(auto) { return proto.field(); }, \
-      [](auto& proto) { return proto.has_##field(); },             \
-      [](auto& proto, auto to) { proto.set_##field(to); },         \
-      [](auto& proto) -> auto& { return *proto.mutable_##field(); })
+#define VIGIL_PROTO_ACCESSORS(field)                                                             \
+  ::vigil::replication::AccessorsOf([](auto& proto) -> decltype(auto) { return proto.field(); }, \
+                                    [](auto& proto) { return proto.has_##field(); },             \
+                                    [](auto& proto, auto to) { proto.set_##field(to); },         \
+                                    [](auto& proto) -> auto& { return *proto.mutable_##field(); })
 
 namespace vigil::replication {
 
@@ -61,11 +59,10 @@ auto AccessorsOf(Get get, Has has, Set set, Edit edit) {
 }
 
 template <typename T>
-concept IsOptional =
-    std::same_as<std::remove_const_t<T>, std::optional<typename T::value_type>>;
+concept IsOptional = std::same_as<std::remove_const_t<T>, std::optional<typename T::value_type>>;
 template <typename T>
-concept IsId = std::same_as<std::remove_const_t<T>, NodeId> ||
-    std::same_as<std::remove_const_t<T>, Lineage>;
+concept IsId =
+    std::same_as<std::remove_const_t<T>, NodeId> || std::same_as<std::remove_const_t<T>, Lineage>;
 
 // Both fill an empty `to`. The proto is a message or a repeated field. Unless
 // `from` is const, they may move its strings.
@@ -109,8 +106,7 @@ struct ProtoReader {
       member = std::get<0>(std::tuple(functions...))(field.get(from));
     } else if constexpr (std::is_scalar_v<T> || IsId<T>) {
       member = T{field.get(from)};
-    } else if constexpr (std::same_as<T, std::string> ||
-                         std::same_as<T, SharedBytes>) {
+    } else if constexpr (std::same_as<T, std::string> || std::same_as<T, SharedBytes>) {
       member = std::move(Take(field));
     } else {
       ReadProto(field.get(from), member);
@@ -118,8 +114,7 @@ struct ProtoReader {
   }
   template <typename Type>
   void OneOf(auto field, auto& variant) {
-    if (field.has(from))
-      ReadProto(Take(field), variant.template emplace<Type>());
+    if (field.has(from)) ReadProto(Take(field), variant.template emplace<Type>());
   }
   auto& Take(auto field) {
     if constexpr (std::is_const_v<Proto>) {

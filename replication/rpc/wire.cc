@@ -15,43 +15,34 @@ namespace vigil::replication {
 VIGIL_PROTO_FIELDS(v1::HistoryEntry, F(epoch), F(first_index), F(leap))
 VIGIL_PROTO_FIELDS(v1::ConfigurationEntry, F(index), F(configuration))
 VIGIL_PROTO_FIELDS(v1::WalkPoint, F(shard), F(position))
-VIGIL_PROTO_FIELDS(v1::StagedSync, F(epoch), F(last), AS(begin, at.begin),
-                   AS(at, at.at), AS(walked, snapshot_complete))
+VIGIL_PROTO_FIELDS(v1::StagedSync, F(epoch), F(last), AS(begin, at.begin), AS(at, at.at),
+                   AS(walked, snapshot_complete))
 
-VIGIL_PROTO_FIELDS(v1::Hello, F(protocol), F(group, ReadWord),
-                   F(name, ReadWord), F(address, ReadWord), F(id), F(lineage),
-                   F(epoch), F(position), F(history), F(nonce), F(formed),
-                   F(no_rewind), F(chained), F(staged),
-                   AS(listed, opened.listed),
-                   AS(memory_only, opened.memory_only),
-                   AS(autopilot, opened.autopilot), AS(policy, opened.policy),
-                   F(damaged), F(unverified), F(rollback_ms),
-                   AS(zone, opened.zone, ReadSentence))
-VIGIL_PROTO_FIELDS(v1::Ack, F(epoch), F(held), F(durable), F(formed), F(round),
-                   F(read), F(seen))
+VIGIL_PROTO_FIELDS(v1::Hello, F(protocol), F(group, ReadWord), F(name, ReadWord),
+                   F(address, ReadWord), F(id), F(lineage), F(epoch), F(position), F(history),
+                   F(nonce), F(formed), F(no_rewind), F(chained), F(staged),
+                   AS(listed, opened.listed), AS(memory_only, opened.memory_only),
+                   AS(autopilot, opened.autopilot), AS(policy, opened.policy), F(damaged),
+                   F(unverified), F(rollback_ms), AS(zone, opened.zone, ReadSentence))
+VIGIL_PROTO_FIELDS(v1::Ack, F(epoch), F(held), F(durable), F(formed), F(round), F(read), F(seen))
 VIGIL_PROTO_FIELDS(v1::RewindKeys, F(records), F(more))
-VIGIL_PROTO_FIELDS(v1::DigestReport, F(epoch), F(round), F(id), F(digest),
-                   F(unverified))
-VIGIL_PROTO_FIELDS(v1::FromReplica, ONE_OF(hello, value, Hello),
-                   ONE_OF(ack, value, ReplicaAck),
+VIGIL_PROTO_FIELDS(v1::DigestReport, F(epoch), F(round), F(id), F(digest), F(unverified))
+VIGIL_PROTO_FIELDS(v1::FromReplica, ONE_OF(hello, value, Hello), ONE_OF(ack, value, ReplicaAck),
                    ONE_OF(rewind_keys, value, RewindKeys),
                    ONE_OF(digest_report, value, DigestReport))
 
-VIGIL_PROTO_FIELDS(v1::Welcome, F(epoch), F(lineage), F(history),
-                   F(configurations), F(full), F(resumed), F(rewind), F(from),
-                   F(target), F(nonce), F(keys), AS(walk_begin, snapshot_begin),
-                   F(hash_seed), F(takes_digests))
+VIGIL_PROTO_FIELDS(v1::Welcome, F(epoch), F(lineage), F(history), F(configurations), F(full),
+                   F(resumed), F(rewind), F(from), F(target), F(nonce), F(keys),
+                   AS(walk_begin, snapshot_begin), F(hash_seed), F(takes_digests))
 VIGIL_PROTO_FIELDS(v1::Refused, F(promise), F(why), F(old_copy))
 VIGIL_PROTO_FIELDS(v1::Entries, F(records), F(at), F(floor))
 VIGIL_PROTO_FIELDS(v1::EntriesEnd, F(last))
-VIGIL_PROTO_FIELDS(v1::Records, F(epoch), F(first), F(last), F(records),
-                   F(commit), F(end), F(sync), F(round), F(read), F(read_index),
-                   F(sent_ns), F(held), F(attachment), F(ack_later))
+VIGIL_PROTO_FIELDS(v1::Records, F(epoch), F(first), F(last), F(records), F(commit), F(end), F(sync),
+                   F(round), F(read), F(read_index), F(sent_ns), F(held), F(attachment),
+                   F(ack_later))
 // Without `part`: PartCollector joins parts before they are read.
-VIGIL_PROTO_FIELDS(v1::FromMaster, ONE_OF(welcome, value, Welcome),
-                   ONE_OF(refused, value, Refused),
-                   ONE_OF(entries, value, Entries),
-                   ONE_OF(entries_end, value, EntriesEnd),
+VIGIL_PROTO_FIELDS(v1::FromMaster, ONE_OF(welcome, value, Welcome), ONE_OF(refused, value, Refused),
+                   ONE_OF(entries, value, Entries), ONE_OF(entries_end, value, EntriesEnd),
                    ONE_OF(records, value, Records))
 
 #undef ONE_OF
@@ -79,15 +70,12 @@ bool ToProto(const Message& from, v1::FromReplica* to) {
 bool ToProto(Message from, v1::FromMaster* to) {
   WriteProto(from, *to);
   if (to->has_entries()) {
-    to->mutable_entries()->set_checksum(
-        engine::ChecksumOf(to->entries().records()));
+    to->mutable_entries()->set_checksum(engine::ChecksumOf(to->entries().records()));
   }
   return to->kind_case() != v1::FromMaster::KIND_NOT_SET;
 }
 
-absl::StatusOr<Message> FromProto(v1::FromReplica&& from) {
-  return ReadStreamMessage(from);
-}
+absl::StatusOr<Message> FromProto(v1::FromReplica&& from) { return ReadStreamMessage(from); }
 
 absl::StatusOr<Message> FromProto(v1::FromMaster&& from) {
   if (from.has_entries() &&
@@ -113,9 +101,7 @@ std::string ReadSentence(std::string_view from) {
   return text;
 }
 
-Role ReadRole(v1::Role from) {
-  return from == v1::ROLE_MASTER ? Role::kMaster : Role::kReplica;
-}
+Role ReadRole(v1::Role from) { return from == v1::ROLE_MASTER ? Role::kMaster : Role::kReplica; }
 
 GroupLimits ReadLimits(const v1::Policy::Limits& from) {
   GroupLimits limits;
@@ -125,12 +111,9 @@ GroupLimits ReadLimits(const v1::Policy::Limits& from) {
 
 // A mode of a later version promises nothing, and allows nothing.
 Mode ReadMode(uint32_t from) {
-  return from > WriteMode(Mode::kAvailable) ? Mode::kChanging
-                                            : static_cast<Mode>(from);
+  return from > WriteMode(Mode::kAvailable) ? Mode::kChanging : static_cast<Mode>(from);
 }
 
-v1::Role WriteRole(Role from) {
-  return from == Role::kMaster ? v1::ROLE_MASTER : v1::ROLE_REPLICA;
-}
+v1::Role WriteRole(Role from) { return from == Role::kMaster ? v1::ROLE_MASTER : v1::ROLE_REPLICA; }
 
 }  // namespace vigil::replication

@@ -45,30 +45,26 @@ VIGIL_PROTO_FIELDS(v1::Epoch, F(number), F(leader))
 VIGIL_PROTO_FIELDS(v1::Position, F(epoch), F(index))
 VIGIL_PROTO_FIELDS(v1::Member, F(name, ReadWord), F(address, ReadWord), F(id))
 VIGIL_PROTO_FIELDS(v1::Policy::Retention, F(value), F(opened))
-VIGIL_PROTO_FIELDS(v1::Policy::Limits, F(databases), F(max_key_bytes),
-                   F(max_value_bytes))
-VIGIL_PROTO_FIELDS(v1::Policy, F(mode, ReadMode, WriteMode), F(max_memory),
-                   F(spared), F(founded_ms), F(limits, ReadLimits))
-VIGIL_PROTO_FIELDS(v1::Configuration, F(version), F(members), F(before),
-                   F(readers), F(recovery), F(protocol), F(policy),
-                   F(taken_over))
-VIGIL_PROTO_FIELDS(v1::MemberView, F(name, ReadWord), F(address, ReadWord),
-                   F(id), F(lineage), F(role, ReadRole, WriteRole), F(epoch),
-                   F(master, ReadWord), F(linked), F(promise), F(position),
-                   F(commit), F(formed), F(exact), F(healthy), F(old_copy),
+VIGIL_PROTO_FIELDS(v1::Policy::Limits, F(databases), F(max_key_bytes), F(max_value_bytes))
+VIGIL_PROTO_FIELDS(v1::Policy, F(mode, ReadMode, WriteMode), F(max_memory), F(spared),
+                   F(founded_ms), F(limits, ReadLimits))
+VIGIL_PROTO_FIELDS(v1::Configuration, F(version), F(members), F(before), F(readers), F(recovery),
+                   F(protocol), F(policy), F(taken_over))
+VIGIL_PROTO_FIELDS(v1::MemberView, F(name, ReadWord), F(address, ReadWord), F(id), F(lineage),
+                   F(role, ReadRole, WriteRole), F(epoch), F(master, ReadWord), F(linked),
+                   F(promise), F(position), F(commit), F(formed), F(exact), F(healthy), F(old_copy),
                    F(nonce), F(priority), F(configuration), F(history_epoch),
-                   AS(application_unhealthy, application_healthy,
-                      std::logical_not<bool>(), std::logical_not<bool>()),
+                   AS(application_unhealthy, application_healthy, std::logical_not<bool>(),
+                      std::logical_not<bool>()),
                    F(interim), F(memory_only), F(lacks_configuration),
-                   F(possible_loss, ReadSentence), F(listed), F(leap),
-                   F(announced), F(preferred, ReadWord))
+                   F(possible_loss, ReadSentence), F(listed), F(leap), F(announced),
+                   F(preferred, ReadWord))
 
 VIGIL_PROTO_FIELDS(v1::FenceRequest, F(epoch), F(wiped))
 VIGIL_PROTO_FIELDS(v1::FenceReply, F(promised), F(view))
-VIGIL_PROTO_FIELDS(v1::PromoteRequest, F(epoch), F(position), F(nonce),
-                   F(all_members), F(configuration), F(interim),
-                   F(next_configuration), F(possible_loss, ReadSentence),
-                   F(leap), F(preferred, ReadWord))
+VIGIL_PROTO_FIELDS(v1::PromoteRequest, F(epoch), F(position), F(nonce), F(all_members),
+                   F(configuration), F(interim), F(next_configuration),
+                   F(possible_loss, ReadSentence), F(leap), F(preferred, ReadWord))
 VIGIL_PROTO_FIELDS(v1::PromoteReply, F(promoted), F(refusal), F(view))
 VIGIL_PROTO_FIELDS(v1::ReplicaOfRequest, F(epoch), F(master_name, ReadWord),
                    F(master_address, ReadWord), F(master_id))

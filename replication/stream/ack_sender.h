@@ -30,11 +30,8 @@ namespace vigil::replication {
 
 class AckSender {
  public:
-  AckSender(std::unique_ptr<Link> link, Hello hello,
-            absl::Duration keepalive_period)
-      : keepalive_period_(keepalive_period),
-        link_(std::move(link)),
-        requests_{std::move(hello)} {
+  AckSender(std::unique_ptr<Link> link, Hello hello, absl::Duration keepalive_period)
+      : keepalive_period_(keepalive_period), link_(std::move(link)), requests_{std::move(hello)} {
     // Without a thread the stream times out, and is dialled again.
     worker_.Wake();
   }
@@ -91,8 +88,7 @@ class AckSender {
     MutexLock lock(mu_);
     sending_ = false;
     const MonoTime now = SystemClock().Mono();
-    return ack_ || now < repeats_until_ ? now + keepalive_period_
-                                        : Worker::kIdle;
+    return ack_ || now < repeats_until_ ? now + keepalive_period_ : Worker::kIdle;
   } catch (const std::bad_alloc&) {
     Close();
     return Worker::kIdle;
@@ -101,10 +97,8 @@ class AckSender {
   const absl::Duration keepalive_period_;
   const std::unique_ptr<Link> link_;
   Mutex mu_;
-  std::vector<Message> requests_
-      ABSL_GUARDED_BY(mu_);  // all but acknowledgements
-  std::optional<ReplicaAck> ack_
-      ABSL_GUARDED_BY(mu_);  // unsent, or a keepalive
+  std::vector<Message> requests_ ABSL_GUARDED_BY(mu_);  // all but acknowledgements
+  std::optional<ReplicaAck> ack_ ABSL_GUARDED_BY(mu_);  // unsent, or a keepalive
   std::optional<ReplicaAck> last_ ABSL_GUARDED_BY(mu_);
   MonoTime repeats_until_ ABSL_GUARDED_BY(mu_);
   bool sending_ ABSL_GUARDED_BY(mu_) = false;  // the thread is

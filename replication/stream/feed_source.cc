@@ -22,8 +22,7 @@ FeedSource::Progress FeedSource::SendNext(const Wanted& wanted, Send send) {
     case Phase::kSnapshot:
       return SendSnapshot(wanted, send);
     case Phase::kRewind:
-      return !wanted.heartbeat || send(Heartbeat(wanted.read)) ? kLevel
-                                                               : kEnded;
+      return !wanted.heartbeat || send(Heartbeat(wanted.read)) ? kLevel : kEnded;
     case Phase::kLog:
       return SendLog(wanted, send);
     case Phase::kRefused:
@@ -49,12 +48,11 @@ FeedSource::Progress FeedSource::Answer(Send send) {
 
 // Begins or resumes the snapshot, and completes `welcome` with where it begins.
 void FeedSource::BeginSnapshot(Welcome& welcome) {
-  auto snapshot = engine_.NewSnapshotIterator(
-      welcome.resumed ? std::optional(feed_.staged.at) : std::nullopt);
+  auto snapshot =
+      engine_.NewSnapshotIterator(welcome.resumed ? std::optional(feed_.staged.at) : std::nullopt);
   // Configurations that were recorded after the Welcome was decided come only
   // with the log, so the log must begin no later than that.
-  if (!welcome.resumed)
-    welcome.from = std::min(snapshot->begin_index(), welcome.target);
+  if (!welcome.resumed) welcome.from = std::min(snapshot->begin_index(), welcome.target);
   welcome.snapshot_begin = snapshot->begin();
   welcome.hash_seed = snapshot->hash_seed();
   welcome.keys = engine_.status().keys;
@@ -71,12 +69,10 @@ FeedSource::Progress FeedSource::SendSnapshot(const Wanted& wanted, Send send) {
   }
   std::string records = snapshot_->Next(message_bytes_);
   if (engine_.loading()) return kEnded;  // the keys are gone
-  if (!records.empty() &&
-      !send(Entries{std::move(records), snapshot_->at(), snapshot_->floor()}))
+  if (!records.empty() && !send(Entries{std::move(records), snapshot_->at(), snapshot_->floor()}))
     return kEnded;
   Progress log = kBehind;
-  for (int i = 0; i < kLogMessagesMax && log == kBehind; ++i)
-    log = SendLog(wanted, send);
+  for (int i = 0; i < kLogMessagesMax && log == kBehind; ++i) log = SendLog(wanted, send);
   return log == kEnded ? kEnded : kBehind;
 }
 
@@ -84,12 +80,10 @@ bool FeedSource::AnswerKeys(const RewindKeys& keys, Send send) {
   if (phase_ != Phase::kRewind) return false;
   if (!keys.more) phase_ = Phase::kLog;
   bool sent = true;
-  const absl::Status found =
-      engine_.LookUp(keys.records, message_bytes_, [&](std::string records) {
-        return sent = send(Entries{std::move(records)});
-      });
-  return found.ok() && sent && !engine_.loading() &&
-         send(EntriesEnd{engine_.visible_index()});
+  const absl::Status found = engine_.LookUp(keys.records, message_bytes_, [&](std::string records) {
+    return sent = send(Entries{std::move(records)});
+  });
+  return found.ok() && sent && !engine_.loading() && send(EntriesEnd{engine_.visible_index()});
 }
 
 // --- The log
@@ -106,17 +100,15 @@ FeedSource::Progress FeedSource::SendRecent(const Wanted& wanted, Send send) {
   return slice ? SendSlice(*std::move(slice), last, wanted, send) : kBehind;
 }
 
-FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice,
-                                           uint64_t last, const Wanted& wanted,
-                                           Send send) {
+FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice, uint64_t last,
+                                           const Wanted& wanted, Send send) {
   Records records = Heartbeat(wanted.read);
   // Not what was written since the slice was read: a replica that keeps up lacks nothing.
-  records.end = std::max<uint64_t>(
-      {last, slice.records.empty() ? 0 : slice.last, marks_.master_last});
-  const bool awaited = records.sync > reported_.sync ||
-                       (wanted.round && records.round > reported_.round) ||
-                       records.read > reported_.read ||
-                       (wanted.commit && records.commit > reported_.commit);
+  records.end =
+      std::max<uint64_t>({last, slice.records.empty() ? 0 : slice.last, marks_.master_last});
+  const bool awaited =
+      records.sync > reported_.sync || (wanted.round && records.round > reported_.round) ||
+      records.read > reported_.read || (wanted.commit && records.commit > reported_.commit);
   if (slice.records.empty() && !awaited && !wanted.heartbeat) return kLevel;
   reported_ = records;
   if (!slice.records.empty()) {

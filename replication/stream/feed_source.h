@@ -53,7 +53,7 @@ class FeedSource {
     ReadMark read;
     bool commit = false;     // so is a new commit index
     bool heartbeat = false;  // a message even if nothing is new
-    bool round = true;  // false: a new round is not, as the replica has no vote
+    bool round = true;       // false: a new round is not, as the replica has no vote
   };
   enum Progress {
     kLevel,   // all is sent that was due before the call
@@ -62,12 +62,8 @@ class FeedSource {
   };
 
   // `message_bytes`: as in Options.
-  FeedSource(Feed feed, size_t message_bytes, engine::Engine& engine,
-             const FeedMarks& marks)
-      : feed_(std::move(feed)),
-        message_bytes_(message_bytes),
-        engine_(engine),
-        marks_(marks) {}
+  FeedSource(Feed feed, size_t message_bytes, engine::Engine& engine, const FeedMarks& marks)
+      : feed_(std::move(feed)), message_bytes_(message_bytes), engine_(engine), marks_(marks) {}
 
   // Sends the next few messages, if there are any. May wait for the disk, and
   // for locked keys.
@@ -88,8 +84,7 @@ class FeedSource {
   Progress SendSnapshot(const Wanted& wanted, Send send);
   Progress SendLog(const Wanted& wanted, Send send);
   // `last`: the end of the log before `slice` was read.
-  Progress SendSlice(engine::LogSlice slice, uint64_t last,
-                     const Wanted& wanted, Send send);
+  Progress SendSlice(engine::LogSlice slice, uint64_t last, const Wanted& wanted, Send send);
   Records Heartbeat(const ReadMark& read) const;
   uint64_t held() const;
 

@@ -27,9 +27,8 @@ FeedSource::Progress OrEnded(Step step) {
 
 }  // namespace
 
-Feeder::Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes,
-               engine::Engine& engine, const Clock& clock,
-               const FeedMarks& marks)
+Feeder::Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes, engine::Engine& engine,
+               const Clock& clock, const FeedMarks& marks)
     : link_(std::move(link)),
       engine_(engine),
       clock_(clock),
@@ -53,16 +52,14 @@ bool Feeder::SendWith(std::string attachment, bool acknowledge) {
   const auto send = [&](Message message) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     Records& records = std::get<Records>(message);
     records.attachment = std::move(attachment);
-    records.ack_later =
-        !acknowledge && clock_.Mono() < unasked_since_.load() + kPaceMax;
+    records.ack_later = !acknowledge && clock_.Mono() < unasked_since_.load() + kPaceMax;
     return sent = Send(std::move(message));
   };
   FeedSource::Progress progress = FeedSource::kBehind;
   if (attachment.size() <= kAttachmentBytesMax && turn_.TryLock()) {
     if (source_.follows_log() && HasRoom())
       progress = OrEnded([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
-        return source_.SendRecent({.read = read_mark(), .heartbeat = true},
-                                  send);
+        return source_.SendRecent({.read = read_mark(), .heartbeat = true}, send);
       });
     turn_.Unlock();
   }
@@ -78,8 +75,7 @@ bool Feeder::SendWith(std::string attachment, bool acknowledge) {
 void Feeder::Acknowledged(const ReplicaAck& ack) {
   const bool is_news = messages_.seen.exchange(ack.seen) < ack.seen;
   if (is_news) seen_or_closed_.Notify();
-  if (is_news && ack.seen == messages_.with_records &&
-      ack.seen == messages_.sent &&
+  if (is_news && ack.seen == messages_.with_records && ack.seen == messages_.sent &&
       clock_.Mono() - sent_at_ >= kLateRecords / 2)
     beats_ = true;
   {
@@ -129,8 +125,7 @@ bool Feeder::done() {
 
 bool Feeder::IsDue() const {
   const uint64_t seen = messages_.seen;
-  const bool in_flight =
-      seen < messages_.with_records || seen + kUnseenMax <= messages_.sent;
+  const bool in_flight = seen < messages_.with_records || seen + kUnseenMax <= messages_.sent;
   return !closed_ && (paced_ || beats_ || (awaited_ && !in_flight));
 }
 
@@ -143,8 +138,7 @@ void Feeder::SendIfDue() {
     if (!turn_.TryLock()) return;
     progress = OrEnded([this]() ABSL_NO_THREAD_SAFETY_ANALYSIS {
       return source_.follows_log() && HasRoom()
-                 ? source_.SendRecent(TakeWanted(),
-                                      std::bind_front(&Feeder::Send, this))
+                 ? source_.SendRecent(TakeWanted(), std::bind_front(&Feeder::Send, this))
                  : FeedSource::kBehind;
     });
     turn_.Unlock();
@@ -184,8 +178,7 @@ MonoTime Feeder::CatchUp() try {
 // caller wants.
 FeedSource::Wanted Feeder::TakeWanted() {
   // Most callers wait for a quorum, which needs this node's own disk, too.
-  if (awaited_.exchange(false) &&
-      engine_.persisted_index() < engine_.last_index())
+  if (awaited_.exchange(false) && engine_.persisted_index() < engine_.last_index())
     engine_.PersistNow();
   const bool asks_for_ack = unasked_since_.load() != MonoTime::InfiniteFuture();
   return {.read = read_mark(),
@@ -199,13 +192,10 @@ ReadMark Feeder::read_mark() {
   return read_;
 }
 
-bool Feeder::HasRoom() {
-  return window_.HasRoom(messages_.seen) && link_->HasRoom();
-}
+bool Feeder::HasRoom() { return window_.HasRoom(messages_.seen) && link_->HasRoom(); }
 
 bool Feeder::Send(Message message) {
-  for (uint64_t news = seen_or_closed_.Seen();
-       !window_.HasRoom(messages_.seen) && !closed_;
+  for (uint64_t news = seen_or_closed_.Seen(); !window_.HasRoom(messages_.seen) && !closed_;
        news = seen_or_closed_.Seen())
     seen_or_closed_.WaitPast(news, MonoTime::InfiniteFuture());
   uint64_t number = 0;

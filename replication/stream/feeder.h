@@ -60,8 +60,8 @@ inline constexpr absl::Duration kPaceMax = absl::Milliseconds(10);
 class Feeder {
  public:
   // Sends the answer in `feed`. `engine`, `clock` and `marks` must outlive it.
-  Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes,
-         engine::Engine& engine, const Clock& clock, const FeedMarks& marks);
+  Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes, engine::Engine& engine,
+         const Clock& clock, const FeedMarks& marks);
   ~Feeder() { Close(); }
 
   // A caller waits for the replica to get what is now in the log, or in the

@@ -12,15 +12,14 @@ LinkId LinkTable::Accept(std::shared_ptr<Link> link) {
   MutexLock lock(mu_);
   if (closed_) link->Close();
   const MonoTime welcome_by = clock_.Mono() + options_.first_message_timeout();
-  inbound_.emplace(++accepted_,
-                   Inbound{.link = std::move(link), .welcome_by = welcome_by});
+  inbound_.emplace(++accepted_, Inbound{.link = std::move(link), .welcome_by = welcome_by});
   return accepted_;
 }
 
 void LinkTable::Execute(Dial action) {
-  outbound_[action.link] = std::make_unique<AckSender>(
-      transport_.Dial(action.address, action.link, handler_),
-      std::move(action.hello), options_.tick());
+  outbound_[action.link] =
+      std::make_unique<AckSender>(transport_.Dial(action.address, action.link, handler_),
+                                  std::move(action.hello), options_.tick());
 }
 
 void LinkTable::Execute(Feed action) {
@@ -29,14 +28,12 @@ void LinkTable::Execute(Feed action) {
   if (it == inbound_.end() || it->second.feeder) return;
   // A replica that is refused closes the stream itself. If this end did, the
   // cancellation could overtake the refusal.
-  it->second.welcome_by =
-      std::holds_alternative<Welcome>(action.answer)
-          ? MonoTime::InfiniteFuture()
-          : clock_.Mono() + options_.first_message_timeout();
+  it->second.welcome_by = std::holds_alternative<Welcome>(action.answer)
+                              ? MonoTime::InfiniteFuture()
+                              : clock_.Mono() + options_.first_message_timeout();
   it->second.nonce = action.nonce;
-  it->second.feeder =
-      std::make_shared<Feeder>(it->second.link, std::move(action),
-                               options_.message_bytes, engine_, clock_, marks_);
+  it->second.feeder = std::make_shared<Feeder>(it->second.link, std::move(action),
+                                               options_.message_bytes, engine_, clock_, marks_);
   engine_.progress().Notify();  // the replicator's thread must set the pace now
 }
 
@@ -45,8 +42,7 @@ LinkTable::FeederList LinkTable::Feeders(bool quick) {
   MutexLock lock(mu_);
   for (const auto& [id, inbound] : inbound_) {
     if (!inbound.feeder) continue;
-    if (!quick || (quick_.empty() ? inbound.feeder->votes()
-                                  : absl::c_linear_search(quick_, id)))
+    if (!quick || (quick_.empty() ? inbound.feeder->votes() : absl::c_linear_search(quick_, id)))
       feeders.push_back(inbound.feeder);
   }
   return feeders;
@@ -59,8 +55,7 @@ std::shared_ptr<Feeder> LinkTable::FeederOf(LinkId link) {
 }
 
 void LinkTable::Execute(FeedKeys action) {
-  if (const auto feeder = FeederOf(action.link))
-    feeder->Put(std::move(action.keys));
+  if (const auto feeder = FeederOf(action.link)) feeder->Put(std::move(action.keys));
 }
 
 void LinkTable::Execute(TellRead action) {
@@ -97,10 +92,8 @@ MonoTime LinkTable::Pace(absl::Duration heartbeat, absl::Duration early) {
     }
   }
   for (const auto& feeder : feeders) {
-    const absl::Duration silence =
-        feeder->votes() ? heartbeat : kReaderHeartbeats * heartbeat;
-    if (!feeder->Pace(silence - early, pace))
-      again = std::min(again, now + kPace);
+    const absl::Duration silence = feeder->votes() ? heartbeat : kReaderHeartbeats * heartbeat;
+    if (!feeder->Pace(silence - early, pace)) again = std::min(again, now + kPace);
   }
   return again;
 }
@@ -119,8 +112,8 @@ void LinkTable::SendToQuorumNow() {
   for (const auto& feeder : Feeders(/*quick=*/true)) feeder->FlushNow();
 }
 
-bool LinkTable::SendLogTo(uint64_t nonce, std::string attachment,
-                          bool acknowledge, absl::Duration back_in) {
+bool LinkTable::SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge,
+                          absl::Duration back_in) {
   const MonoTime now = clock_.Mono();
   std::shared_ptr<Feeder> newest;
   {
@@ -143,8 +136,7 @@ bool LinkTable::SendLogTo(uint64_t nonce, std::string attachment,
 void LinkTable::SetNonVoters(const std::vector<LinkId>& links) {
   MutexLock lock(mu_);
   for (const auto& [id, inbound] : inbound_) {
-    if (inbound.feeder)
-      inbound.feeder->set_votes(!absl::c_linear_search(links, id));
+    if (inbound.feeder) inbound.feeder->set_votes(!absl::c_linear_search(links, id));
   }
 }
 
@@ -164,13 +156,11 @@ void LinkTable::Execute(SendAck action) {
 }
 
 void LinkTable::KeepAlive(LinkId link, absl::Duration patience) {
-  if (const auto it = outbound_.find(link); it != outbound_.end())
-    it->second->KeepAlive(patience);
+  if (const auto it = outbound_.find(link); it != outbound_.end()) it->second->KeepAlive(patience);
 }
 
 void LinkTable::Close(LinkId link) {
-  if (const auto it = outbound_.find(link); it != outbound_.end())
-    return it->second->Close();
+  if (const auto it = outbound_.find(link); it != outbound_.end()) return it->second->Close();
   Inbound inbound;
   {
     MutexLock lock(mu_);
@@ -185,8 +175,7 @@ void LinkTable::Close(LinkId link) {
 
 void LinkTable::OnClosed(LinkId link) {
   Close(link);
-  if (auto sender = outbound_.extract(link))
-    ending_senders_.push_back(std::move(sender.mapped()));
+  if (auto sender = outbound_.extract(link)) ending_senders_.push_back(std::move(sender.mapped()));
 }
 
 void LinkTable::Reap() {

@@ -33,9 +33,8 @@ class LinkTable final : public Links {
  public:
   // `handler` receives the messages of dialled streams. `marks` is what feeders
   // tell the replicas.
-  LinkTable(const Options& options, engine::Engine& engine,
-            Transport& transport, LinkHandler& handler, const Clock& clock,
-            const FeedMarks& marks)
+  LinkTable(const Options& options, engine::Engine& engine, Transport& transport,
+            LinkHandler& handler, const Clock& clock, const FeedMarks& marks)
       : options_(options),
         engine_(engine),
         transport_(transport),
@@ -72,8 +71,7 @@ class LinkTable final : public Links {
   void SendToQuorumNow();
   // As Replicator::SendLogTo. While a replica comes back for more, the pace is two of its round
   // trips. So that replica needs no paced message, and the others get fewer than it does.
-  bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge,
-                 absl::Duration back_in);
+  bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge, absl::Duration back_in);
   // The transport has reported that `link` is closed: it no longer calls the
   // handler for it.
   void OnClosed(LinkId link);

@@ -19,8 +19,7 @@ bool HasMoreOnDisk(const Instance& master, const Topology& topology) {
 
 }  // namespace
 
-void MasterHealth::Update(const Topology& topology, bool trusted, MonoTime now,
-                          bool ousted) {
+void MasterHealth::Update(const Topology& topology, bool trusted, MonoTime now, bool ousted) {
   deadline_ = MonoTime::InfiniteFuture();
   const bool same = about_ == topology.newest_epoch();
   about_ = topology.newest_epoch();
@@ -30,9 +29,8 @@ void MasterHealth::Update(const Topology& topology, bool trusted, MonoTime now,
     absent_since_ = now;
   }
   const Instance* const last = topology.Find(topology.newest_master());
-  awaits_return_ = absent_since_ && !down() && !ousted && last != nullptr &&
-                   last->sdown && now < last->detector.deadline() &&
-                   last->detector.refused_twice() &&
+  awaits_return_ = absent_since_ && !down() && !ousted && last != nullptr && last->sdown &&
+                   now < last->detector.deadline() && last->detector.refused_twice() &&
                    HasMoreOnDisk(*last, topology);
   if (awaits_return_) deadline_ = last->detector.deadline();
   if (!absent_since_.has_value() || !trusted || awaits_return_) {
@@ -51,12 +49,10 @@ std::string MasterHealth::WhyDown(const Topology& topology, MonoTime now) {
     return "the last election has not produced a master";
   }
   deadline_ = *absent_since_ + options_.down_after;
-  const bool all_spoke =
-      std::ranges::all_of(topology.instances(), [&](const Instance& instance) {
-        return instance.own || instance.sdown || !topology.IsNamed(instance) ||
-               (instance.view.has_value() &&
-                instance.heard_at >= *absent_since_);
-      });
+  const bool all_spoke = std::ranges::all_of(topology.instances(), [&](const Instance& instance) {
+    return instance.own || instance.sdown || !topology.IsNamed(instance) ||
+           (instance.view.has_value() && instance.heard_at >= *absent_since_);
+  });
   if (!all_spoke || topology.PromiseIsUnused()) return "";
   return topology.newest_epoch() ? "it is no longer master" : "no master yet";
 }
@@ -65,12 +61,11 @@ int MasterHealth::CountAgreeing(const Topology& topology, MonoTime now) {
   if (!down()) return 0;
   int agreeing = 1;
   for (const Instance& peer : topology.instances()) {
-    if (peer.own || !peer.opinion.has_value() || !topology.Counts(peer))
-      continue;
+    if (peer.own || !peer.opinion.has_value() || !topology.Counts(peer)) continue;
     const MonoTime until = peer.opinion_at + options_.opinion_validity();
     // An opinion about an older master says nothing about this one.
-    const bool agrees = peer.opinion->master_down && now < until &&
-                        peer.opinion->epoch >= topology.newest_epoch();
+    const bool agrees =
+        peer.opinion->master_down && now < until && peer.opinion->epoch >= topology.newest_epoch();
     if (!agrees) continue;
     ++agreeing;
     deadline_ = std::min(deadline_, until);

@@ -36,8 +36,7 @@ class MasterHealth {
 
   // Evaluates the master again. `trusted` is false in TILT: then nothing is down.
   // `ousted`: an operator wants the last master replaced.
-  void Update(const Topology& topology, bool trusted, MonoTime now,
-              bool ousted = false);
+  void Update(const Topology& topology, bool trusted, MonoTime now, bool ousted = false);
 
   bool down() const { return !why_.empty(); }
   bool odown() const { return odown_; }

@@ -8,14 +8,12 @@ bool IsEstablished(const Topology& topology, MonoTime now) {
   // Two of the longest ping periods: the peer may have another down_after.
   constexpr absl::Duration kPingValidity = absl::Seconds(2);
   const replication::Configuration& members = topology.configuration();
-  if (members.version == 0 || members.joint() ||
-      !topology.Counts(topology.own()))
-    return false;
+  if (members.version == 0 || members.joint() || !topology.Counts(topology.own())) return false;
   const Instance* const master = topology.StandingMaster();
   const replication::MemberView& own = *topology.own().view;
   if (master == nullptr) return false;
-  if (!master->own && !(own.linked && own.formed && own.exact &&
-                        own.position.index >= master->view->commit))
+  if (!master->own &&
+      !(own.linked && own.formed && own.exact && own.position.index >= master->view->commit))
     return false;
   return std::ranges::all_of(topology.instances(), [&](const Instance& peer) {
     if (peer.own || !topology.IsNamed(peer)) return true;

@@ -47,11 +47,9 @@ class Tilt {
   // Ends TILT if the peers have been heard from. Returns true if this call did.
   bool TryEnd(const Topology& topology, MonoTime now) {
     if (!active_) return false;
-    const bool settled = std::ranges::all_of(
-        topology.instances(), [&](const Instance& instance) {
-          return instance.own || instance.ping.settled > newest_ping_ ||
-                 topology.IsReader(instance);
-        });
+    const bool settled = std::ranges::all_of(topology.instances(), [&](const Instance& instance) {
+      return instance.own || instance.ping.settled > newest_ping_ || topology.IsReader(instance);
+    });
     if (!settled && now < since_ + options_.down_after) return false;
     active_ = false;
     return true;

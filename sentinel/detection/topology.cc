@@ -25,8 +25,7 @@ std::string SplitAddress(const std::string& address) {
 
 }  // namespace
 
-bool IsMember(const Configuration& configuration, std::string_view name,
-              NodeId id) {
+bool IsMember(const Configuration& configuration, std::string_view name, NodeId id) {
   const auto is = [&](const Member& member) {
     return (!member.id || member.id == id) && member.name == name;
   };
@@ -36,12 +35,10 @@ bool IsMember(const Configuration& configuration, std::string_view name,
 
 bool Expels(const Configuration& configuration, const MemberView& view) {
   // A newcomer passes through configurations from before its time.
-  if (view.configuration.recovery >= configuration.recovery ||
-      !view.configuration.Names(view.id)) {
+  if (view.configuration.recovery >= configuration.recovery || !view.configuration.Names(view.id)) {
     return false;
   }
-  return !configuration.Names(view.id) ||
-         view.position.epoch > configuration.recovery;
+  return !configuration.Names(view.id) || view.position.epoch > configuration.recovery;
 }
 
 Topology::Topology(const Options& options, MonoTime now) : options_(options) {
@@ -52,22 +49,20 @@ Topology::Topology(const Options& options, MonoTime now) : options_(options) {
 
 void Topology::SetOptions(const Options& options, MonoTime now) {
   options_ = options;
-  for (Instance& instance : instances_)
-    instance.detector.SetDownAfter(options.down_after, now);
+  for (Instance& instance : instances_) instance.detector.SetDownAfter(options.down_after, now);
   PingNow(now);
 }
 
 Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
-  return {
-      .name = member.name,
-      .address = member.address,
-      .own = member.name == options_.name,
-      .view = {},
-      .opinion = {},
-      .opinion_at = now,
-      .heard_at = now,
-      .detector = FailureDetector(options_.down_after, options_.fast_fail, now),
-      .ping = {.due = now}};
+  return {.name = member.name,
+          .address = member.address,
+          .own = member.name == options_.name,
+          .view = {},
+          .opinion = {},
+          .opinion_at = now,
+          .heard_at = now,
+          .detector = FailureDetector(options_.down_after, options_.fast_fail, now),
+          .ping = {.due = now}};
 }
 
 // The nodes that the configuration names, and those that the configuration of
@@ -78,8 +73,7 @@ Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
 std::vector<Member> Topology::ToMonitor() const {
   std::vector<Member> all = configuration_.everybody();
   const auto add = [&](const Member& member) {
-    if (std::ranges::count(all, member.name, &Member::name) == 0)
-      all.push_back(member);
+    if (std::ranges::count(all, member.name, &Member::name) == 0) all.push_back(member);
   };
   for (const Instance& instance : instances_) {
     if (!instance.reachable()) continue;
@@ -87,13 +81,11 @@ std::vector<Member> Topology::ToMonitor() const {
     if (IsOtherSide(view)) add({instance.name, instance.address, view.id});
     // A view may be old, and name nodes that were removed long ago.
     if (!Watches(instance) && !IsAhead(view, *own().view)) continue;
-    if (view.configuration.version == 0 || !IsOurs(view) ||
-        view.configuration == configuration_)
+    if (view.configuration.version == 0 || !IsOurs(view) || view.configuration == configuration_)
       continue;
     std::ranges::for_each(view.configuration.everybody(), add);
   }
-  if (IsOtherSide(rival_) &&
-      rival_.configuration.recovery > own().view->configuration.recovery)
+  if (IsOtherSide(rival_) && rival_.configuration.recovery > own().view->configuration.recovery)
     add({rival_.name, rival_.address, rival_.id});
   // A log may begin with the configuration of a private store.
   std::erase_if(all, [](const Member& m) { return m.address.empty(); });
@@ -111,11 +103,10 @@ bool Topology::allows_takeovers() const {
 
 absl::Duration Topology::unclean_election_after() const {
   // A founder may be a voter of a strict group before its own log has a record.
-  const bool is_bound = configuration_.Is(Mode::kStrict) &&
-                        configuration_.Find(options_.id) != nullptr;
+  const bool is_bound =
+      configuration_.Is(Mode::kStrict) && configuration_.Find(options_.id) != nullptr;
   return allows_takeovers() && !is_bound
-             ? std::min(options_.unclean_election_after,
-                        options_.takeover_after)
+             ? std::min(options_.unclean_election_after, options_.takeover_after)
              : options_.unclean_election_after;
 }
 
@@ -133,17 +124,13 @@ void Topology::FollowConfiguration(MonoTime now) {
   std::vector<Instance> instances;
   for (const Member& member : monitored_) {
     // During a replacement two members may have one name: monitor the new one.
-    if (std::ranges::count(instances, member.name, &Instance::name) > 0)
-      continue;
-    const auto old =
-        std::ranges::find(instances_, member.name, &Instance::name);
+    if (std::ranges::count(instances, member.name, &Instance::name) > 0) continue;
+    const auto old = std::ranges::find(instances_, member.name, &Instance::name);
     // A configuration may be older than the address at which the member was found.
     const auto is_found = [&] {
-      return options_.members_move && old->reachable() &&
-             old->view->id == member.id;
+      return options_.members_move && old->reachable() && old->view->id == member.id;
     };
-    if (old != instances_.end() &&
-        (old->own || old->address == member.address || is_found())) {
+    if (old != instances_.end() && (old->own || old->address == member.address || is_found())) {
       instances.push_back(std::move(*old));
       instances_.erase(old);
     } else {
@@ -175,12 +162,8 @@ bool Topology::IsOurs(const MemberView& view) const {
   // A node that catches up passes through configurations from before its time.
   if (!mine.configuration.Names(mine.id)) return true;
   // Two nodes that took over in turn have no member in common.
-  if (allows_takeovers() &&
-      view.configuration.recovery > mine.configuration.recovery)
-    return true;
-  const auto is_known = [&](const Member& member) {
-    return mine.configuration.Names(member.id);
-  };
+  if (allows_takeovers() && view.configuration.recovery > mine.configuration.recovery) return true;
+  const auto is_known = [&](const Member& member) { return mine.configuration.Names(member.id); };
   const Configuration& theirs = view.configuration;
   return std::ranges::any_of(theirs.members, is_known) ||
          std::ranges::any_of(theirs.before, is_known) ||
@@ -191,27 +174,22 @@ bool Topology::IsRival(const Epoch& leap) const {
   if (!own().view.has_value()) return false;
   const MemberView& mine = *own().view;
   // Who has promised that very epoch has taken part.
-  if (leap <= mine.leap || leap == mine.promise || leap == accepted_leap_)
-    return false;
+  if (leap <= mine.leap || leap == mine.promise || leap == accepted_leap_) return false;
   // Where a member may promote itself, its word alone is never enough.
   if (has_initial_master()) return keeps_quorum_ || mine.lineage;
   // Nor has a voter of a strict group agreed to any loss, unless by its option.
-  return keeps_quorum_ ||
-         (mine.configuration.Is(Mode::kStrict) &&
-          mine.configuration.Find(mine.id) && !prefers_availability());
+  return keeps_quorum_ || (mine.configuration.Is(Mode::kStrict) &&
+                           mine.configuration.Find(mine.id) && !prefers_availability());
 }
 
 bool Topology::IsRival(const MemberView& view) const {
-  if (!own().view.has_value() ||
-      view.configuration.recovery <= own().view->configuration.recovery)
+  if (!own().view.has_value() || view.configuration.recovery <= own().view->configuration.recovery)
     return IsRival(view.leap) && !Accepts(view);
   if (!allows_takeovers()) {
-    return view.configuration.taken_over &&
-           own().view->configuration.Find(options_.id) != nullptr;
+    return view.configuration.taken_over && own().view->configuration.Find(options_.id) != nullptr;
   }
   // A recovery outranks a quorum, but not the master whom clients are sent to.
-  return witnessed_master_ &&
-         view.configuration.Find(witnessed_master_) == nullptr;
+  return witnessed_master_ && view.configuration.Find(witnessed_master_) == nullptr;
 }
 
 // Whether this node gives way to the master of a leap that it had no part in.
@@ -222,8 +200,7 @@ bool Topology::Accepts(const MemberView& view) const {
 }
 
 bool Topology::IsAhead(const MemberView& a, const MemberView& b) const {
-  if (allows_takeovers() &&
-      a.configuration.recovery != b.configuration.recovery)
+  if (allows_takeovers() && a.configuration.recovery != b.configuration.recovery)
     return a.configuration.recovery > b.configuration.recovery;
   return a.position > b.position;
 }
@@ -232,30 +209,25 @@ void Topology::FindRivals(MonoTime now) {
   if (!own().view.has_value()) return;
   const MemberView& mine = *own().view;
   // For so long, a group that has lost its quorum does not yield to a leap.
-  const absl::Duration grace =
-      prefers_availability()
-          ? std::max(options_.down_after, unclean_election_after())
-          : options_.down_after;
+  const absl::Duration grace = prefers_availability()
+                                   ? std::max(options_.down_after, unclean_election_after())
+                                   : options_.down_after;
   const auto remains = [&](const Member& member) {
     const Instance* const instance = Find(member.name);
     if (instance == nullptr) return false;
     // After a restart, a rival may be the first to answer.
     if (!instance->view.has_value()) return !instance->sdown;
     const MemberView& view = *instance->view;
-    return view.id == member.id && view.formed && view.healthy &&
-           !view.old_copy && view.leap <= mine.leap &&
-           (!instance->sdown || now - instance->heard_at <= grace);
+    return view.id == member.id && view.formed && view.healthy && !view.old_copy &&
+           view.leap <= mine.leap && (!instance->sdown || now - instance->heard_at <= grace);
   };
-  keeps_quorum_ = mine.configuration.Names(mine.id) &&
-                  mine.configuration.IsCommitQuorum(remains);
+  keeps_quorum_ = mine.configuration.Names(mine.id) && mine.configuration.IsCommitQuorum(remains);
   for (Instance& instance : instances_) {
     if (!instance.view.has_value()) continue;
     const MemberView& view = *instance.view;
-    if (!instance.sdown && Accepts(view))
-      accepted_leap_ = std::max(accepted_leap_, view.leap);
+    if (!instance.sdown && Accepts(view)) accepted_leap_ = std::max(accepted_leap_, view.leap);
     instance.rival = IsRival(view);
-    has_seen_master_ |=
-        !instance.rival && view.role == Role::kMaster && IsOurs(view);
+    has_seen_master_ |= !instance.rival && view.role == Role::kMaster && IsOurs(view);
   }
 }
 
@@ -271,8 +243,7 @@ void Topology::Adopt(const MemberView& view) {
   ChooseConfiguration();
 }
 
-std::optional<MemberView> Topology::IntroductionFor(const Instance& peer,
-                                                    bool recovers) const {
+std::optional<MemberView> Topology::IntroductionFor(const Instance& peer, bool recovers) const {
   const Member* const recorded = configuration_.Find(options_.name);
   if (!peer.view.has_value() || recorded == nullptr) return std::nullopt;
   const Configuration& theirs = peer.view->configuration;
@@ -288,8 +259,7 @@ std::optional<MemberView> Topology::IntroductionFor(const Instance& peer,
 
 std::optional<MemberView> Topology::IntroductionForStrangers() const {
   const std::optional<MemberView>& mine = own().view;
-  return allows_takeovers() && mine && mine->role == Role::kMaster &&
-                 mine->configuration.recovery
+  return allows_takeovers() && mine && mine->role == Role::kMaster && mine->configuration.recovery
              ? mine
              : std::nullopt;
 }
@@ -299,19 +269,16 @@ bool Topology::LeadsAMajority() const {
     const Instance* const instance = Find(member.name);
     return instance != nullptr && instance->reachable() && Counts(*instance);
   };
-  return own().view->role == Role::kMaster &&
-         configuration_.IsCommitQuorum(is_up);
+  return own().view->role == Role::kMaster && configuration_.IsCommitQuorum(is_up);
 }
 
 bool Topology::IsMeantBy(const MemberView& introduction) const {
   const Configuration& configuration = introduction.configuration;
-  if (configuration.Names(options_.id) || IsOtherSide(introduction))
-    return true;
+  if (configuration.Names(options_.id) || IsOtherSide(introduction)) return true;
   const auto is_here = [&](const Member& member) {
     return member.name == options_.name && member.address == options_.address;
   };
-  return !own().view->lineage &&
-         (introduction.role == Role::kMaster || seeking()) &&
+  return !own().view->lineage && (introduction.role == Role::kMaster || seeking()) &&
          std::ranges::any_of(configuration.everybody(), is_here);
 }
 
@@ -324,8 +291,7 @@ void Topology::AdoptFounders(const std::vector<Member>& founders) {
   const auto is_here = [&](const Member& member) {
     return member.name == options_.name && member.address == options_.address;
   };
-  if (configuration_.version > 0 || std::ranges::none_of(founders, is_here) ||
-      own().view->lineage)
+  if (configuration_.version > 0 || std::ranges::none_of(founders, is_here) || own().view->lineage)
     return;
   founders_ = founders;
   ChooseConfiguration();
@@ -338,11 +304,9 @@ bool Topology::joins() const {
 
 Epoch Topology::AwaitedEpoch() const {
   // The promise of a wiped member counts for nobody, like that of a newcomer.
-  const bool counts =
-      !joins() && IsMember(configuration_, options_.name, options_.id);
+  const bool counts = !joins() && IsMember(configuration_, options_.name, options_.id);
   const Instance* const master = counts ? nullptr : StandingMaster();
-  const bool waits = master != nullptr &&
-                     master->view->epoch < own().view->promise &&
+  const bool waits = master != nullptr && master->view->epoch < own().view->promise &&
                      ExpellingMaster() == nullptr;
   return waits ? own().view->promise : Epoch{};
 }
@@ -357,8 +321,7 @@ int Topology::quorum() const {
   return options_.quorum == 0 ? size / 2 + 1 : std::min(options_.quorum, size);
 }
 
-Topology::News Topology::Learn(Instance& instance, const MemberView& view,
-                               MonoTime now) {
+Topology::News Topology::Learn(Instance& instance, const MemberView& view, MonoTime now) {
   News news;
   if (instance.view.has_value()) {
     news.rebooted = instance.view->nonce != view.nonce;
@@ -370,8 +333,7 @@ Topology::News Topology::Learn(Instance& instance, const MemberView& view,
   ChooseConfiguration();
   if (instance.rival) return news;
   if (!Counts(instance)) {
-    if (!IsNamed(instance) && !view.old_copy)
-      return news;  // it has no vote to lose
+    if (!IsNamed(instance) && !view.old_copy) return news;  // it has no vote to lose
     news.identity_lost = !instance.identity_lost;
     instance.identity_lost = true;
     return news;
@@ -383,9 +345,7 @@ Topology::News Topology::Learn(Instance& instance, const MemberView& view,
   return news;
 }
 
-void Topology::Learn(const Opinion& opinion) {
-  Advance(opinion.epoch, opinion.master);
-}
+void Topology::Learn(const Opinion& opinion) { Advance(opinion.epoch, opinion.master); }
 
 void Topology::Advance(const Epoch& epoch, const std::string& master) {
   if (epoch < newest_epoch_) return;
@@ -419,8 +379,7 @@ void Topology::ChooseConfiguration() {
     if (!instance.reachable()) continue;
     const MemberView& view = *instance.view;
     if (view.old_copy && !instance.own) continue;
-    if (instance.own || (view.healthy && !view.configuration.IsReader(view.id)))
-      consider(view);
+    if (instance.own || (view.healthy && !view.configuration.IsReader(view.id))) consider(view);
   }
   if (!allows_takeovers() || !IsRival(adopted_)) consider(adopted_);
   // The group has begun: any recorded configuration is better than the options.
@@ -433,15 +392,14 @@ void Topology::ChooseConfiguration() {
     configuration_ = best->configuration;
     return;
   }
-  configuration_ = {
-      .version = 0,
-      .members = options_.members.empty() ? founders_ : options_.members};
+  configuration_ = {.version = 0,
+                    .members = options_.members.empty() ? founders_ : options_.members};
   for (Member& member : configuration_.members) member.id = NodeId{};
 }
 
 bool Topology::Counts(const Instance& instance) const {
-  return instance.view.has_value() && !instance.view->old_copy &&
-         !instance.rival && !Expels(configuration_, *instance.view) &&
+  return instance.view.has_value() && !instance.view->old_copy && !instance.rival &&
+         !Expels(configuration_, *instance.view) &&
          IsMember(configuration_, instance.name, instance.view->id);
 }
 
@@ -460,10 +418,9 @@ std::vector<MemberView> Topology::ReachableViews() const {
 
 bool Topology::IsReader(const Instance& instance) const {
   const auto& view = instance.view;
-  return !IsNamed(instance) &&
-         !(view && view->configuration.Find(view->id) != nullptr) &&
-         std::ranges::find(configuration_.readers, instance.name,
-                           &Member::name) != configuration_.readers.end();
+  return !IsNamed(instance) && !(view && view->configuration.Find(view->id) != nullptr) &&
+         std::ranges::find(configuration_.readers, instance.name, &Member::name) !=
+             configuration_.readers.end();
 }
 
 bool Topology::only_follows() const {
@@ -474,8 +431,7 @@ bool Topology::only_follows() const {
 
 void Topology::PingNow(MonoTime now) {
   for (Instance& instance : instances_) {
-    if (!IsReader(instance))
-      instance.ping.due = std::min(instance.ping.due, now);
+    if (!IsReader(instance)) instance.ping.due = std::min(instance.ping.due, now);
   }
 }
 
@@ -483,24 +439,20 @@ Epoch Topology::HighestPromise() const {
   Epoch highest = newcomers_promise_;
   for (const Instance& instance : instances_) {
     if (!instance.reachable()) continue;
-    const Epoch promised =
-        std::max(instance.view->promise, instance.view->epoch);
+    const Epoch promised = std::max(instance.view->promise, instance.view->epoch);
     if (promised > highest && Counts(instance)) highest = promised;
   }
   return highest;
 }
 
-bool Topology::PromiseIsUnused() const {
-  return HighestPromise() > newest_epoch_;
-}
+bool Topology::PromiseIsUnused() const { return HighestPromise() > newest_epoch_; }
 
 const Instance* Topology::StandingMaster() const {
   const Epoch highest = HighestPromise();
   for (const Instance& instance : instances_) {
     if (!instance.reachable()) continue;
     const MemberView& view = *instance.view;
-    if (view.role == Role::kMaster && view.healthy && view.epoch >= highest &&
-        Counts(instance)) {
+    if (view.role == Role::kMaster && view.healthy && view.epoch >= highest && Counts(instance)) {
       return &instance;
     }
   }
@@ -511,8 +463,7 @@ const Instance* Topology::ExpellingMaster() const {
   if (allows_takeovers()) return nullptr;  // it follows as a newcomer
   for (const Instance& instance : instances_) {
     if (instance.reachable() && instance.view->role == Role::kMaster &&
-        Expels(instance.view->configuration, *own().view) &&
-        IsOurs(*instance.view)) {
+        Expels(instance.view->configuration, *own().view) && IsOurs(*instance.view)) {
       return &instance;
     }
   }
@@ -520,17 +471,15 @@ const Instance* Topology::ExpellingMaster() const {
 }
 
 std::string Topology::Describe(const Instance& instance) const {
-  const std::string self =
-      absl::StrCat(instance.name, " ", SplitAddress(instance.address));
+  const std::string self = absl::StrCat(instance.name, " ", SplitAddress(instance.address));
   if (instance.name == newest_master_) return absl::StrCat("master ", self);
   if (newest_master_.empty()) return absl::StrCat("replica ", self);
-  return absl::StrCat("replica ", self, " @ ", newest_master_, " ",
-                      HostAndPort(newest_master_));
+  return absl::StrCat("replica ", self, " @ ", newest_master_, " ", HostAndPort(newest_master_));
 }
 
 std::string Topology::DescribeMaster() const {
-  return absl::StrCat("master ", newest_master_.empty() ? "-" : newest_master_,
-                      " ", HostAndPort(newest_master_));
+  return absl::StrCat("master ", newest_master_.empty() ? "-" : newest_master_, " ",
+                      HostAndPort(newest_master_));
 }
 
 std::string Topology::HostAndPort(std::string_view name) const {

@@ -47,18 +47,15 @@
 namespace vigil::sentinel {
 
 // True if `name` is a member, and `id` is its identity or none is recorded.
-bool IsMember(const replication::Configuration& configuration,
-              std::string_view name, NodeId id);
+bool IsMember(const replication::Configuration& configuration, std::string_view name, NodeId id);
 
 // True if `configuration` comes after a forced recovery which the node has missed:
 // it was left out, or its log went on in the old group.
-bool Expels(const replication::Configuration& configuration,
-            const replication::MemberView& view);
+bool Expels(const replication::Configuration& configuration, const replication::MemberView& view);
 
 // A master that nobody has approved, and whom no quorum has followed yet.
 inline bool IsProvisional(const replication::MemberView& view) {
-  return view.role == replication::Role::kMaster && view.commit == 0 &&
-         view.leap == view.epoch;
+  return view.role == replication::Role::kMaster && view.commit == 0 && view.leap == view.epoch;
 }
 
 // The pings to one peer, by number. All peers share one sequence of numbers.
@@ -92,7 +89,7 @@ struct Instance {
   // Why its last ping failed, or else that it is silent. Empty: it answers.
   std::string down_reason;
   bool identity_lost = false;  // already announced
-  std::string refusal;  // why the peer rejects this node; empty: it does not
+  std::string refusal;         // why the peer rejects this node; empty: it does not
   Reason refusal_reason = {};  // while it does
   MonoTime heard_at;           // when its last view came
   FailureDetector detector;
@@ -106,9 +103,7 @@ struct Instance {
   std::string route = {};
 
   const std::string& dialled() const { return route.empty() ? address : route; }
-  bool reachable() const {
-    return view.has_value() && (own || !sdown) && !rival;
-  }
+  bool reachable() const { return view.has_value() && (own || !sdown) && !rival; }
 };
 
 class Topology {
@@ -122,8 +117,7 @@ class Topology {
     bool role_changed = false;
     bool identity_lost = false;
   };
-  News Learn(Instance& instance, const replication::MemberView& view,
-             MonoTime now);
+  News Learn(Instance& instance, const replication::MemberView& view, MonoTime now);
 
   // Learns the configuration from a node of the group that this node joins, or
   // returns to.
@@ -132,8 +126,7 @@ class Topology {
   // node as the newest one does. The peer was away or has lost its data, and
   // may know none of the present members, so this node has to introduce itself.
   // `recovers`: an operator has asked this node for a forced recovery.
-  std::optional<replication::MemberView> IntroductionFor(const Instance& peer,
-                                                         bool recovers) const;
+  std::optional<replication::MemberView> IntroductionFor(const Instance& peer, bool recovers) const;
   // After a takeover: the other side may be content, and then does not search for this one.
   std::optional<replication::MemberView> IntroductionForStrangers() const;
   // Whether the introduction's configuration names this node. For a node without
@@ -148,15 +141,13 @@ class Topology {
   void FollowConfiguration(MonoTime now);
   // This node joins a group, and nobody has told it yet who the members are.
   bool seeking() const {
-    return configuration_.version == 0 && configuration_.members.empty() &&
-           !options_.join.empty();
+    return configuration_.version == 0 && configuration_.members.empty() && !options_.join.empty();
   }
   // A peer takes this node for a copy of a member that still runs. It must not stand then: it
   // would vouch for writes that only the original has.
   bool in_doubt() const {
-    return std::ranges::any_of(instances_, [](const Instance& peer) {
-      return peer.reachable() && peer.doubts;
-    });
+    return std::ranges::any_of(
+        instances_, [](const Instance& peer) { return peer.reachable() && peer.doubts; });
   }
   // This node is a newcomer: the configuration does not name it.
   bool joins() const;
@@ -170,8 +161,7 @@ class Topology {
   // would be a replica.)
   bool own_disk_hangs() const {
     const auto& view = own().view;
-    return view.has_value() && view->role == replication::Role::kMaster &&
-           !view->healthy;
+    return view.has_value() && view->role == replication::Role::kMaster && !view->healthy;
   }
 
   // Learns from a peer's opinion, which may name a newer master.
@@ -187,9 +177,7 @@ class Topology {
 
   // The configuration recorded in the log with the greatest position, of those
   // that are IsOurs(). If none is recorded: that of the options (version 0).
-  const replication::Configuration& configuration() const {
-    return configuration_;
-  }
+  const replication::Configuration& configuration() const { return configuration_; }
   // Whether the configuration in `view` may be one of this group: it is of this
   // node's lineage, if it has one, and has a node in common with its own. A group
   // that was restored from a backup has the same lineage and may have a greater
@@ -202,18 +190,14 @@ class Topology {
   // The master that the witnesses agree on; zero: none.
   void SetWitnessedMaster(NodeId id) { witnessed_master_ = id; }
   // The address that the node at Options::initial_master announces. It may be spelled differently.
-  void SetInitialMasterAddress(const std::string& address) {
-    initial_master_address_ = address;
-  }
+  void SetInitialMasterAddress(const std::string& address) { initial_master_address_ = address; }
   bool has_seen_master() const { return has_seen_master_; }  // since the start
   // The group is not strict, so this node gives way to takeovers (policy.h).
   bool allows_takeovers() const;
   // The grace period before an unclean election; infinite: there are none.
   absl::Duration unclean_election_after() const;
   // Having a master counts for more than keeping every write.
-  bool prefers_availability() const {
-    return unclean_election_after() != absl::InfiniteDuration();
-  }
+  bool prefers_availability() const { return unclean_election_after() != absl::InfiniteDuration(); }
   // How many sentinels must see the master down.
   int quorum() const;
   bool Counts(const Instance& instance) const;
@@ -267,12 +251,9 @@ class Topology {
   void Advance(const Epoch& epoch, const std::string& master);
   std::vector<replication::Member> ToMonitor() const;
   void FindRivals(MonoTime now);
-  bool has_initial_master() const {
-    return !options_.initial_master.empty() && allows_takeovers();
-  }
+  bool has_initial_master() const { return !options_.initial_master.empty() && allows_takeovers(); }
   bool Accepts(const replication::MemberView& view) const;
-  bool IsAhead(const replication::MemberView& a,
-               const replication::MemberView& b) const;
+  bool IsAhead(const replication::MemberView& a, const replication::MemberView& b) const;
   void ChooseConfiguration();
   bool LeadsAMajority() const;
   bool IsOtherSide(const replication::MemberView& view) const;
@@ -284,8 +265,8 @@ class Topology {
   replication::Configuration configuration_;
   // The newest view given to Adopt. None if its configuration has version 0.
   replication::MemberView adopted_;
-  replication::MemberView rival_;  // the last that Adopt has refused
-  std::vector<replication::Member> founders_;  // if the options name no members
+  replication::MemberView rival_;               // the last that Adopt has refused
+  std::vector<replication::Member> founders_;   // if the options name no members
   std::vector<replication::Member> monitored_;  // the nodes in instances_
   bool keeps_quorum_ = false;                   // without any rival
   bool has_seen_master_ = false;

@@ -5,8 +5,7 @@
 
 namespace vigil::sentinel {
 
-void WitnessVotes::Hear(NodeId witness, const WitnessVote& witness_vote,
-                        MonoTime now) {
+void WitnessVotes::Hear(NodeId witness, const WitnessVote& witness_vote, MonoTime now) {
   constexpr size_t kWitnessesMax = 32;
   watched_ = true;
   if (const auto known = heard_.find(witness); known != heard_.end()) {
@@ -17,30 +16,26 @@ void WitnessVotes::Hear(NodeId witness, const WitnessVote& witness_vote,
 }
 
 void WitnessVotes::Expire(MonoTime now) {
-  std::erase_if(heard_, [now](const auto& each) {
-    return now >= each.second.last + each.second.valid_for;
-  });
+  std::erase_if(
+      heard_, [now](const auto& each) { return now >= each.second.last + each.second.valid_for; });
 }
 
 int WitnessVotes::quorum() const {
   if (heard_.empty()) return watched_ ? 1 : 0;
   int lowest = INT_MAX;
-  for (const auto& [witness, heard] : heard_)
-    lowest = std::min(lowest, heard.quorum);
+  for (const auto& [witness, heard] : heard_) lowest = std::min(lowest, heard.quorum);
   return lowest;
 }
 
 absl::Duration WitnessVotes::validity() const {
   absl::Duration longest;
-  for (const auto& [witness, heard] : heard_)
-    longest = std::max(longest, heard.valid_for);
+  for (const auto& [witness, heard] : heard_) longest = std::max(longest, heard.valid_for);
   return longest;
 }
 
 Epoch WitnessVotes::recovery() const {
   Epoch newest;
-  for (const auto& [witness, heard] : heard_)
-    newest = std::max(newest, heard.recovery);
+  for (const auto& [witness, heard] : heard_) newest = std::max(newest, heard.recovery);
   return newest;
 }
 
@@ -49,19 +44,15 @@ const replication::MemberView* WitnessVotes::Master() const {
     const auto names_it = [id = heard.supported](const WitnessVote& each) {
       return each.master && each.supported == id;
     };
-    if (heard.master && !Oust(heard.supported) && Agree(names_it))
-      return &*heard.master;
+    if (heard.master && !Oust(heard.supported) && Agree(names_it)) return &*heard.master;
   }
   return nullptr;
 }
 
 bool WitnessVotes::Support(NodeId node) const {
   if (Oust(node)) return false;
-  return Any([&](const WitnessVote& each) {
-           return each.ousted && each.supported == node;
-         }) ||
-         AgreeToAct(
-             [&](const WitnessVote& each) { return each.supported == node; });
+  return Any([&](const WitnessVote& each) { return each.ousted && each.supported == node; }) ||
+         AgreeToAct([&](const WitnessVote& each) { return each.supported == node; });
 }
 
 bool WitnessVotes::GiveUp(NodeId master) const {
@@ -71,13 +62,11 @@ bool WitnessVotes::GiveUp(NodeId master) const {
 }
 
 bool WitnessVotes::Oust(NodeId master) const {
-  return master &&
-         Any([&](const WitnessVote& each) { return each.ousted == master; });
+  return master && Any([&](const WitnessVote& each) { return each.ousted == master; });
 }
 
 bool WitnessVotes::Any(Test says) const {
-  return std::ranges::any_of(
-      heard_, [&](const auto& each) { return says(each.second); });
+  return std::ranges::any_of(heard_, [&](const auto& each) { return says(each.second); });
 }
 
 bool WitnessVotes::Agree(Test says) const {
@@ -94,8 +83,7 @@ bool WitnessVotes::AgreeToAct(Test says) const {
   });
 }
 
-bool WitnessVotes::IsEnough(
-    absl::FunctionRef<bool(const Heard&)> counts) const {
+bool WitnessVotes::IsEnough(absl::FunctionRef<bool(const Heard&)> counts) const {
   // As in Redis, where any of them could lead: one with an outdated count blocks nobody.
   int quorum = INT_MAX;
   int agreeing = 0;

@@ -15,8 +15,7 @@ namespace vigil::sentinel {
 
 class BackOff {
  public:
-  BackOff(absl::Duration base, absl::Duration max)
-      : base_(base), max_(max), next_(base) {}
+  BackOff(absl::Duration base, absl::Duration max) : base_(base), max_(max), next_(base) {}
 
   absl::Duration Next(Random& random) {
     const absl::Duration pause = next_;

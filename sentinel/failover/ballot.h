@@ -38,8 +38,7 @@ class Ballot {
 
   // Also for a member that failed to answer.
   void Refuse(const std::string& name) {
-    if (voters_.Find(name) != nullptr && !granted_.contains(name))
-      refused_.insert(name);
+    if (voters_.Find(name) != nullptr && !granted_.contains(name)) refused_.insert(name);
   }
 
   int needed() const { return std::max(voters_.size() / 2 + 1, quorum_); }
@@ -48,8 +47,7 @@ class Ballot {
     return static_cast<int>(granted_.size()) >= needed() &&
            voters_.IsCommitQuorum([this](const replication::Member& member) {
              const auto vote = granted_.find(member.name);
-             return vote != granted_.end() &&
-                    (!member.id || vote->second == member.id);
+             return vote != granted_.end() && (!member.id || vote->second == member.id);
            });
   }
 
@@ -64,11 +62,9 @@ class Ballot {
 
   // "2 of 3 (needed 2): a b"
   std::string ToString() const {
-    const auto name = [](std::string* out, const auto& vote) {
-      out->append(vote.first);
-    };
-    return absl::StrCat(granted_.size(), " of ", voters_.size(), " (needed ",
-                        needed(), "): ", absl::StrJoin(granted_, " ", name));
+    const auto name = [](std::string* out, const auto& vote) { out->append(vote.first); };
+    return absl::StrCat(granted_.size(), " of ", voters_.size(), " (needed ", needed(),
+                        "): ", absl::StrJoin(granted_, " ", name));
   }
 
  private:

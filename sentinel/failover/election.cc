@@ -10,8 +10,8 @@
 
 namespace vigil::sentinel {
 
-Election::Election(const Options& options, const PersistentState& state,
-                   Topology& topology, Outbox& outbox)
+Election::Election(const Options& options, const PersistentState& state, Topology& topology,
+                   Outbox& outbox)
     : options_(options),
       topology_(topology),
       outbox_(outbox),
@@ -19,15 +19,13 @@ Election::Election(const Options& options, const PersistentState& state,
       voter_(options.id, state),
       back_off_(options.election_timeout(), options.failover_timeout) {}
 
-void Election::Vote(const QuestionAsked& asked, const Situation& situation,
-                    MonoTime now) {
+void Election::Vote(const QuestionAsked& asked, const Situation& situation, MonoTime now) {
   const auto& request = std::get<VoteRequest>(asked.question.body);
   const auto& configuration = Voters(situation);
   const Voter::Verdict verdict = voter_.Evaluate(
       request, asked.question.id,
       {.voter_is_member = IsMember(configuration, options_.name, options_.id),
-       .candidate_is_member =
-           IsMember(configuration, asked.question.from, asked.question.id),
+       .candidate_is_member = IsMember(configuration, asked.question.from, asked.question.id),
        .master_down = situation.master_down,
        .pre_candidate = phase_ == Phase::kPreVote,
        .leads = situation.leads || phase_ == Phase::kVote,
@@ -52,10 +50,8 @@ void Election::Vote(const QuestionAsked& asked, const Situation& situation,
   }
 }
 
-const replication::Configuration& Election::Voters(
-    const Situation& situation) const {
-  return situation.unclean != nullptr ? situation.unclean->participants
-                                      : topology_.configuration();
+const replication::Configuration& Election::Voters(const Situation& situation) const {
+  return situation.unclean != nullptr ? situation.unclean->participants : topology_.configuration();
 }
 
 Ballot Election::NewBallot() const {
@@ -66,9 +62,7 @@ Ballot Election::NewBallot() const {
   return Ballot(unclean_->participants, unclean_->participants.size());
 }
 
-void Election::Hold(MonoTime until) {
-  not_before_ = std::max(not_before_, until);
-}
+void Election::Hold(MonoTime until) { not_before_ = std::max(not_before_, until); }
 
 void Election::Idle() {
   phase_ = Phase::kIdle;
@@ -84,18 +78,16 @@ void Election::StandNow(MonoTime now) {
 
 bool Election::MayTry(const Situation& situation, MonoTime now) {
   if (!situation.odown) announced_refused_ = announced_infeasible_ = false;
-  if (!situation.odown || !situation.trusted || situation.leads ||
-      voter_.retired() || topology_.own_disk_hangs()) {
+  if (!situation.odown || !situation.trusted || situation.leads || voter_.retired() ||
+      topology_.own_disk_hangs()) {
     return false;
   }
   if (!IsMember(Voters(situation), options_.name, options_.id)) return false;
 
   MonoTime from = not_before_;
-  const bool has_waited =
-      situation.unclean != nullptr && situation.unclean->is_solo();
+  const bool has_waited = situation.unclean != nullptr && situation.unclean->is_solo();
   if (topology_.in_doubt() && !has_waited) return false;
-  if (topology_.PromiseIsUnused() && promise_.leader != options_.id &&
-      !has_waited) {
+  if (topology_.PromiseIsUnused() && promise_.leader != options_.id && !has_waited) {
     from = std::max(from, promise_since_ + options_.down_after);
   }
   if (now < from) {
@@ -105,8 +97,7 @@ bool Election::MayTry(const Situation& situation, MonoTime now) {
   if (situation.unclean != nullptr) return true;
   // A failover that cannot succeed would cost an epoch and a back-off, while
   // the missing member may be back in a moment.
-  const FencePlan plan =
-      PlanFence(topology_.configuration(), topology_.ReachableViews());
+  const FencePlan plan = PlanFence(topology_.configuration(), topology_.ReachableViews());
   if (!plan.rule.has_value() && !std::exchange(announced_infeasible_, true)) {
     outbox_.Announce(event_names::kAbortNoGoodReplica, plan.why);
   }
@@ -119,22 +110,19 @@ void Election::Advance(const Situation& situation, MonoTime now) {
     promise_ = highest;
     promise_since_ = now;
   }
-  if (topology_.StandingMaster() != nullptr && !for_handover_ &&
-      situation.unclean == nullptr) {
+  if (topology_.StandingMaster() != nullptr && !for_handover_ && situation.unclean == nullptr) {
     // There is nothing to wait for any more.
     Idle();
     back_off_.Reset();
     not_before_ = {INT64_MIN};
   }
-  if (phase_ == Phase::kVote || phase_ == Phase::kPreVote)
-    return AdvanceBallot(now);
+  if (phase_ == Phase::kVote || phase_ == Phase::kPreVote) return AdvanceBallot(now);
   if (!MayTry(situation, now)) return Idle();
   if (phase_ == Phase::kIdle) {
     phase_ = Phase::kDelay;
     until_ = now;
     if (topology_.size() > 1) {
-      until_ = now + random_.Between(absl::ZeroDuration(),
-                                     options_.candidacy_delay_max());
+      until_ = now + random_.Between(absl::ZeroDuration(), options_.candidacy_delay_max());
     }
   }
   deadline_ = until_;
@@ -155,8 +143,7 @@ void Election::AdvanceBallot(MonoTime now) {
       BeginVote(now);
     } else if (lost) {
       Idle();
-      Hold(now +
-           random_.Between(options_.ping_period(), 2 * options_.ping_period()));
+      Hold(now + random_.Between(options_.ping_period(), 2 * options_.ping_period()));
       if (!std::exchange(announced_refused_, true)) {
         outbox_.Announce(event_names::kPreVoteRefused,
                          absl::StrCat("votes ", ballot_.ToString(), refusals_));
@@ -166,17 +153,14 @@ void Election::AdvanceBallot(MonoTime now) {
   }
   if (ballot_.won()) {
     Idle();
-    win_ =
-        Win{{number_, options_.id}, fresh_from_, ballot_.ToString(), unclean_};
+    win_ = Win{{number_, options_.id}, fresh_from_, ballot_.ToString(), unclean_};
     outbox_.Announce(event_names::kElectedLeader,
-                     absl::StrCat(options_.name, " ", number_, " votes ",
-                                  ballot_.ToString()));
+                     absl::StrCat(options_.name, " ", number_, " votes ", ballot_.ToString()));
   } else if (lost) {
     Idle();
     Hold(now + back_off_.Next(random_));
     outbox_.Announce(event_names::kAbortNotElected,
-                     absl::StrCat("epoch ", number_, " votes ",
-                                  ballot_.ToString(), refusals_));
+                     absl::StrCat("epoch ", number_, " votes ", ballot_.ToString(), refusals_));
   }
 }
 
@@ -194,8 +178,7 @@ void Election::BeginVote(MonoTime now) {
   outbox_.Save(Encode(voter_.state()));
   outbox_.Announce(event_names::kNewEpoch, absl::StrCat(number));
   outbox_.Announce(event_names::kTryFailover, topology_.DescribeMaster());
-  outbox_.Announce(event_names::kVoteForLeader,
-                   absl::StrCat(options_.name, " ", number));
+  outbox_.Announce(event_names::kVoteForLeader, absl::StrCat(options_.name, " ", number));
   AskAll(false, number, now);
   AdvanceBallot(now);
 }
@@ -206,8 +189,7 @@ void Election::AskAll(bool pre, uint64_t number, MonoTime now) {
   refusals_.clear();
   // After a lost election, slow disks get more time to save a vote.
   const absl::Duration timeout =
-      pre ? options_.election_timeout()
-          : std::max(options_.election_timeout(), back_off_.pause());
+      pre ? options_.election_timeout() : std::max(options_.election_timeout(), back_off_.pause());
   until_ = now + timeout;
   ballot_ = NewBallot();
   ballot_.Grant(options_.name, options_.id);
@@ -236,13 +218,9 @@ void Election::OnFailure(const AskFailed& failed) {
   absl::StrAppend(&refusals_, "; ", failed.to, ": ", failed.why);
 }
 
-std::optional<Election::Win> Election::TakeWin() {
-  return std::exchange(win_, {});
-}
+std::optional<Election::Win> Election::TakeWin() { return std::exchange(win_, {}); }
 
-void Election::FailoverAborted(MonoTime now) {
-  Hold(now + back_off_.Next(random_));
-}
+void Election::FailoverAborted(MonoTime now) { Hold(now + back_off_.Next(random_)); }
 
 void Election::Saw(uint64_t number) {
   if (voter_.Saw(number)) {

@@ -41,8 +41,8 @@ namespace vigil::sentinel {
 class Election {
  public:
   // The references outlive it, except for `state`.
-  Election(const Options& options, const PersistentState& state,
-           Topology& topology, Outbox& outbox);
+  Election(const Options& options, const PersistentState& state, Topology& topology,
+           Outbox& outbox);
   void OnOptionsChanged() {
     back_off_ = BackOff(options_.election_timeout(), options_.failover_timeout);
   }
@@ -57,8 +57,7 @@ class Election {
   };
 
   // As a voter: answers a question whose body is a VoteRequest.
-  void Vote(const QuestionAsked& asked, const Situation& situation,
-            MonoTime now);
+  void Vote(const QuestionAsked& asked, const Situation& situation, MonoTime now);
 
   // As a candidate.
   void Advance(const Situation& situation, MonoTime now);
@@ -89,9 +88,7 @@ class Election {
   void Retire(const std::string& why);
 
   const Voter& voter() const { return voter_; }
-  bool active() const {
-    return phase_ == Phase::kPreVote || phase_ == Phase::kVote;
-  }
+  bool active() const { return phase_ == Phase::kPreVote || phase_ == Phase::kVote; }
   MonoTime deadline() const { return deadline_; }
   // After a stall: gives the round its full time again.
   void RestartTimeouts(MonoTime now);

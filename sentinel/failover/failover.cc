@@ -44,8 +44,8 @@ std::string_view ToString(Failover::State state) {
   return "unknown";
 }
 
-void Failover::Begin(const Epoch& epoch, uint64_t fresh_from,
-                     std::string reasons, MonoTime now, std::string successor) {
+void Failover::Begin(const Epoch& epoch, uint64_t fresh_from, std::string reasons, MonoTime now,
+                     std::string successor) {
   assert(state() == State::kNone);
   assert(epoch != epoch_);
   epoch_ = epoch;
@@ -63,8 +63,8 @@ void Failover::Begin(const Epoch& epoch, uint64_t fresh_from,
   Enter(State::kSelectReplica, event_names::kSelectReplica, now);
 }
 
-void Failover::BeginUnclean(const Epoch& epoch, UncleanPlan plan,
-                            const std::string& votes, MonoTime now) {
+void Failover::BeginUnclean(const Epoch& epoch, UncleanPlan plan, const std::string& votes,
+                            MonoTime now) {
   Begin(epoch, 0, absl::StrCat("no quorum, votes ", votes), now);
   FencePlan fence{.rule = PromotionRule::kAllMembers, .why = plan.ToString()};
   for (const replication::Member& member : plan.participants.members) {
@@ -82,14 +82,11 @@ void Failover::Enter(State state, const char* event, MonoTime now) {
   outbox_.Announce(event, absl::StrCat("epoch ", epoch_.number));
 }
 
-void Failover::Explain(const std::string& line) {
-  report_.steps.push_back(line);
-}
+void Failover::Explain(const std::string& line) { report_.steps.push_back(line); }
 
 std::string Failover::explanation() const {
   std::string text = absl::StrCat("epoch ", report_.epoch, ": ", report_.cause);
-  for (const std::string& step : report_.steps)
-    absl::StrAppend(&text, "; ", step);
+  for (const std::string& step : report_.steps) absl::StrAppend(&text, "; ", step);
   return text;
 }
 
@@ -122,8 +119,7 @@ void Failover::AdvanceSelection(MonoTime now) {
   if (const Instance* master = topology_.StandingMaster();
       master != nullptr && (successor_.empty() || !master->own)) {
     return Abort(event_names::kAbortMasterReturned,
-                 absl::StrCat(master->name, " is master of epoch ",
-                              master->view->epoch.number));
+                 absl::StrCat(master->name, " is master of epoch ", master->view->epoch.number));
   }
   std::vector<MemberView> fresh;
   bool all_here = true;
@@ -141,10 +137,8 @@ void Failover::AdvanceSelection(MonoTime now) {
   if (all_here && !plan.rule.has_value()) {
     return Abort(event_names::kAbortNoGoodReplica, plan.why);
   }
-  if (plan.rule.has_value() && (all_here || now >= grace_end))
-    return Fence(plan, now);
-  if (now >= deadline_)
-    return Abort(event_names::kAbortNoGoodReplica, plan.why);
+  if (plan.rule.has_value() && (all_here || now >= grace_end)) return Fence(plan, now);
+  if (now >= deadline_) return Abort(event_names::kAbortNoGoodReplica, plan.why);
   if (plan.rule.has_value()) deadline_ = grace_end;
 }
 
@@ -153,10 +147,9 @@ void Failover::Fence(const FencePlan& plan, MonoTime now) {
   Explain(plan.why);
   waiting_ = {plan.targets.begin(), plan.targets.end()};
   for (const std::string& name : plan.targets) {
-    const bool wiped = unclean_ && !unclean_->recorded.Names(
-                                       unclean_->participants.Find(name)->id);
-    outbox_.AskFor(*topology_.Find(name), epoch_.number,
-                   FenceRequest{epoch_, wiped}, options_.failover_timeout);
+    const bool wiped = unclean_ && !unclean_->recorded.Names(unclean_->participants.Find(name)->id);
+    outbox_.AskFor(*topology_.Find(name), epoch_.number, FenceRequest{epoch_, wiped},
+                   options_.failover_timeout);
   }
   Enter(State::kWaitFences, event_names::kWaitFences, now);
 }
@@ -166,8 +159,7 @@ bool Failover::Waiting(const std::set<std::string>& asked) const {
   return std::any_of(asked.begin(), asked.end(), [&](const std::string& name) {
     const Instance& instance = *topology_.Find(name);
     // A member does not answer the request at which its storage failed.
-    return !instance.sdown &&
-           (!instance.view.has_value() || instance.view->healthy);
+    return !instance.sdown && (!instance.view.has_value() || instance.view->healthy);
   });
 }
 
@@ -180,12 +172,10 @@ std::vector<MemberView> Failover::Promised() const {
 // The configuration in the log with the greatest position counts, never one
 // that this sentinel remembers. The node with that log need not be a member in
 // the remembered configuration. Until one is recorded, the known one serves.
-Configuration Failover::ConfigurationAmong(
-    std::vector<MemberView> views) const {
+Configuration Failover::ConfigurationAmong(std::vector<MemberView> views) const {
   // Members that lost their tail may lack the newest configuration, while a
   // member that it removes may have it.
-  for (MemberView& view : topology_.ReachableViews())
-    views.push_back(std::move(view));
+  for (MemberView& view : topology_.ReachableViews()) views.push_back(std::move(view));
   const MemberView* best = nullptr;
   for (const MemberView& view : views) {
     if (view.configuration.version == 0 || !topology_.IsOurs(view)) continue;
@@ -197,8 +187,7 @@ Configuration Failover::ConfigurationAmong(
 }
 
 // The members whose promises count.
-Configuration Failover::CountedAmong(
-    const std::vector<MemberView>& promised) const {
+Configuration Failover::CountedAmong(const std::vector<MemberView>& promised) const {
   return unclean_ ? unclean_->participants : ConfigurationAmong(promised);
 }
 
@@ -210,8 +199,7 @@ void Failover::AdvanceFences(MonoTime now) {
   if (enough && promised_.contains(successor_)) return Promote(now);
   if (!Waiting(waiting_)) {
     if (enough) return Promote(now);
-    return Abort(event_names::kAbortNotFenced,
-                 absl::StrCat("only ", promised.size(), " promised"));
+    return Abort(event_names::kAbortNotFenced, absl::StrCat("only ", promised.size(), " promised"));
   }
   if (now >= deadline_) {
     return Abort(event_names::kAbortNotFenced, "not enough promised in time");
@@ -226,8 +214,7 @@ void Failover::AdvanceFences(MonoTime now) {
 void Failover::Promote(MonoTime now) {
   report_.candidates = CandidatesIn(topology_);
   const std::vector<MemberView> promised = Promised();
-  const Configuration configuration =
-      unclean_ ? unclean_->recorded : ConfigurationAmong(promised);
+  const Configuration configuration = unclean_ ? unclean_->recorded : ConfigurationAmong(promised);
   for (const MemberView& view : promised) {
     Explain(DescribeCandidate(view));
   }
@@ -242,34 +229,29 @@ void Failover::Promote(MonoTime now) {
   Explain(absl::StrCat("chosen ", chosen.name, ": ", selection.why));
   if (unclean_ && !unclean_->Allows(chosen, promised))
     return Abort(event_names::kAbortNotFenced, "the members have changed");
-  const std::string loss =
-      DescribeLoss(configuration, promised, chosen.position);
+  const std::string loss = DescribeLoss(configuration, promised, chosen.position);
   if (!loss.empty()) Explain(loss);
   chosen_ = chosen.name;
   const Instance& instance = *topology_.Find(chosen_);
-  outbox_.Announce(event_names::kSelectedReplica,
-                   absl::StrCat(topology_.Describe(instance), " position ",
-                                vigil::ToString(chosen.position)));
+  outbox_.Announce(
+      event_names::kSelectedReplica,
+      absl::StrCat(topology_.Describe(instance), " position ", vigil::ToString(chosen.position)));
   waiting_ = {chosen_};
   outbox_.AskFor(
       instance, epoch_.number,
-      PromoteRequest{
-          .epoch = epoch_,
-          .position = chosen.position,
-          .nonce = chosen.nonce,
-          .all_members = rule_ == PromotionRule::kAllMembers,
-          .configuration = ConfigurationToRecord(configuration, promised),
-          .interim = IsInterim(counted, chosen, promised),
-          .next_configuration =
-              unclean_ ? unclean_->Next(epoch_) : std::nullopt,
-          .possible_loss = loss,
-          .leap = unclean_ && unclean_->leap,
-          // The successor of a handover may be an operator's choice.
-          .preferred =
-              successor_.empty() ? PreferredTo(counted, chosen, promised) : "",
-          .witnessed =
-              unclean_ && (unclean_->consent == Consent::kWitnesses ||
-                           unclean_->consent == Consent::kProvisional)},
+      PromoteRequest{.epoch = epoch_,
+                     .position = chosen.position,
+                     .nonce = chosen.nonce,
+                     .all_members = rule_ == PromotionRule::kAllMembers,
+                     .configuration = ConfigurationToRecord(configuration, promised),
+                     .interim = IsInterim(counted, chosen, promised),
+                     .next_configuration = unclean_ ? unclean_->Next(epoch_) : std::nullopt,
+                     .possible_loss = loss,
+                     .leap = unclean_ && unclean_->leap,
+                     // The successor of a handover may be an operator's choice.
+                     .preferred = successor_.empty() ? PreferredTo(counted, chosen, promised) : "",
+                     .witnessed = unclean_ && (unclean_->consent == Consent::kWitnesses ||
+                                               unclean_->consent == Consent::kProvisional)},
       options_.failover_timeout);
   Enter(State::kWaitPromotion, event_names::kWaitPromotion, now);
 }
@@ -293,19 +275,16 @@ void Failover::Reconfigure(MonoTime now) {
   outbox_.Announce(event_names::kNewMaster, outcome);
   Enter(State::kReconfReplicas, event_names::kReconfReplicas, now);
   waiting_.clear();
-  if (unclean_ && unclean_->is_solo())
-    return;  // each node decides whether it gives way
+  if (unclean_ && unclean_->is_solo()) return;  // each node decides whether it gives way
   for (const Instance& instance : topology_.instances()) {
     // A member that is down is told by its own sentinel when it is back.
     if (instance.name == chosen_ || instance.sdown) continue;
     // So is one that may be of another group, whose nodes have the same names.
     const std::optional<MemberView>& view = instance.view;
-    if (!view.has_value() ||
-        (view->configuration.version > 0 && !topology_.IsOurs(*view)))
+    if (!view.has_value() || (view->configuration.version > 0 && !topology_.IsOurs(*view)))
       continue;
     // And one that has missed a leap: it may have a quorum of its own.
-    if (view->leap < master.view->leap && !promised_.contains(instance.name))
-      continue;
+    if (view->leap < master.view->leap && !promised_.contains(instance.name)) continue;
     waiting_.insert(instance.name);
     outbox_.AskFor(instance, epoch_.number,
                    ReplicaOfRequest{.epoch = epoch_,
@@ -323,8 +302,7 @@ void Failover::AdvanceReconfiguration(MonoTime now) {
 }
 
 void Failover::OnReply(const Answered& answered, MonoTime now) {
-  if (answered.round != epoch_.number || !waiting_.contains(answered.from))
-    return;
+  if (answered.round != epoch_.number || !waiting_.contains(answered.from)) return;
   if (const auto* fence = std::get_if<FenceReply>(&answered.answer);
       fence != nullptr && state_ == State::kWaitFences) {
     waiting_.erase(answered.from);
@@ -332,22 +310,18 @@ void Failover::OnReply(const Answered& answered, MonoTime now) {
       promised_[answered.from] = fence->view;
     } else if (fence->view.promise > epoch_) {
       return Abort(event_names::kAbortStaleEpoch,
-                   absl::StrCat(answered.from, " has promised epoch ",
-                                fence->view.promise.number));
+                   absl::StrCat(answered.from, " has promised epoch ", fence->view.promise.number));
     } else {
       // This member cannot promise any more. The others may be enough.
-      Explain(absl::StrCat(
-          answered.from, " does not accept the new epoch",
-          fence->view.healthy ? "" : ": its storage failed, or it hangs"));
+      Explain(absl::StrCat(answered.from, " does not accept the new epoch",
+                           fence->view.healthy ? "" : ": its storage failed, or it hangs"));
     }
   } else if (const auto* promote = std::get_if<PromoteReply>(&answered.answer);
              promote != nullptr && state_ == State::kWaitPromotion) {
     waiting_.erase(answered.from);
     if (promote->promoted) return Reconfigure(now);
-    Abort(event_names::kAbortRefused,
-          absl::StrCat(answered.from, " refused: ", promote->refusal));
-  } else if (TopicOf(answered.answer) == Topic::kReplicaOf &&
-             state_ == State::kReconfReplicas) {
+    Abort(event_names::kAbortRefused, absl::StrCat(answered.from, " refused: ", promote->refusal));
+  } else if (TopicOf(answered.answer) == Topic::kReplicaOf && state_ == State::kReconfReplicas) {
     waiting_.erase(answered.from);
     outbox_.Announce(event_names::kReplicaReconfDone,
                      topology_.Describe(*topology_.Find(answered.from)));
@@ -356,10 +330,9 @@ void Failover::OnReply(const Answered& answered, MonoTime now) {
 
 void Failover::OnFailure(const AskFailed& failed) {
   if (!running() || failed.round != epoch_.number) return;
-  const bool awaited =
-      (failed.topic == Topic::kFence && state_ == State::kWaitFences) ||
-      (failed.topic == Topic::kPromote && state_ == State::kWaitPromotion) ||
-      (failed.topic == Topic::kReplicaOf && state_ == State::kReconfReplicas);
+  const bool awaited = (failed.topic == Topic::kFence && state_ == State::kWaitFences) ||
+                       (failed.topic == Topic::kPromote && state_ == State::kWaitPromotion) ||
+                       (failed.topic == Topic::kReplicaOf && state_ == State::kReconfReplicas);
   if (awaited && waiting_.erase(failed.to) > 0) {
     Explain(absl::StrCat(failed.to, " failed: ", failed.why));
   }
@@ -395,8 +368,6 @@ std::optional<FailoverReport> Failover::TakeReport(MonoTime now) {
   return report_;
 }
 
-std::optional<Failover::Outcome> Failover::TakeOutcome() {
-  return std::exchange(outcome_, {});
-}
+std::optional<Failover::Outcome> Failover::TakeOutcome() { return std::exchange(outcome_, {}); }
 
 }  // namespace vigil::sentinel

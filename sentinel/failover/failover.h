@@ -63,12 +63,11 @@ class Failover {
   // `epoch` was never begun before.
   // With a `successor` it is a handover: the own member is a drained master, and
   // the successor is promoted unless another member has more.
-  void Begin(const Epoch& epoch, uint64_t fresh_from, std::string reasons,
-             MonoTime now, std::string successor = {});
+  void Begin(const Epoch& epoch, uint64_t fresh_from, std::string reasons, MonoTime now,
+             std::string successor = {});
 
   // The same for an unclean plan, which says whom to fence.
-  void BeginUnclean(const Epoch& epoch, UncleanPlan plan,
-                    const std::string& votes, MonoTime now);
+  void BeginUnclean(const Epoch& epoch, UncleanPlan plan, const std::string& votes, MonoTime now);
 
   void OnReply(const Answered& answered, MonoTime now);
   void OnFailure(const AskFailed& failed);
@@ -105,8 +104,7 @@ class Failover {
   void End(bool timed_out);
   bool Waiting(const std::set<std::string>& asked) const;
   std::vector<replication::MemberView> Promised() const;
-  replication::Configuration ConfigurationAmong(
-      std::vector<replication::MemberView> views) const;
+  replication::Configuration ConfigurationAmong(std::vector<replication::MemberView> views) const;
   replication::Configuration CountedAmong(
       const std::vector<replication::MemberView>& promised) const;
   void Explain(const std::string& line);

@@ -49,19 +49,15 @@ std::optional<absl::Status> FailoverCalls::Evaluate(Call& call, MonoTime now) {
   if (transient && now < call.asked.deadline) return std::nullopt;
   if (call.requested) {
     return absl::Status(
-        transient ? absl::StatusCode::kDeadlineExceeded
-                  : absl::StatusCode::kAborted,
+        transient ? absl::StatusCode::kDeadlineExceeded : absl::StatusCode::kAborted,
         absl::StrCat(status.message(), "; the master may change all the same"));
   }
-  return absl::Status(status.code(),
-                      absl::StrCat(status.message(), "; nothing was changed"));
+  return absl::Status(status.code(), absl::StrCat(status.message(), "; nothing was changed"));
 }
 
 // Returns what the call still waits for, or has failed of.
 Hindrance FailoverCalls::Pursue(Call& call, MonoTime now) {
-  const auto waits = [](const char* why) {
-    return Hindrance{absl::UnavailableError(why), true};
-  };
+  const auto waits = [](const char* why) { return Hindrance{absl::UnavailableError(why), true}; };
   if (!call.replaces) {
     if (now < call.fresh_by && !HasFreshViews(call))
       return waits("the other members did not answer in time");
@@ -71,8 +67,7 @@ Hindrance FailoverCalls::Pursue(Call& call, MonoTime now) {
   const Instance* const master = topology_.StandingMaster();
   if (master == nullptr) return waits("there is no master");
   const std::string& target = call.asked.target;
-  const bool wanted =
-      target.empty() ? master->name != *call.replaces : master->name == target;
+  const bool wanted = target.empty() ? master->name != *call.replaces : master->name == target;
   if (wanted && !master->view->interim && !call.asked.leaving) {
     // The caller's choice overrules the priorities.
     if (!target.empty() && !master->view->preferred.empty()) {
@@ -82,29 +77,25 @@ Hindrance FailoverCalls::Pursue(Call& call, MonoTime now) {
       }
       return waits("the master is about to hand over to a preferred member");
     }
-    return TakesWrites(*master) ? Hindrance{}
-                                : waits("the new master has no quorum yet");
+    return TakesWrites(*master) ? Hindrance{} : waits("the new master has no quorum yet");
   }
   if (!topology_.configuration().Names(options_.id))
     return waits("this node is not a member or a read replica yet");
   Hindrance hindrance;
   if (call.asked.leaving) hindrance = CheckQuorumWithoutSelf(topology_, now);
-  if (hindrance.status.ok())
-    hindrance = ChooseSuccessor(topology_, *master, target, now).hindrance;
+  if (hindrance.status.ok()) hindrance = ChooseSuccessor(topology_, *master, target, now).hindrance;
   if (!hindrance.status.ok()) return hindrance;
   if (request_.has_value()) return waits("an earlier call had not ended");
   request_ = {master->view->epoch, target};
   call.requested = true;
-  handover_.Request(
-      *request_,
-      call.asked.leaving ? "it is closing" : "asked by " + options_.name, now);
+  handover_.Request(*request_, call.asked.leaving ? "it is closing" : "asked by " + options_.name,
+                    now);
   return waits("the handover did not end in time");
 }
 
 bool FailoverCalls::HasFreshViews(const Call& call) const {
   return std::ranges::all_of(topology_.instances(), [&](const Instance& peer) {
-    return peer.own || peer.ping.settled >= call.fresh_from ||
-           topology_.IsReader(peer);
+    return peer.own || peer.ping.settled >= call.fresh_from || topology_.IsReader(peer);
   });
 }
 

@@ -31,12 +31,8 @@ namespace vigil::sentinel {
 class FailoverCalls {
  public:
   // The references outlive it.
-  FailoverCalls(const Options& options, Topology& topology, Handover& handover,
-                Outbox& outbox)
-      : options_(options),
-        topology_(topology),
-        handover_(handover),
-        outbox_(outbox) {}
+  FailoverCalls(const Options& options, Topology& topology, Handover& handover, Outbox& outbox)
+      : options_(options), topology_(topology), handover_(handover), outbox_(outbox) {}
 
   void Add(const FailoverAsked& asked, MonoTime now);
   // Answers the calls that have ended, and lets the oldest other one ask.

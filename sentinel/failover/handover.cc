@@ -20,8 +20,8 @@ constexpr absl::Duration kFirstBackOff = absl::Milliseconds(200);
 
 }  // namespace
 
-Handover::Handover(const Options& options, Topology& topology,
-                   Election& election, Failover& failover, Outbox& outbox)
+Handover::Handover(const Options& options, Topology& topology, Election& election,
+                   Failover& failover, Outbox& outbox)
     : options_(options),
       topology_(topology),
       election_(election),
@@ -31,40 +31,33 @@ Handover::Handover(const Options& options, Topology& topology,
       random_(options.seed) {}
 
 bool Handover::IsOwnMemberMaster() const {
-  return topology_.StandingMaster() == &topology_.own() &&
-         own().epoch == term_.epoch;
+  return topology_.StandingMaster() == &topology_.own() && own().epoch == term_.epoch;
 }
 
-void Handover::Request(const HandoverRequest& request,
-                       const std::string& reason, MonoTime now) {
-  if (state_ != State::kNone || request.epoch != term_.epoch ||
-      !IsOwnMemberMaster()) {
+void Handover::Request(const HandoverRequest& request, const std::string& reason, MonoTime now) {
+  if (state_ != State::kNone || request.epoch != term_.epoch || !IsOwnMemberMaster()) {
     return;
   }
   if (request.target == options_.name && !own().preferred.empty()) {
     term_.yields_until = now;
     return Tell(DrainRequest::Kind::kStay);
   }
-  if (own().drain != DrainState::kNone || now < term_.not_before ||
-      failover_.running() || election_.active() ||
-      election_.voter().retired()) {
+  if (own().drain != DrainState::kNone || now < term_.not_before || failover_.running() ||
+      election_.active() || election_.voter().retired()) {
     return;
   }
   const Instance* const successor =
-      ChooseSuccessor(topology_, topology_.own(), request.target, now)
-          .successor;
+      ChooseSuccessor(topology_, topology_.own(), request.target, now).successor;
   if (successor == nullptr || successor->own) return;
   state_ = State::kWaitVotes;
   attempt_ = {successor->name, reason};
-  outbox_.Announce(event_names::kHandover,
-                   absl::StrCat(topology_.Describe(topology_.own()), " to ",
-                                successor->name, " (", reason, ")"));
+  outbox_.Announce(event_names::kHandover, absl::StrCat(topology_.Describe(topology_.own()), " to ",
+                                                        successor->name, " (", reason, ")"));
   election_.StandNow(now);
 }
 
 void Handover::Advance(MonoTime now) {
-  if (state_ == State::kWaitVotes || state_ == State::kWaitDrain)
-    return AdvanceAttempt(now);
+  if (state_ == State::kWaitVotes || state_ == State::kWaitDrain) return AdvanceAttempt(now);
   if (running()) return;
   state_ = State::kNone;
   if (own().role != replication::Role::kMaster) return;
@@ -83,8 +76,7 @@ void Handover::Advance(MonoTime now) {
 // The wait is bounded: a handover long after the failover would be a surprise.
 void Handover::YieldToPreferred(MonoTime now) {
   const Instance* const preferred = topology_.Find(own().preferred);
-  if (now >= term_.yields_until || preferred == nullptr)
-    return Tell(DrainRequest::Kind::kStay);
+  if (now >= term_.yields_until || preferred == nullptr) return Tell(DrainRequest::Kind::kStay);
   if (now < term_.since + kPauseMax) PollPeers(topology_, now);
   // With the epoch record it has all that it lacked. Before, a drain might hold writes in vain.
   // And an operator may have changed the priorities since.
@@ -99,8 +91,7 @@ void Handover::ShedRole(MonoTime now) {
   if (own().interim) {
     const bool hopes = now < term_.since + kPauseMax;
     if (hopes) PollPeers(topology_, now);
-    if (reluctance == Reluctance::kNone ||
-        (reluctance == Reluctance::kUnhealthy && !hopes) ||
+    if (reluctance == Reluctance::kNone || (reluctance == Reluctance::kUnhealthy && !hopes) ||
         topology_.configuration().voters().size() == 1) {
       Tell(DrainRequest::Kind::kEndInterim);
     }
@@ -108,7 +99,7 @@ void Handover::ShedRole(MonoTime now) {
   if (reluctance == Reluctance::kNone) return;
   Request({term_.epoch, ""},
           reluctance == Reluctance::kPriorityZero ? "it has priority 0"
-          : own().damaged ? "its data differ from the majority's"
+          : own().damaged                         ? "its data differ from the majority's"
                           : "its application is unhealthy, or its disk full",
           now);
 }
@@ -119,8 +110,7 @@ void Handover::AdvanceAttempt(MonoTime now) {
   if (election_.voter().retired()) return Abort("its vote was not saved", now);
   const auto [successor, hindrance] =
       ChooseSuccessor(topology_, topology_.own(), attempt_.successor, now);
-  if (successor == nullptr)
-    return Abort(std::string(hindrance.status.message()), now);
+  if (successor == nullptr) return Abort(std::string(hindrance.status.message()), now);
   if (win.has_value()) {
     attempt_.win = *win;
     state_ = State::kWaitDrain;
@@ -135,22 +125,18 @@ void Handover::AdvanceAttempt(MonoTime now) {
     state_ = State::kFailover;
     deadline_ = MonoTime::InfiniteFuture();
     term_.not_before = now + term_.back_off.Next(random_);  // in case it fails
-    outbox_.Announce(event_names::kHandoverDrained,
-                     absl::StrCat(topology_.Describe(topology_.own()),
-                                  " position ", ToString(own().position)));
+    outbox_.Announce(
+        event_names::kHandoverDrained,
+        absl::StrCat(topology_.Describe(topology_.own()), " position ", ToString(own().position)));
     // Writes are paused, so it does not wait for fresh views.
-    return failover_.Begin(
-        attempt_.win.epoch, /*fresh_from=*/0,
-        absl::StrCat("master ", options_.name, event_names::kHandsOver,
-                     attempt_.reason, "), votes ", attempt_.win.votes),
-        now, attempt_.successor);
+    return failover_.Begin(attempt_.win.epoch, /*fresh_from=*/0,
+                           absl::StrCat("master ", options_.name, event_names::kHandsOver,
+                                        attempt_.reason, "), votes ", attempt_.win.votes),
+                           now, attempt_.successor);
   }
-  if (own().drain == DrainState::kPaused)
-    deadline_ = std::min(deadline_, now + kPauseMax);
+  if (own().drain == DrainState::kPaused) deadline_ = std::min(deadline_, now + kPauseMax);
   if (now >= deadline_)
-    Abort(absl::StrCat(attempt_.successor,
-                       " or a quorum did not catch up in time"),
-          now);
+    Abort(absl::StrCat(attempt_.successor, " or a quorum did not catch up in time"), now);
 }
 
 void Handover::Abort(const std::string& why, MonoTime now) {

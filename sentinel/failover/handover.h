@@ -36,21 +36,19 @@ namespace vigil::sentinel {
 class Handover {
  public:
   // The references outlive it.
-  Handover(const Options& options, Topology& topology, Election& election,
-           Failover& failover, Outbox& outbox);
+  Handover(const Options& options, Topology& topology, Election& election, Failover& failover,
+           Outbox& outbox);
 
   // Begins to hand over, if the own member is the master that is meant, and it is
   // possible now. Otherwise the request is dropped: who wants it repeats it.
   // If the target is the own member, that no longer waits for a preferred one.
-  void Request(const HandoverRequest& request, const std::string& reason,
-               MonoTime now);
+  void Request(const HandoverRequest& request, const std::string& reason, MonoTime now);
 
   // After Election::Advance, whose win it takes if it stood for it.
   void Advance(MonoTime now);
 
   bool running() const {
-    return state_ == State::kFailover ? failover_.running()
-                                      : state_ != State::kNone;
+    return state_ == State::kFailover ? failover_.running() : state_ != State::kNone;
   }
   bool draining() const { return state_ == State::kWaitDrain; }
   MonoTime deadline() const { return deadline_; }

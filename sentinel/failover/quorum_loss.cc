@@ -18,29 +18,24 @@ bool QuorumLoss::IsLost() const {
   if (members.version == 0) return false;
   const auto is_intact = [&](const Member& member) {
     const Instance* const instance = topology_.Find(member.name);
-    return instance != nullptr && instance->reachable() &&
-           instance->view->id == member.id && instance->view->healthy &&
-           topology_.Counts(*instance);
+    return instance != nullptr && instance->reachable() && instance->view->id == member.id &&
+           instance->view->healthy && topology_.Counts(*instance);
   };
   if (!members.IsCommitQuorum(is_intact)) return true;
   if (topology_.StandingMaster() != nullptr) return false;
-  return std::ranges::count_if(members.voters(), is_intact) <
-             topology_.quorum() ||
+  return std::ranges::count_if(members.voters(), is_intact) < topology_.quorum() ||
          !PlanFence(members, topology_.ReachableViews()).rule.has_value();
 }
 
 // The witnesses support this member, which sees all others down, and no master takes writes.
 bool QuorumLoss::WitnessesConsent() const {
   const Instance* const master = topology_.StandingMaster();
-  if (master != nullptr &&
-      (master->view->commit > 0 || master->view->witnessed))
-    return false;
+  if (master != nullptr && (master->view->commit > 0 || master->view->witnessed)) return false;
   return witness_votes_.Support(options_.id) &&
-         std::ranges::all_of(
-             topology_.instances(), [&](const Instance& member) {
-               return member.own || !topology_.IsNamed(member) ||
-                      member.sdown || (member.view && !member.view->healthy);
-             });
+         std::ranges::all_of(topology_.instances(), [&](const Instance& member) {
+           return member.own || !topology_.IsNamed(member) || member.sdown ||
+                  (member.view && !member.view->healthy);
+         });
 }
 
 void QuorumLoss::Update(MonoTime now) {
@@ -68,14 +63,12 @@ void QuorumLoss::ChoosePlan(MonoTime now) {
     if (plan_ && plan_->participants.members == survivors_) return;
     plan_.reset();
   }
-  if (WitnessesConsent())
-    plan_ = PlanUnclean(members, views, Consent::kWitnesses);
+  if (WitnessesConsent()) plan_ = PlanUnclean(members, views, Consent::kWitnesses);
   if (plan_) return;
   if (!topology_.prefers_availability()) return;
   // Witnesses who agree see more than a majority of wiped members does.
   if (topology_.allows_takeovers() &&
-      witness_votes_.Agree(
-          [](const WitnessVote& each) { return bool{each.supported}; }))
+      witness_votes_.Agree([](const WitnessVote& each) { return bool{each.supported}; }))
     return;
   plan_ = PlanUnclean(members, views, Consent::kOption);
   if (!plan_) return;
@@ -100,13 +93,11 @@ std::string QuorumLoss::WaitsForWiped() const {
     if (member != nullptr && member->id != view.id)
       (view.memory_only ? in_memory : on_disk).push_back(view.name);
   }
-  if (!on_disk.empty())
-    return absl::StrCat("the lost data_dir of ", absl::StrJoin(on_disk, ", "));
+  if (!on_disk.empty()) return absl::StrCat("the lost data_dir of ", absl::StrJoin(on_disk, ", "));
   if (in_memory.empty()) return {};
-  return absl::StrCat(
-      "Recover, because ", absl::StrJoin(in_memory, ", "),
-      " restarted without their data and without this list of members, and "
-      "the rest cannot know whether the members were changed");
+  return absl::StrCat("Recover, because ", absl::StrJoin(in_memory, ", "),
+                      " restarted without their data and without this list of members, and the "
+                      "rest cannot know whether the members were changed");
 }
 
 std::string QuorumLoss::WaitsFor() const {
@@ -115,14 +106,12 @@ std::string QuorumLoss::WaitsFor() const {
                         " to copy the master's data: ");
   }
   if (!lost_ || plan_) return {};
-  std::string whom = absl::StrJoin(
-      AbsentMembers(topology_.configuration(), topology_.ReachableViews()),
-      ", ");
+  std::string whom =
+      absl::StrJoin(AbsentMembers(topology_.configuration(), topology_.ReachableViews()), ", ");
   if (whom.empty()) whom = WaitsForWiped();
   if (whom.empty()) return {};
   if (grace_since_) {
-    absl::StrAppend(&whom, " (for ",
-                    absl::FormatDuration(topology_.unclean_election_after()),
+    absl::StrAppend(&whom, " (for ", absl::FormatDuration(topology_.unclean_election_after()),
                     ", then an unclean election follows)");
   }
   return absl::StrCat("waiting for ", whom, ": ");
@@ -130,41 +119,36 @@ std::string QuorumLoss::WaitsFor() const {
 
 absl::StatusOr<RecoveryPlan> QuorumLoss::PlanRecovery() const {
   for (const Instance& instance : topology_.instances()) {
-    if (instance.view.has_value() || instance.sdown ||
-        topology_.IsReader(instance))
-      continue;
+    if (instance.view.has_value() || instance.sdown || topology_.IsReader(instance)) continue;
     return absl::UnavailableError(
         absl::StrCat("it is not known yet whether ", instance.name, " is up"));
   }
   const Configuration& members = topology_.configuration();
   if (members.version == 0) {
     return absl::FailedPreconditionError(
-        "no node in reach has data to recover: open those that are left with "
-        "only themselves in members");
+        "no node in reach has data to recover: open those that are left with only themselves in "
+        "members");
   }
   if (!lost_ || (plan_ && plan_->consent == Consent::kNone)) {
     return absl::FailedPreconditionError(
-        "the group has a master, or enough members to elect one; use "
-        "RemoveMember for a member that is gone");
+        "the group has a master, or enough members to elect one; use RemoveMember for a member "
+        "that is gone");
   }
   const std::vector<MemberView> views = topology_.ReachableViews();
   const auto plan = PlanUnclean(members, views, Consent::kOperator);
   if (!plan || plan->participants.Find(options_.id) == nullptr) {
     return absl::FailedPreconditionError(
-        "this node is no member, or its disk has failed, or the members in "
-        "reach have no data of one group: ask a surviving member, or restore "
-        "a backup");
+        "this node is no member, or its disk has failed, or the members in reach have no data of "
+        "one group: ask a surviving member, or restore a backup");
   }
-  const Selection selection =
-      SelectReplica(PromotionRule::kAllMembers, plan->participants, views);
+  const Selection selection = SelectReplica(PromotionRule::kAllMembers, plan->participants, views);
   if (!selection.chosen) return absl::UnavailableError(selection.why);
-  return RecoveryPlan{
-      .survivors = plan->participants.members,
-      .lost = AbsentMembers(members, views),
-      .master = selection.chosen->name,
-      .position = plan->position,
-      .possible_loss = DescribeLoss(members, views, plan->position),
-      .previous = members.recovery};
+  return RecoveryPlan{.survivors = plan->participants.members,
+                      .lost = AbsentMembers(members, views),
+                      .master = selection.chosen->name,
+                      .position = plan->position,
+                      .possible_loss = DescribeLoss(members, views, plan->position),
+                      .previous = members.recovery};
 }
 
 Epoch QuorumLoss::Recovered() const {
@@ -176,8 +160,7 @@ Epoch QuorumLoss::Recovered() const {
     return instance != nullptr && instance->view.has_value() &&
            instance->view->configuration.recovery == members.recovery;
   };
-  const bool done =
-      master != nullptr && master->view->commit > 0 && members.IsAll(has_it);
+  const bool done = master != nullptr && master->view->commit > 0 && members.IsAll(has_it);
   return done ? members.recovery : Epoch{};
 }
 

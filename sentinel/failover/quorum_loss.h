@@ -29,8 +29,7 @@ namespace vigil::sentinel {
 class QuorumLoss {
  public:
   // The arguments outlive it.
-  QuorumLoss(const Options& options, const Topology& topology,
-             const WitnessVotes& witness_votes)
+  QuorumLoss(const Options& options, const Topology& topology, const WitnessVotes& witness_votes)
       : options_(options), topology_(topology), witness_votes_(witness_votes) {}
 
   void Update(MonoTime now);
@@ -39,9 +38,7 @@ class QuorumLoss {
   bool lost() const { return lost_; }
 
   // The plan that is due; nullptr: none. Valid until the next Update.
-  const UncleanPlan* plan() const {
-    return plan_ && copying_.empty() ? &*plan_ : nullptr;
-  }
+  const UncleanPlan* plan() const { return plan_ && copying_.empty() ? &*plan_ : nullptr; }
   // When the grace period ends.
   MonoTime deadline() const { return deadline_; }
 
@@ -65,8 +62,7 @@ class QuorumLoss {
   std::vector<std::string> copying_;  // that plan_ waits for
   std::optional<MonoTime> grace_since_;
   MonoTime deadline_ = MonoTime::InfiniteFuture();
-  std::vector<replication::Member>
-      survivors_;  // that the operator has accepted
+  std::vector<replication::Member> survivors_;  // that the operator has accepted
   MonoTime asked_until_{INT64_MIN};
 };
 

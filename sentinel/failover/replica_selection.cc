@@ -23,15 +23,13 @@ std::vector<MemberView> Members(const Configuration& configuration,
   std::vector<MemberView> members;
   for (const MemberView& view : views) {
     if (Expels(configuration, view)) continue;
-    if (!view.old_copy && IsMember(configuration, view.name, view.id))
-      members.push_back(view);
+    if (!view.old_copy && IsMember(configuration, view.name, view.id)) members.push_back(view);
   }
   return members;
 }
 
 // The formed members of the lineage that most formed members have.
-std::vector<MemberView> FormedOfOneLineage(
-    const std::vector<MemberView>& members) {
+std::vector<MemberView> FormedOfOneLineage(const std::vector<MemberView>& members) {
   std::map<Lineage, std::vector<MemberView>> by_lineage;
   for (const MemberView& view : members) {
     if (Formed(view)) by_lineage[view.lineage].push_back(view);
@@ -63,15 +61,13 @@ bool OneLineage(const std::vector<MemberView>& members) {
 
 Position Greatest(const std::vector<MemberView>& views) {
   Position greatest;
-  for (const MemberView& view : views)
-    greatest = std::max(greatest, view.position);
+  for (const MemberView& view : views) greatest = std::max(greatest, view.position);
   return greatest;
 }
 
 // Why this member cannot be promoted in any case; empty: it can.
 std::string Unfit(const MemberView& view) {
-  if (!view.exact)
-    return "is in the middle of a sync, or loads its data after one";
+  if (!view.exact) return "is in the middle of a sync, or loads its data after one";
   if (!view.healthy) return "has a failed disk, or hangs";
   return "";
 }
@@ -84,8 +80,7 @@ bool Better(const MemberView& a, const MemberView& b) {
   const bool b_lineage{b.lineage};
   if (a_lineage != b_lineage) return a_lineage;
   if (a.formed != b.formed) return a.formed;
-  if (ReluctanceOf(a) != ReluctanceOf(b))
-    return ReluctanceOf(a) < ReluctanceOf(b);
+  if (ReluctanceOf(a) != ReluctanceOf(b)) return ReluctanceOf(a) < ReluctanceOf(b);
   if (a.priority != b.priority) return a.priority < b.priority;
   return a.id < b.id;
 }
@@ -94,33 +89,27 @@ bool Better(const MemberView& a, const MemberView& b) {
 
 std::string DescribeCandidate(const MemberView& view) {
   const std::string unfit = Unfit(view);
-  return absl::StrCat(view.name, " accepts the new epoch at position ",
-                      ToString(view.position), ", priority ", view.priority,
-                      Formed(view) ? "" : ", has not caught up",
-                      view.application_healthy
-                          ? ""
-                          : ", has an unhealthy application or a full disk",
-                      unfit.empty() ? "" : ", ", unfit);
+  return absl::StrCat(
+      view.name, " accepts the new epoch at position ", ToString(view.position), ", priority ",
+      view.priority, Formed(view) ? "" : ", has not caught up",
+      view.application_healthy ? "" : ", has an unhealthy application or a full disk",
+      unfit.empty() ? "" : ", ", unfit);
 }
 
 std::vector<Candidate> CandidatesIn(const Topology& topology) {
   const Instance* const master = topology.StandingMaster();
   const auto ineligible_reason = [&](const Instance& node) -> std::string {
     if (&node == master) return "is the master";
-    if (!node.refusal.empty())
-      return absl::StrCat("is refused (", node.refusal, ")");
+    if (!node.refusal.empty()) return absl::StrCat("is refused (", node.refusal, ")");
     if (node.sdown) return absl::StrCat("is down (", node.down_reason, ")");
     if (!node.view.has_value()) return "has not answered yet";
-    if (topology.configuration().IsReader(node.view->id))
-      return "is a read replica";
+    if (topology.configuration().IsReader(node.view->id)) return "is a read replica";
     if (!topology.IsNamed(node)) return "is not a member";
     if (node.view->old_copy) return "has an old copy of its data_dir";
-    if (!topology.Counts(node))
-      return "has lost its data_dir, and has not rejoined yet";
+    if (!topology.Counts(node)) return "has lost its data_dir, and has not rejoined yet";
     if (std::string why = Unfit(*node.view); !why.empty()) return why;
     if (node.view->priority == 0) return "has priority 0";
-    if (!node.view->application_healthy)
-      return "has an unhealthy application or a full disk";
+    if (!node.view->application_healthy) return "has an unhealthy application or a full disk";
     // An unformed member can be promoted when no quorum of formed ones is left.
     return Formed(*node.view) || master == nullptr
                ? ""
@@ -128,8 +117,8 @@ std::vector<Candidate> CandidatesIn(const Topology& topology) {
   };
   std::vector<Candidate> candidates;
   for (const Instance& node : topology.instances()) {
-    Candidate& candidate = candidates.emplace_back(Candidate{
-        .name = node.name, .ineligible_reason = ineligible_reason(node)});
+    Candidate& candidate = candidates.emplace_back(
+        Candidate{.name = node.name, .ineligible_reason = ineligible_reason(node)});
     if (!node.view.has_value()) continue;
     candidate.epoch = node.view->position.epoch.number;
     candidate.index = node.view->position.index;
@@ -138,8 +127,7 @@ std::vector<Candidate> CandidatesIn(const Topology& topology) {
   return candidates;
 }
 
-FencePlan PlanFence(const Configuration& configuration,
-                    const std::vector<MemberView>& views) {
+FencePlan PlanFence(const Configuration& configuration, const std::vector<MemberView>& views) {
   const std::vector<MemberView> members = Members(configuration, views);
   const std::vector<MemberView> formed = FormedOfOneLineage(members);
   const int quorum = configuration.fence_quorum();
@@ -148,10 +136,8 @@ FencePlan PlanFence(const Configuration& configuration,
   // without its identity, and would never count.
   const bool begun = configuration.version > 0;
   std::string count =
-      absl::StrCat(members.size(), " of ", configuration.voters().size(),
-                   " members are present");
-  if (begun)
-    absl::StrAppend(&count, ", ", formed.size(), " with complete data");
+      absl::StrCat(members.size(), " of ", configuration.voters().size(), " members are present");
+  if (begun) absl::StrAppend(&count, ", ", formed.size(), " with complete data");
   FencePlan plan;
   if (begun && configuration.IsFenceQuorum(Among(formed))) {
     plan.rule = PromotionRule::kFenceQuorum;
@@ -162,12 +148,11 @@ FencePlan PlanFence(const Configuration& configuration,
   } else if (configuration.IsAll(Among(members))) {
     plan.rule = PromotionRule::kAllMembers;
     for (const MemberView& view : members) plan.targets.push_back(view.name);
-    plan.why = count + (begun ? ": enough, because none is absent"
-                              : ": a new group begins");
+    plan.why = count + (begun ? ": enough, because none is absent" : ": a new group begins");
   } else {
-    plan.why = begun ? absl::StrCat(count, "; needed: ", quorum,
-                                    " with complete data, or all members")
-                     : absl::StrCat(count, "; a new group needs all");
+    plan.why =
+        begun ? absl::StrCat(count, "; needed: ", quorum, " with complete data, or all members")
+              : absl::StrCat(count, "; a new group needs all");
   }
   return plan;
 }
@@ -188,9 +173,8 @@ Selection SelectReplica(PromotionRule rule, const Configuration& configuration,
                         const std::vector<MemberView>& promised) {
   assert(EnoughPromised(rule, configuration, promised));
   const std::vector<MemberView> members = Members(configuration, promised);
-  const std::vector<MemberView> eligible = rule == PromotionRule::kAllMembers
-                                               ? members
-                                               : FormedOfOneLineage(members);
+  const std::vector<MemberView> eligible =
+      rule == PromotionRule::kAllMembers ? members : FormedOfOneLineage(members);
   // The chosen member must have this position.
   const Position greatest = Greatest(eligible);
 
@@ -199,8 +183,7 @@ Selection SelectReplica(PromotionRule rule, const Configuration& configuration,
   for (const MemberView& view : eligible) {
     if (const std::string why = Unfit(view); !why.empty()) {
       absl::StrAppend(&unfit, "; ", view.name, " ", why);
-    } else if (!selection.chosen.has_value() ||
-               Better(view, *selection.chosen)) {
+    } else if (!selection.chosen.has_value() || Better(view, *selection.chosen)) {
       selection.chosen = view;
     }
   }
@@ -209,14 +192,12 @@ Selection SelectReplica(PromotionRule rule, const Configuration& configuration,
   } else if (selection.chosen->position < greatest) {
     // Promoting it would drop records that the other member holds and may have
     // acknowledged.
-    selection.why = absl::StrCat(
-        selection.chosen->name, " is at ", ToString(selection.chosen->position),
-        ", but a member that cannot be promoted is at ", ToString(greatest),
-        unfit);
+    selection.why =
+        absl::StrCat(selection.chosen->name, " is at ", ToString(selection.chosen->position),
+                     ", but a member that cannot be promoted is at ", ToString(greatest), unfit);
     selection.chosen.reset();
   } else {
-    selection.why = absl::StrCat(selection.chosen->name,
-                                 " has the newest data, at position ",
+    selection.why = absl::StrCat(selection.chosen->name, " has the newest data, at position ",
                                  ToString(greatest), unfit);
   }
   return selection;

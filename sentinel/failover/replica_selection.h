@@ -49,8 +49,7 @@ FencePlan PlanFence(const replication::Configuration& configuration,
                     const std::vector<replication::MemberView>& views);
 
 // True if the views of those that promised satisfy `rule`.
-bool EnoughPromised(PromotionRule rule,
-                    const replication::Configuration& configuration,
+bool EnoughPromised(PromotionRule rule, const replication::Configuration& configuration,
                     const std::vector<replication::MemberView>& promised);
 
 struct Selection {
@@ -58,8 +57,7 @@ struct Selection {
   std::string why;
 };
 // REQUIRES: EnoughPromised.
-Selection SelectReplica(PromotionRule rule,
-                        const replication::Configuration& configuration,
+Selection SelectReplica(PromotionRule rule, const replication::Configuration& configuration,
                         const std::vector<replication::MemberView>& promised);
 
 // The configuration that a promotion records. If none is recorded yet, it is

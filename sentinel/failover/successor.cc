@@ -17,9 +17,7 @@ namespace {
 constexpr absl::Duration kPollInterval = absl::Milliseconds(10);
 
 // Stricter than reachable(): a peer that has just closed is not down yet.
-bool IsUp(const Instance& peer) {
-  return peer.reachable() && peer.down_reason.empty();
-}
+bool IsUp(const Instance& peer) { return peer.reachable() && peer.down_reason.empty(); }
 
 // Whether a peer that is not up may be so in a moment. That includes one whose first
 // answer is still to come.
@@ -38,17 +36,13 @@ bool IsRejoining(const Topology& topology, const Instance& peer, MonoTime now) {
 Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
                          const Instance& candidate, MonoTime now) {
   const auto unfit = [&](const char* why) {
-    return Hindrance{
-        absl::FailedPreconditionError(absl::StrCat(candidate.name, " ", why))};
+    return Hindrance{absl::FailedPreconditionError(absl::StrCat(candidate.name, " ", why))};
   };
   const auto unavailable = [&](const std::string& why, bool transient) {
-    return Hindrance{
-        absl::UnavailableError(absl::StrCat(candidate.name, " ", why)),
-        transient};
+    return Hindrance{absl::UnavailableError(absl::StrCat(candidate.name, " ", why)), transient};
   };
   if (!topology.IsNamed(candidate)) return unfit("is not a voting member");
-  if (!IsUp(candidate))
-    return unavailable("is down", IsReturning(candidate, now));
+  if (!IsUp(candidate)) return unavailable("is down", IsReturning(candidate, now));
   const MemberView& view = *candidate.view;
   if (view.old_copy) return unfit("has an old copy of its data_dir");
   if (!view.healthy) return unfit("has a failed disk, or hangs");
@@ -57,8 +51,7 @@ Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
   if (!view.application_healthy && !(master.interim && master.priority == 0))
     return unfit("has an unhealthy application or a full disk");
   if (!topology.Counts(candidate)) {
-    return unavailable("is not a member again yet",
-                       IsRejoining(topology, candidate, now));
+    return unavailable("is not a member again yet", IsRejoining(topology, candidate, now));
   }
   if (!view.formed || !view.exact || !view.linked || view.epoch != master.epoch)
     return unavailable("has not caught up with the master", true);
@@ -68,18 +61,15 @@ Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
 // A master must not be fenced unless the failover can succeed.
 Hindrance CheckGroup(const Topology& topology, MonoTime now) {
   const Configuration& configuration = topology.configuration();
-  if (configuration.joint())
-    return {absl::UnavailableError("the members are being changed"), true};
+  if (configuration.joint()) return {absl::UnavailableError("the members are being changed"), true};
   Ballot votes(configuration, topology.quorum());
   bool rejoining = false;
   for (const Instance& member : topology.instances()) {
-    if (IsUp(member) && topology.Counts(member))
-      votes.Grant(member.name, member.view->id);
+    if (IsUp(member) && topology.Counts(member)) votes.Grant(member.name, member.view->id);
     rejoining |= topology.IsNamed(member) && IsRejoining(topology, member, now);
   }
   if (!votes.won()) {
-    return {absl::UnavailableError(
-                absl::StrCat("too few votes are in reach: ", votes.ToString())),
+    return {absl::UnavailableError(absl::StrCat("too few votes are in reach: ", votes.ToString())),
             rejoining};
   }
   const FencePlan plan = PlanFence(configuration, topology.ReachableViews());
@@ -92,19 +82,16 @@ bool IsBetterSuccessor(const MemberView& a, const MemberView& b) {
          std::tuple(ReluctanceOf(b), b.priority, a.position, b.id);
 }
 
-Succession ChooseBest(const Topology& topology, const Instance& master,
-                      MonoTime now) {
+Succession ChooseBest(const Topology& topology, const Instance& master, MonoTime now) {
   const Instance* best = nullptr;
   std::string reasons = "no other member can be master";
   absl::StatusCode code = absl::StatusCode::kFailedPrecondition;
   bool transient = false;
   for (const Instance& each : topology.instances()) {
     if (&each == &master || !topology.IsNamed(each)) continue;
-    const Hindrance hindrance =
-        CheckCandidate(topology, *master.view, each, now);
+    const Hindrance hindrance = CheckCandidate(topology, *master.view, each, now);
     if (hindrance.status.ok()) {
-      if (best == nullptr || IsBetterSuccessor(*each.view, *best->view))
-        best = &each;
+      if (best == nullptr || IsBetterSuccessor(*each.view, *best->view)) best = &each;
       continue;
     }
     absl::StrAppend(&reasons, "; ", hindrance.status.message());
@@ -125,11 +112,10 @@ Succession ChooseSuccessor(const Topology& topology, const Instance& master,
   } else if (const Instance* named = topology.Find(target)) {
     succession = {named, CheckCandidate(topology, *master.view, *named, now)};
   } else {
-    succession.hindrance = {absl::NotFoundError(
-        absl::StrCat("no member has the name '", target, "'"))};
+    succession.hindrance = {
+        absl::NotFoundError(absl::StrCat("no member has the name '", target, "'"))};
   }
-  if (succession.hindrance.status.ok())
-    succession.hindrance = CheckGroup(topology, now);
+  if (succession.hindrance.status.ok()) succession.hindrance = CheckGroup(topology, now);
   if (!succession.hindrance.status.ok()) succession.successor = nullptr;
   return succession;
 }
@@ -140,8 +126,7 @@ Hindrance CheckQuorumWithoutSelf(const Topology& topology, MonoTime now) {
       const Instance* const instance = topology.Find(member.name);
       if (instance == nullptr) return false;
       if (instance->own) return with_self;
-      return (IsUp(*instance) && topology.Counts(*instance) &&
-              instance->view->healthy) ||
+      return (IsUp(*instance) && topology.Counts(*instance) && instance->view->healthy) ||
              (with_rejoining && IsRejoining(topology, *instance, now));
     });
   };
@@ -153,50 +138,44 @@ Hindrance CheckQuorumWithoutSelf(const Topology& topology, MonoTime now) {
 
 void PollPeers(Topology& topology, MonoTime now) {
   for (Instance& peer : topology.instances()) {
-    if (peer.ping.settled == peer.ping.sent && IsReturning(peer, now) &&
-        !topology.IsReader(peer)) {
+    if (peer.ping.settled == peer.ping.sent && IsReturning(peer, now) && !topology.IsReader(peer)) {
       peer.ping.due = std::min(peer.ping.due, now + kPollInterval);
     }
   }
 }
 
-void PreferSuccessor(const Configuration& configuration,
-                     const MemberView& successor, Selection& selection) {
+void PreferSuccessor(const Configuration& configuration, const MemberView& successor,
+                     Selection& selection) {
   if (!selection.chosen.has_value()) return;
   const MemberView& chosen = *selection.chosen;
-  if (successor.position != chosen.position ||
-      successor.lineage != chosen.lineage || !successor.formed ||
-      !successor.exact || !successor.healthy ||
+  if (successor.position != chosen.position || successor.lineage != chosen.lineage ||
+      !successor.formed || !successor.exact || !successor.healthy ||
       ReluctanceOf(successor) > ReluctanceOf(chosen) ||
       !IsMember(configuration, successor.name, successor.id)) {
     return;
   }
   selection.chosen = successor;
   selection.why =
-      absl::StrCat(successor.name,
-                   " is the successor, and has the newest data, at position ",
+      absl::StrCat(successor.name, " is the successor, and has the newest data, at position ",
                    ToString(successor.position));
 }
 
 bool IsInterim(const Configuration& configuration, const MemberView& chosen,
                const std::vector<MemberView>& promised) {
   if (configuration.size() == 1) return false;
-  return chosen.priority == 0 ||
-         std::ranges::any_of(promised, [&](const MemberView& other) {
+  return chosen.priority == 0 || std::ranges::any_of(promised, [&](const MemberView& other) {
            return ReluctanceOf(other) < ReluctanceOf(chosen);
          });
 }
 
-std::string PreferredTo(const Configuration& configuration,
-                        const MemberView& chosen,
+std::string PreferredTo(const Configuration& configuration, const MemberView& chosen,
                         const std::vector<MemberView>& promised) {
   // A reluctant master hands over to anybody.
   if (ReluctanceOf(chosen) != Reluctance::kNone) return {};
   const MemberView* best = nullptr;
   for (const MemberView& other : promised) {
     if (ReluctanceOf(other) == Reluctance::kNone && other.healthy &&
-        other.priority < chosen.priority &&
-        IsMember(configuration, other.name, other.id) &&
+        other.priority < chosen.priority && IsMember(configuration, other.name, other.id) &&
         (best == nullptr || IsBetterSuccessor(other, *best)))
       best = &other;
   }

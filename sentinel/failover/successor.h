@@ -40,8 +40,7 @@ void PollPeers(Topology& topology, MonoTime now);
 
 // Chooses `successor` instead, if it is as good as the chosen member.
 void PreferSuccessor(const replication::Configuration& configuration,
-                     const replication::MemberView& successor,
-                     Selection& selection);
+                     const replication::MemberView& successor, Selection& selection);
 
 // For PromoteRequest::interim.
 bool IsInterim(const replication::Configuration& configuration,

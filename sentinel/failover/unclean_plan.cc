@@ -23,19 +23,17 @@ constexpr uint64_t kEpochLeap = 1'000'000;
 // Which node answers for each recorded member.
 class Attendance {
  public:
-  Attendance(const Configuration& recorded,
-             const std::vector<MemberView>& views)
+  Attendance(const Configuration& recorded, const std::vector<MemberView>& views)
       : recorded_(recorded), views_(views) {}
 
   // nullptr: none that can take part.
   const MemberView* Of(const Member& member) const {
     const auto view = std::ranges::find(views_, member.name, &MemberView::name);
-    if (view == views_.end() || !view->healthy || view->old_copy ||
-        Expels(recorded_, *view)) {
+    if (view == views_.end() || !view->healthy || view->old_copy || Expels(recorded_, *view)) {
       return nullptr;
     }
-    const bool fits = view->id == member.id ||
-                      (view->address == member.address && !IsForeign(*view));
+    const bool fits =
+        view->id == member.id || (view->address == member.address && !IsForeign(*view));
     return fits ? &*view : nullptr;
   }
 
@@ -51,16 +49,12 @@ class Attendance {
   bool IsMajority() const { return recorded_.IsCommitQuorum(Where(Answers)); }
   bool MajorityLostDirectories() const {
     return recorded_.IsCommitQuorum(
-        Where([](const MemberView& view, bool wiped) {
-          return wiped && !view.memory_only;
-        }));
+        Where([](const MemberView& view, bool wiped) { return wiped && !view.memory_only; }));
   }
   // Whether any change of members would be in the log of one that answers.
   bool KnowsTheMembers() const {
-    return recorded_.IsFenceQuorum(
-        Where([](const MemberView& view, bool wiped) {
-          return !wiped && !view.lacks_configuration;
-        }));
+    return recorded_.IsFenceQuorum(Where(
+        [](const MemberView& view, bool wiped) { return !wiped && !view.lacks_configuration; }));
   }
   // Whether all answer, and the wiped ones were opened with these members.
   bool WipedOnesListTheMembers() const {
@@ -80,9 +74,7 @@ class Attendance {
   }
   bool NoMajorityHasDirectories() const {
     return recorded_.IsFenceQuorum(
-        Where([](const MemberView& view, bool wiped) {
-          return wiped || view.memory_only;
-        }));
+        Where([](const MemberView& view, bool wiped) { return wiped || view.memory_only; }));
   }
   // Whether one that answers has each record that a quorum has synced. With a
   // configuration that one of them has lost, it may have been another quorum.
@@ -96,16 +88,14 @@ class Attendance {
   bool Lists(const MemberView& view) const {
     const Configuration listed{.members = view.listed};
     return SameMembers(recorded_, listed) &&
-           (!recorded_.joint() ||
-            SameMembers({.members = recorded_.before}, listed));
+           (!recorded_.joint() || SameMembers({.members = recorded_.before}, listed));
   }
 
   // A member of another group of this name: one restored from a backup, say.
   bool IsForeign(const MemberView& view) const {
     return view.configuration.Names(view.id) &&
-           std::ranges::none_of(
-               view.configuration.everybody(),
-               [&](const Member& other) { return recorded_.Names(other.id); });
+           std::ranges::none_of(view.configuration.everybody(),
+                                [&](const Member& other) { return recorded_.Names(other.id); });
   }
 
   const Configuration& recorded_;
@@ -116,15 +106,14 @@ bool IsEnough(const Attendance& attendance, Consent consent, bool has_data) {
   switch (consent) {
     case Consent::kNone:
       return attendance.IsAll() && !attendance.MajorityLostDirectories() &&
-             (attendance.KnowsTheMembers() ||
-              attendance.WipedOnesListTheMembers());
+             (attendance.KnowsTheMembers() || attendance.WipedOnesListTheMembers());
     case Consent::kWitnesses:
       return attendance.IsIntactHalfOfAPair();
     case Consent::kOption:
       // A new lineage would shut the absent members out for good.
-      return attendance.IsAll() || (has_data && attendance.IsMajority() &&
-                                    (attendance.HasDurableWrites() ||
-                                     attendance.NoMajorityHasDirectories()));
+      return attendance.IsAll() ||
+             (has_data && attendance.IsMajority() &&
+              (attendance.HasDurableWrites() || attendance.NoMajorityHasDirectories()));
     case Consent::kOperator:
     case Consent::kTakeover:
     case Consent::kProvisional:
@@ -136,18 +125,15 @@ bool IsEnough(const Attendance& attendance, Consent consent, bool has_data) {
 }  // namespace
 
 std::optional<UncleanPlan> PlanUnclean(const Configuration& recorded,
-                                       const std::vector<MemberView>& views,
-                                       Consent consent) {
+                                       const std::vector<MemberView>& views, Consent consent) {
   assert(recorded.version > 0);
   const Attendance attendance(recorded, views);
   UncleanPlan plan{.consent = consent, .recorded = recorded};
   bool has_data = false;
   for (const Member& member : recorded.voters()) {
     const MemberView* view = attendance.Of(member);
-    if (view == nullptr || plan.participants.Find(view->id) != nullptr)
-      continue;
-    plan.participants.members.push_back(
-        {member.name, member.address, view->id});
+    if (view == nullptr || plan.participants.Find(view->id) != nullptr) continue;
+    plan.participants.members.push_back({member.name, member.address, view->id});
     plan.position = std::max(plan.position, view->position);
     plan.promise = std::max(plan.promise, view->promise);
     has_data = has_data || view->lineage;
@@ -181,30 +167,25 @@ std::optional<Configuration> UncleanPlan::Next(const Epoch& epoch) const {
   return next;
 }
 
-bool UncleanPlan::Allows(const MemberView& chosen,
-                         const std::vector<MemberView>& promised) const {
+bool UncleanPlan::Allows(const MemberView& chosen, const std::vector<MemberView>& promised) const {
   if (is_solo()) return chosen.configuration == recorded;
-  const bool members_changed =
-      chosen.position > position && chosen.configuration != recorded;
+  const bool members_changed = chosen.position > position && chosen.configuration != recorded;
   return !members_changed && PlanUnclean(recorded, promised, consent);
 }
 
-std::vector<std::string> UncleanPlan::StillCopying(
-    const MemberView& master, const std::vector<MemberView>& views) const {
+std::vector<std::string> UncleanPlan::StillCopying(const MemberView& master,
+                                                   const std::vector<MemberView>& views) const {
   // Whoever has promised more does not follow this master.
   if (promise > master.epoch) return {};
   std::vector<std::string> copying;
   for (const MemberView& view : views) {
-    const bool has_copied =
-        view.formed && view.exact && view.linked && view.epoch == master.epoch;
-    if (participants.Find(view.id) != nullptr && view.id != master.id &&
-        !has_copied) {
+    const bool has_copied = view.formed && view.exact && view.linked && view.epoch == master.epoch;
+    if (participants.Find(view.id) != nullptr && view.id != master.id && !has_copied) {
       copying.push_back(view.name);
     }
   }
   const auto is_ready = [&](const Member& member) {
-    return participants.Find(member.id) != nullptr &&
-           std::ranges::count(copying, member.name) == 0;
+    return participants.Find(member.id) != nullptr && std::ranges::count(copying, member.name) == 0;
   };
   if (Next(master.epoch).value_or(recorded).IsCommitQuorum(is_ready)) return {};
   return copying;
@@ -219,15 +200,12 @@ uint64_t UncleanPlan::EpochFloor(WallTime now) const {
 }
 
 std::string UncleanPlan::ToString() const {
-  const auto name = [](std::string* out, const Member& member) {
-    out->append(member.name);
-  };
-  return absl::StrCat(consent == Consent::kNone ? "all members answer: "
-                      : consent == Consent::kWitnesses
-                          ? "the witnesses support "
-                      : consent == Consent::kOption ? "unclean election among "
-                      : is_solo()                   ? "takeover by "
-                                                    : "forced recovery from ",
+  const auto name = [](std::string* out, const Member& member) { out->append(member.name); };
+  return absl::StrCat(consent == Consent::kNone        ? "all members answer: "
+                      : consent == Consent::kWitnesses ? "the witnesses support "
+                      : consent == Consent::kOption    ? "unclean election among "
+                      : is_solo()                      ? "takeover by "
+                                                       : "forced recovery from ",
                       absl::StrJoin(participants.members, " ", name));
 }
 
@@ -241,26 +219,22 @@ std::vector<std::string> AbsentMembers(const Configuration& recorded,
   return names;
 }
 
-std::string DescribeLoss(const Configuration& recorded,
-                         const std::vector<MemberView>& views,
+std::string DescribeLoss(const Configuration& recorded, const std::vector<MemberView>& views,
                          const Position& position) {
-  if (recorded.version == 0 ||
-      EnoughPromised(PromotionRule::kFenceQuorum, recorded, views)) {
+  if (recorded.version == 0 || EnoughPromised(PromotionRule::kFenceQuorum, recorded, views)) {
     return {};
   }
   const Attendance attendance(recorded, views);
-  std::string text = absl::StrCat(
-      "acknowledged writes after position ", ToString(position),
-      " may be missing",
-      attendance.HasDurableWrites() ? ", but none of kQuorumDurable" : "");
+  std::string text =
+      absl::StrCat("acknowledged writes after position ", ToString(position), " may be missing",
+                   attendance.HasDurableWrites() ? ", but none of kQuorumDurable" : "");
   for (const Member& member : recorded.voters()) {
     const MemberView* view = attendance.Of(member);
-    const char* const why =
-        view == nullptr ? " is absent"
-        : view->id == member.id
-            ? (view->formed ? nullptr : " may have lost what it had not synced")
-        : view->memory_only ? " has restarted without a directory"
-                            : " has lost its directory";
+    const char* const why = view == nullptr ? " is absent"
+                            : view->id == member.id
+                                ? (view->formed ? nullptr : " may have lost what it had not synced")
+                            : view->memory_only ? " has restarted without a directory"
+                                                : " has lost its directory";
     if (why != nullptr) absl::StrAppend(&text, "; ", member.name, why);
   }
   return text;

@@ -32,14 +32,7 @@
 
 namespace vigil::sentinel {
 
-enum class Consent {
-  kNone,
-  kWitnesses,
-  kOption,
-  kOperator,
-  kTakeover,
-  kProvisional
-};
+enum class Consent { kNone, kWitnesses, kOption, kOperator, kTakeover, kProvisional };
 
 struct UncleanPlan {
   Consent consent = Consent::kNone;
@@ -54,9 +47,7 @@ struct UncleanPlan {
   // election when it returns, and undo all that is written from now on. So the epoch leaps.
   bool leap = false;
 
-  bool is_solo() const {
-    return consent == Consent::kTakeover || consent == Consent::kProvisional;
-  }
+  bool is_solo() const { return consent == Consent::kTakeover || consent == Consent::kProvisional; }
   // The new epoch must have a greater number.
   uint64_t EpochFloor(WallTime now) const;
   // What the master of `epoch` records; nullopt: the members stay as they are.
@@ -66,22 +57,20 @@ struct UncleanPlan {
               const std::vector<replication::MemberView>& promised) const;
   // The participants that `master` must finish copying its data to, before a new
   // master could commit. Empty: enough have them, or waiting would not help.
-  std::vector<std::string> StillCopying(
-      const replication::MemberView& master,
-      const std::vector<replication::MemberView>& views) const;
+  std::vector<std::string> StillCopying(const replication::MemberView& master,
+                                        const std::vector<replication::MemberView>& views) const;
   // "all members answer: a b c"
   std::string ToString() const;
 };
 
 // nullopt: those that answer are not enough. REQUIRES: `recorded` is recorded.
-std::optional<UncleanPlan> PlanUnclean(
-    const replication::Configuration& recorded,
-    const std::vector<replication::MemberView>& views, Consent consent);
+std::optional<UncleanPlan> PlanUnclean(const replication::Configuration& recorded,
+                                       const std::vector<replication::MemberView>& views,
+                                       Consent consent);
 
 // The names of the voters that do not answer, or cannot take part.
-std::vector<std::string> AbsentMembers(
-    const replication::Configuration& recorded,
-    const std::vector<replication::MemberView>& views);
+std::vector<std::string> AbsentMembers(const replication::Configuration& recorded,
+                                       const std::vector<replication::MemberView>& views);
 
 // Which acknowledged writes a master at `position`, the greatest of `views`, may
 // lack, and why. Empty: none that a quorum held.

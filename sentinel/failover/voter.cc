@@ -9,11 +9,9 @@ namespace vigil::sentinel {
 std::string Voter::Refusal(const VoteRequest& request, NodeId candidate,
                            const Circumstances& now) const {
   if (retired()) return absl::StrCat("no voter: ", retired_);
-  if (now.disk_hangs)
-    return "no voter: its disk, a transaction or a thread hangs";
+  if (now.disk_hangs) return "no voter: its disk, a transaction or a thread hangs";
   if (!now.voter_is_member) return "no voter: not in the group's configuration";
-  if (!now.candidate_is_member)
-    return "the candidate is not in the group's configuration";
+  if (!now.candidate_is_member) return "the candidate is not in the group's configuration";
   if (!request.pre && request.number == state_.vote.number) {
     // Repeat the answer: the first one may have been lost.
     if (candidate == state_.vote.candidate) return "";
@@ -28,8 +26,7 @@ std::string Voter::Refusal(const VoteRequest& request, NodeId candidate,
   if (!now.master_down) return "does not see the master down, or not yet";
   if (now.leads) return "leads a failover itself";
   // Of two candidates that ask each other, exactly one gives way.
-  if (now.pre_candidate && state_.owner < candidate)
-    return "is a candidate itself";
+  if (now.pre_candidate && state_.owner < candidate) return "is a candidate itself";
   return "";
 }
 

@@ -23,9 +23,7 @@ namespace vigil::sentinel {
 
 class Voter {
  public:
-  Voter(NodeId id, const PersistentState& state) : state_(state) {
-    state_.owner = id;
-  }
+  Voter(NodeId id, const PersistentState& state) : state_(state) { state_.owner = id; }
 
   // What the voter knows when it is asked.
   struct Circumstances {
@@ -45,8 +43,7 @@ class Voter {
     bool must_save = false;
   };
 
-  Verdict Evaluate(const VoteRequest& request, NodeId candidate,
-                   const Circumstances& now);
+  Verdict Evaluate(const VoteRequest& request, NodeId candidate, const Circumstances& now);
 
   // Votes for this sentinel in a new epoch and returns its number. The caller
   // must save the state.
@@ -63,8 +60,7 @@ class Voter {
   const PersistentState& state() const { return state_; }
 
  private:
-  std::string Refusal(const VoteRequest& request, NodeId candidate,
-                      const Circumstances& now) const;
+  std::string Refusal(const VoteRequest& request, NodeId candidate, const Circumstances& now) const;
 
   PersistentState state_;
   std::string retired_;

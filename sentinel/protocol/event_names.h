@@ -83,13 +83,11 @@ inline constexpr char kHandoverAbort[] = "-handover-abort";
 // How an attempt fails. Only the first three are in Redis.
 inline constexpr char kAbortNotElected[] = "-failover-abort-not-elected";
 inline constexpr char kAbortNoGoodReplica[] = "-failover-abort-no-good-replica";
-inline constexpr char kAbortReplicaTimeout[] =
-    "-failover-abort-replica-timeout";
+inline constexpr char kAbortReplicaTimeout[] = "-failover-abort-replica-timeout";
 inline constexpr char kAbortNotFenced[] = "-failover-abort-not-fenced";
 inline constexpr char kAbortStaleEpoch[] = "-failover-abort-stale-epoch";
 inline constexpr char kAbortRefused[] = "-failover-abort-promotion-refused";
-inline constexpr char kAbortMasterReturned[] =
-    "-failover-abort-master-returned";
+inline constexpr char kAbortMasterReturned[] = "-failover-abort-master-returned";
 
 // In the explanation of a handover, before its reason.
 inline constexpr char kHandsOver[] = " hands over (";
@@ -98,11 +96,10 @@ inline constexpr char kHandsOver[] = " hands over (";
 // ask for them. What went wrong, and why a master was replaced against its will, is no step.
 constexpr bool IsStep(std::string_view name, std::string_view text) {
   constexpr std::string_view kSteps[] = {
-      kRoleChange,       kNewEpoch,       kSwitchMaster,      kConvertToReplica,
-      kFixReplicaConfig, kTryFailover,    kVoteForLeader,     kElectedLeader,
-      kSelectReplica,    kWaitFences,     kSelectedReplica,   kWaitPromotion,
-      kPromotedReplica,  kReconfReplicas, kReplicaReconfDone, kFailoverEnd,
-      kHandover,         kHandoverDrained};
+      kRoleChange,      kNewEpoch,      kSwitchMaster,    kConvertToReplica, kFixReplicaConfig,
+      kTryFailover,     kVoteForLeader, kElectedLeader,   kSelectReplica,    kWaitFences,
+      kSelectedReplica, kWaitPromotion, kPromotedReplica, kReconfReplicas,   kReplicaReconfDone,
+      kFailoverEnd,     kHandover,      kHandoverDrained};
   for (const std::string_view step : kSteps) {
     if (name == step) return true;
   }

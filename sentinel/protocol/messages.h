@@ -66,7 +66,7 @@ struct Ping {
   uint64_t reported = 0;  // the epoch of the caller's newest FailoverReport
   // The members of the group that the caller was restored for, until it has formed.
   std::vector<replication::Member> founders = {};
-  std::string address = {};  // the caller's, if it may have moved
+  std::string address = {};                      // the caller's, if it may have moved
   std::optional<WitnessVote> witness_vote = {};  // if the caller is a witness
   // An address in another group, which counts a node of the callee's group as its own.
   std::string claimed_by = {};
@@ -100,9 +100,8 @@ struct VoteReply {
 
 struct Question {
   // The order is that of Topic.
-  using Body =
-      std::variant<Ping, VoteRequest, replication::FenceRequest,
-                   replication::PromoteRequest, replication::ReplicaOfRequest>;
+  using Body = std::variant<Ping, VoteRequest, replication::FenceRequest,
+                            replication::PromoteRequest, replication::ReplicaOfRequest>;
   std::string group;
   std::string from;  // the caller's name
   NodeId id;         // and identity
@@ -114,18 +113,13 @@ struct Question {
 };
 
 // A Body is answered by the alternative with the same index.
-using Answer =
-    std::variant<Pong, VoteReply, replication::FenceReply,
-                 replication::PromoteReply, replication::ReplicaOfReply>;
+using Answer = std::variant<Pong, VoteReply, replication::FenceReply, replication::PromoteReply,
+                            replication::ReplicaOfReply>;
 
 enum class Topic { kPing, kVote, kFence, kPromote, kReplicaOf };
 
-inline Topic TopicOf(const Question::Body& body) {
-  return static_cast<Topic>(body.index());
-}
-inline Topic TopicOf(const Answer& answer) {
-  return static_cast<Topic>(answer.index());
-}
+inline Topic TopicOf(const Question::Body& body) { return static_cast<Topic>(body.index()); }
+inline Topic TopicOf(const Answer& answer) { return static_cast<Topic>(answer.index()); }
 
 }  // namespace vigil::sentinel
 

@@ -53,9 +53,7 @@ struct Options {
   // What the wall clock showed when the monotonic one showed zero. Only the epoch of
   // an unclean election depends on it (UncleanPlan::EpochFloor).
   WallTime clock_origin;
-  WallTime WallTimeAt(MonoTime now) const {
-    return {clock_origin.ms + now.ns / 1'000'000};
-  }
+  WallTime WallTimeAt(MonoTime now) const { return {clock_origin.ms + now.ns / 1'000'000}; }
 
   // How many sentinels must see the master down. 0: a majority of the members.
   // If the group shrinks below that number, all of them must. Range: 0 to
@@ -89,47 +87,33 @@ struct Options {
   // Sent with every answer to a ping.
   Profile profile = {};
 
-  bool asks_for_takeovers() const {
-    return takeover_after != absl::InfiniteDuration();
-  }
+  bool asks_for_takeovers() const { return takeover_after != absl::InfiniteDuration(); }
 
-  absl::Duration ping_period() const {
-    return std::min(absl::Seconds(1), down_after / 4);
-  }
+  absl::Duration ping_period() const { return std::min(absl::Seconds(1), down_after / 4); }
   // Between two pings of the peers that take turns (gossip.h).
-  absl::Duration turn_period() const {
-    return std::min(absl::Seconds(1), down_after);
-  }
+  absl::Duration turn_period() const { return std::min(absl::Seconds(1), down_after); }
   // A slower answer counts as none. At most four pings to a peer are in flight.
   absl::Duration ping_timeout() const { return 4 * ping_period(); }
   // As in Redis: five ping periods.
   absl::Duration opinion_validity() const { return 5 * ping_period(); }
   // How soon to ping again after a refused connection. Long enough that the
   // next ping tries a new connection.
-  absl::Duration refusal_retry() const {
-    return std::min(ping_period(), absl::Milliseconds(20));
-  }
+  absl::Duration refusal_retry() const { return std::min(ping_period(), absl::Milliseconds(20)); }
   // A timer that is later than this means that this process itself stalled.
   // Timers less than 25 ms late are normal on a loaded machine.
   absl::Duration tilt_threshold() const {
-    return std::min(absl::Seconds(2),
-                    std::max(absl::Milliseconds(25), down_after / 4));
+    return std::min(absl::Seconds(2), std::max(absl::Milliseconds(25), down_after / 4));
   }
   // The longest random delay before a candidacy. It keeps sentinels that see
   // the master die in the same millisecond from splitting the votes. It is
   // short, because writes wait for it, and a tie costs only a pre-vote.
   absl::Duration candidacy_delay_max() const {
-    return std::min(absl::Seconds(1),
-                    std::max(absl::Milliseconds(10), down_after / 40));
+    return std::min(absl::Seconds(1), std::max(absl::Milliseconds(10), down_after / 40));
   }
-  absl::Duration election_timeout() const {
-    return std::min(failover_timeout, absl::Seconds(1));
-  }
+  absl::Duration election_timeout() const { return std::min(failover_timeout, absl::Seconds(1)); }
   // How long a leader that has enough answers waits for the remaining members.
   // One of them may hold writes that were acknowledged without a quorum.
-  absl::Duration straggler_grace() const {
-    return std::min(absl::Seconds(1), down_after / 5);
-  }
+  absl::Duration straggler_grace() const { return std::min(absl::Seconds(1), down_after / 5); }
 };
 
 }  // namespace vigil::sentinel

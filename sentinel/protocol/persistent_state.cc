@@ -29,9 +29,9 @@ bool ParseId(absl::string_view hex, NodeId* id) {
 }  // namespace
 
 std::string Encode(const PersistentState& state) {
-  std::string text = absl::StrCat(
-      kMagic, "\nowner ", ToString(state.owner), "\nepoch ", state.epoch,
-      "\nvote ", state.vote.number, " ", ToString(state.vote.candidate), "\n");
+  std::string text =
+      absl::StrCat(kMagic, "\nowner ", ToString(state.owner), "\nepoch ", state.epoch, "\nvote ",
+                   state.vote.number, " ", ToString(state.vote.candidate), "\n");
   text += Sprintf("sum %016x\n", Checksum(text));
   return text;
 }
@@ -42,8 +42,7 @@ absl::StatusOr<PersistentState> DecodePersistentState(std::string_view bytes) {
   };
   const size_t sum_at = bytes.rfind("sum ");
   if (sum_at == std::string_view::npos) return damaged("no checksum");
-  const std::string expected =
-      Sprintf("sum %016x\n", Checksum(bytes.substr(0, sum_at)));
+  const std::string expected = Sprintf("sum %016x\n", Checksum(bytes.substr(0, sum_at)));
   if (bytes.substr(sum_at) != expected) return damaged("wrong checksum");
 
   const std::vector<absl::string_view> lines =
@@ -53,12 +52,10 @@ absl::StatusOr<PersistentState> DecodePersistentState(std::string_view bytes) {
   const std::vector<absl::string_view> epoch = absl::StrSplit(lines[2], ' ');
   const std::vector<absl::string_view> vote = absl::StrSplit(lines[3], ' ');
   PersistentState state;
-  const bool good = owner.size() == 2 && owner[0] == "owner" &&
-                    ParseId(owner[1], &state.owner) && epoch.size() == 2 &&
-                    epoch[0] == "epoch" &&
-                    absl::SimpleAtoi(epoch[1], &state.epoch) &&
-                    vote.size() == 3 && vote[0] == "vote" &&
-                    absl::SimpleAtoi(vote[1], &state.vote.number) &&
+  const bool good = owner.size() == 2 && owner[0] == "owner" && ParseId(owner[1], &state.owner) &&
+                    epoch.size() == 2 && epoch[0] == "epoch" &&
+                    absl::SimpleAtoi(epoch[1], &state.epoch) && vote.size() == 3 &&
+                    vote[0] == "vote" && absl::SimpleAtoi(vote[1], &state.vote.number) &&
                     ParseId(vote[2], &state.vote.candidate);
   if (!good) return damaged("a line is malformed");
   return state;

@@ -31,8 +31,7 @@ struct PersistentState {
   NodeId owner;        // the identity whose votes these are
   uint64_t epoch = 0;  // highest epoch number seen
   Vote vote;
-  friend bool operator==(const PersistentState&,
-                         const PersistentState&) = default;
+  friend bool operator==(const PersistentState&, const PersistentState&) = default;
 };
 
 std::string Encode(const PersistentState& state);

@@ -58,8 +58,7 @@ struct Status {
   // The last forced recovery, once every member has it and there is a master.
   Epoch recovered = {};
   std::vector<PeerReport> peers;
-  std::string
-      unavailable_reason;  // why no master can commit writes; empty: one can
+  std::string unavailable_reason;  // why no master can commit writes; empty: one can
   std::optional<PastFailover> last_failover = {};  // wherever it was led
   std::vector<Candidate> candidates = {};
   // The witnesses agree that this node is master or should be; or, if it is not master, that

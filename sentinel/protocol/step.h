@@ -84,8 +84,7 @@ struct FailoverAsked {
   // This node is about to close. It only has to get rid of the role, and only if
   // the others can do without it.
   bool leaving = false;
-  uint64_t epoch =
-      0;  // for a witness: of the master that is meant; 0: the present one
+  uint64_t epoch = 0;  // for a witness: of the master that is meant; 0: the present one
 };
 
 // NodeAdmin::TakeOver. It is tried until the deadline.
@@ -96,9 +95,8 @@ struct TakeoverAsked {
 // Something may have changed: ping everybody now.
 struct PingsAsked {};
 
-using Event = std::variant<TimePassed, OptionsChanged, QuestionAsked, Answered,
-                           AskFailed, SaveFailed, FailoverAsked, RecoveryAsked,
-                           TakeoverAsked, PingsAsked>;
+using Event = std::variant<TimePassed, OptionsChanged, QuestionAsked, Answered, AskFailed,
+                           SaveFailed, FailoverAsked, RecoveryAsked, TakeoverAsked, PingsAsked>;
 
 // --- Actions: what to do, in the order of the list.
 
@@ -142,8 +140,7 @@ struct DrainMember {
   replication::DrainRequest request;
 };
 
-using Action = std::variant<Ask, SendReply, PassToMember, SaveState, Announce,
-                            DrainMember>;
+using Action = std::variant<Ask, SendReply, PassToMember, SaveState, Announce, DrainMember>;
 
 }  // namespace vigil::sentinel
 

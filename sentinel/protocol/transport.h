@@ -25,22 +25,18 @@ class Transport {
   virtual ~Transport() = default;
   // Does not block. `done` is called once, on a thread of the transport, soon
   // after `timeout` at the latest. The destructor waits for all these calls.
-  virtual void Ask(const std::string& address, const Question& question,
-                   absl::Duration timeout,
+  virtual void Ask(const std::string& address, const Question& question, absl::Duration timeout,
                    std::function<void(AskResult)> done) = 0;
   // The addresses that DNS lists for `address`, as far as they are known. Does not block.
-  virtual std::vector<std::string> List(const std::string& /*address*/) {
-    return {};
-  }
+  virtual std::vector<std::string> List(const std::string& /*address*/) { return {}; }
 };
 
 // Thread-safe. Does not block. `reply` is called once, on any thread.
 class Answerer {
  public:
   virtual ~Answerer() = default;
-  virtual void Answer(
-      Question question,
-      std::function<void(absl::StatusOr<sentinel::Answer>)> reply) = 0;
+  virtual void Answer(Question question,
+                      std::function<void(absl::StatusOr<sentinel::Answer>)> reply) = 0;
 };
 
 }  // namespace vigil::sentinel

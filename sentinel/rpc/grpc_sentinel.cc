@@ -42,14 +42,11 @@ constexpr size_t kMessageBytesMax = 64 << 10;
 // down: from ours if it still gets to answer, else from gRPC's.
 Failure FailureOf(const absl::Status& why) {
   if (absl::IsDeadlineExceeded(why)) return Failure::kTimeout;
-  if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why))
-    return Failure::kUnwelcome;
+  if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why)) return Failure::kUnwelcome;
   if (!absl::IsUnavailable(why)) return Failure::kOther;
-  for (const char* words :
-       {"Connection refused", "Socket closed", "Connection reset",
-        "Broken pipe", "is closing", "Cancelling all calls"}) {
-    if (why.message().find(words) != absl::string_view::npos)
-      return Failure::kRefused;
+  for (const char* words : {"Connection refused", "Socket closed", "Connection reset",
+                            "Broken pipe", "is closing", "Cancelling all calls"}) {
+    if (why.message().find(words) != absl::string_view::npos) return Failure::kRefused;
   }
   return Failure::kOther;
 }
@@ -71,21 +68,18 @@ grpc::ChannelArguments ArgumentsForPings() {
 class GrpcTransport final : public Transport {
  public:
   GrpcTransport(GrpcLoop& loop, const Credentials& credentials)
-      : loop_(loop),
-        channel_(loop, credentials, kMessageBytesMax, ArgumentsForPings()) {}
+      : loop_(loop), channel_(loop, credentials, kMessageBytesMax, ArgumentsForPings()) {}
   ~GrpcTransport() override { channel_.Close(); }
 
-  void Ask(const std::string& address, const Question& question,
-           absl::Duration timeout,
+  void Ask(const std::string& address, const Question& question, absl::Duration timeout,
            std::function<void(AskResult)> done) override {
     v1::Question out;
     ToProto(question, &out);
-    channel_.Call(
-        address, kAskPath, out.SerializeAsString(), timeout,
-        [this, done = std::move(done)](const GrpcConnection& used,
-                                       const replication::UnaryResult& result) {
-          done(Conclude(used, ParseAs<v1::Answer>(result.reply)));
-        });
+    channel_.Call(address, kAskPath, out.SerializeAsString(), timeout,
+                  [this, done = std::move(done)](const GrpcConnection& used,
+                                                 const replication::UnaryResult& result) {
+                    done(Conclude(used, ParseAs<v1::Answer>(result.reply)));
+                  });
   }
 
   std::vector<std::string> List(const std::string& address) override {
@@ -93,15 +87,13 @@ class GrpcTransport final : public Transport {
   }
 
  private:
-  AskResult Conclude(const GrpcConnection& connection,
-                     const absl::StatusOr<v1::Answer>& in) {
+  AskResult Conclude(const GrpcConnection& connection, const absl::StatusOr<v1::Answer>& in) {
     if (in.ok()) {
       connection.Reached();
       return {.answer = FromProto(*in)};
     }
     const Failure failure = FailureOf(in.status());
-    if (failure != Failure::kUnwelcome &&
-        connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))
+    if (failure != Failure::kUnwelcome && connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))
       connection.Failed();
     // Whatever the reason, the member may have moved: who refuses the question
     // may be another node that has its IP address now.
@@ -116,9 +108,9 @@ class GrpcTransport final : public Transport {
 // A ping that says nothing in a member's name.
 bool IsOfAWitness(const Question& question) {
   const Ping* const ping = std::get_if<Ping>(&question.body);
-  return ping != nullptr && question.from.starts_with(kWitnessPrefix) &&
-         !ping->introduction && !ping->handover && ping->awaited == Epoch{} &&
-         ping->founders.empty() && ping->address.empty();
+  return ping != nullptr && question.from.starts_with(kWitnessPrefix) && !ping->introduction &&
+         !ping->handover && ping->awaited == Epoch{} && ping->founders.empty() &&
+         ping->address.empty();
 }
 
 absl::StatusOr<Question> AdmitQuestion(Authenticator& authenticator,
@@ -142,25 +134,23 @@ absl::StatusOr<std::string> EncodeAnswer(const absl::StatusOr<Answer>& answer) {
 
 }  // namespace
 
-std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop,
-                                             const Credentials& credentials) {
+std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop, const Credentials& credentials) {
   return std::make_unique<GrpcTransport>(loop, credentials);
 }
 
-std::unique_ptr<replication::GrpcService> MakeSentinelService(
-    Answerer& answerer, Authenticator& authenticator) {
+std::unique_ptr<replication::GrpcService> MakeSentinelService(Answerer& answerer,
+                                                              Authenticator& authenticator) {
   UnaryMethod ask;
   ask.admit = [&](const grpc::ServerContext& context) {
     return authenticator.Authenticate(context, replication::Access::kWitness);
   };
   ask.request_bytes_max = kMessageBytesMax;
-  ask.answer = [&](const grpc::ServerContext& context,
-                   const std::string& request, UnaryMethod::Respond respond) {
+  ask.answer = [&](const grpc::ServerContext& context, const std::string& request,
+                   UnaryMethod::Respond respond) {
     auto question = AdmitQuestion(authenticator, context, request);
     if (!question.ok()) return respond(question.status());
-    answerer.Answer(*std::move(question), [respond](const auto& answer) {
-      respond(EncodeAnswer(answer));
-    });
+    answerer.Answer(*std::move(question),
+                    [respond](const auto& answer) { respond(EncodeAnswer(answer)); });
   };
   auto service = std::make_unique<replication::GrpcService>();
   service->AddUnary(kAskPath, std::move(ask));

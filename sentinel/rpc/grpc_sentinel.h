@@ -21,8 +21,8 @@ namespace vigil::sentinel {
 // retries a refused connection, so that it quickly notices whether a process is
 // dead or back. `loop` and `credentials` must outlive it; when the credentials
 // change, it connects anew.
-std::unique_ptr<Transport> MakeGrpcTransport(
-    replication::GrpcLoop& loop, const replication::Credentials& credentials);
+std::unique_ptr<Transport> MakeGrpcTransport(replication::GrpcLoop& loop,
+                                             const replication::Credentials& credentials);
 
 // The server. No thread waits while an answer is prepared. Both arguments must
 // outlive it. The shutdown of the gRPC server waits until every question is

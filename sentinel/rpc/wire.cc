@@ -38,9 +38,8 @@ std::string Printable(std::string_view bytes) {
 namespace vigil::replication {
 
 VIGIL_PROTO_FIELDS(v1::Pong::Label, AS(name, first), AS(value, second))
-VIGIL_PROTO_FIELDS(v1::FailoverExplanation::Candidate,
-                   F(name, sentinel::Printable), F(epoch), F(index),
-                   F(priority), F(ineligible_reason, sentinel::Printable))
+VIGIL_PROTO_FIELDS(v1::FailoverExplanation::Candidate, F(name, sentinel::Printable), F(epoch),
+                   F(index), F(priority), F(ineligible_reason, sentinel::Printable))
 
 }  // namespace vigil::replication
 
@@ -58,16 +57,14 @@ constexpr size_t kNameBytesMax = 64;
 
 absl::Status CheckNumber(const char* what, uint64_t number) {
   if (number <= kEpochNumberMax) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat(what, " is ", number, "; range: 0 to 2^62"));
+  return absl::InvalidArgumentError(absl::StrCat(what, " is ", number, "; range: 0 to 2^62"));
 }
 
 absl::Status CheckName(const char* what, const std::string& name) {
-  const bool good =
-      !name.empty() && name.size() <= kNameBytesMax &&
-      std::all_of(name.begin(), name.end(), [](unsigned char c) {
-        return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_';
-      });
+  const bool good = !name.empty() && name.size() <= kNameBytesMax &&
+                    std::all_of(name.begin(), name.end(), [](unsigned char c) {
+                      return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_';
+                    });
   if (good) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(what, " is not a name"));
 }
@@ -78,8 +75,7 @@ absl::Status CheckView(const v1::MemberView& view) {
   }
   return CheckNumber("an epoch in the view",
                      std::max({view.epoch().number(), view.promise().number(),
-                               view.position().epoch().number(),
-                               view.history_epoch().number()}));
+                               view.position().epoch().number(), view.history_epoch().number()}));
 }
 
 // In both, an absent part reads as an empty one, which is valid.
@@ -93,11 +89,10 @@ absl::Status Check(const v1::Question& from) {
   status.Update(CheckView(ping.introduction()));
   status.Update(CheckView(ping.witness_vote().master()));
   status.Update(CheckNumber("number", from.vote().number()));
-  const uint64_t epoch =
-      std::max({ping.epoch(), ping.witness_vote().recovery().number(),
-                ping.opinion().epoch().number(), ping.awaited().number(),
-                from.fence().epoch().number(), from.promote().epoch().number(),
-                from.replica_of().epoch().number()});
+  const uint64_t epoch = std::max({ping.epoch(), ping.witness_vote().recovery().number(),
+                                   ping.opinion().epoch().number(), ping.awaited().number(),
+                                   from.fence().epoch().number(), from.promote().epoch().number(),
+                                   from.replica_of().epoch().number()});
   status.Update(CheckNumber("epoch", epoch));
   return status;
 }
@@ -107,13 +102,11 @@ absl::Status Check(const v1::Answer& from) {
     return absl::InvalidArgumentError("an answer of an unknown kind");
   const v1::Pong& pong = from.pong();
   for (const v1::MemberView* view :
-       {&pong.view(), &from.fence().view(), &from.promote().view(),
-        &from.replica_of().view()}) {
+       {&pong.view(), &from.fence().view(), &from.promote().view(), &from.replica_of().view()}) {
     if (absl::Status s = CheckView(*view); !s.ok()) return s;
   }
-  return CheckNumber("epoch",
-                     std::max({pong.epoch(), pong.opinion().epoch().number(),
-                               from.vote().epoch()}));
+  return CheckNumber(
+      "epoch", std::max({pong.epoch(), pong.opinion().epoch().number(), from.vote().epoch()}));
 }
 
 std::string ReadMasterName(const std::string& from) {
@@ -144,8 +137,7 @@ Number WriteMs(absl::Duration from) {
 }
 absl::Duration ReadNs(int64_t ns) { return absl::Nanoseconds(ns); }
 
-std::map<std::string, std::string> ReadLabels(
-    const RepeatedPtrField<v1::Pong::Label>& from) {
+std::map<std::string, std::string> ReadLabels(const RepeatedPtrField<v1::Pong::Label>& from) {
   std::map<std::string, std::string> labels;
   for (int i = 0; i < std::min(from.size(), kListMax); ++i)
     labels[Printable(from[i].name())] = Printable(from[i].value());
@@ -154,8 +146,7 @@ std::map<std::string, std::string> ReadLabels(
 
 std::vector<std::string> ReadSteps(const RepeatedPtrField<std::string>& from) {
   std::vector<std::string> steps;
-  for (int i = 0; i < std::min(from.size(), kListMax); ++i)
-    steps.push_back(Printable(from[i]));
+  for (int i = 0; i < std::min(from.size(), kListMax); ++i) steps.push_back(Printable(from[i]));
   return steps;
 }
 
@@ -169,46 +160,35 @@ std::vector<Candidate> ReadCandidates(
 
 }  // namespace
 
-VIGIL_PROTO_FIELDS(v1::Opinion, F(master_down), F(epoch),
-                   F(master, ReadMasterName))
+VIGIL_PROTO_FIELDS(v1::Opinion, F(master_down), F(epoch), F(master, ReadMasterName))
 VIGIL_PROTO_FIELDS(v1::HandoverRequest, F(epoch), F(target))
 VIGIL_PROTO_FIELDS(v1::WitnessVote, F(quorum),
-                   AS(valid_ms, valid_for, ReadValidity, WriteMs<uint32_t>),
-                   F(supported), F(master), F(recovery), F(addressee),
-                   F(ousted))
-VIGIL_PROTO_FIELDS(v1::Ping, F(epoch), F(opinion), F(introduction), F(awaited),
-                   F(handover), F(reported),
-                   F(founders, ReadFounders, WriteFounders),
+                   AS(valid_ms, valid_for, ReadValidity, WriteMs<uint32_t>), F(supported),
+                   F(master), F(recovery), F(addressee), F(ousted))
+VIGIL_PROTO_FIELDS(v1::Ping, F(epoch), F(opinion), F(introduction), F(awaited), F(handover),
+                   F(reported), F(founders, ReadFounders, WriteFounders),
                    F(address, replication::ReadWord), F(witness_vote),
                    F(claimed_by, replication::ReadWord))
 VIGIL_PROTO_FIELDS(v1::VoteRequest, F(pre), F(number))
-VIGIL_PROTO_FIELDS(v1::Question, F(group), F(from), F(id), F(to), F(protocol),
-                   F(leap), ONE_OF(ping, value.body, Ping),
-                   ONE_OF(vote, value.body, VoteRequest),
+VIGIL_PROTO_FIELDS(v1::Question, F(group), F(from), F(id), F(to), F(protocol), F(leap),
+                   ONE_OF(ping, value.body, Ping), ONE_OF(vote, value.body, VoteRequest),
                    ONE_OF(fence, value.body, replication::FenceRequest),
                    ONE_OF(promote, value.body, replication::PromoteRequest),
-                   ONE_OF(replica_of, value.body,
-                          replication::ReplicaOfRequest))
+                   ONE_OF(replica_of, value.body, replication::ReplicaOfRequest))
 
-VIGIL_PROTO_FIELDS(v1::FailoverExplanation, AS(epoch, report.epoch),
-                   AS(leader, report.leader, Printable),
-                   AS(old_master, report.old_master, Printable),
-                   AS(new_master, report.new_master, Printable),
-                   AS(age_ns, age, ReadNs, absl::ToInt64Nanoseconds),
-                   AS(took_ns, report.took, ReadNs, absl::ToInt64Nanoseconds),
-                   AS(cause, report.cause, Printable),
-                   AS(candidates, report.candidates, ReadCandidates),
-                   AS(steps, report.steps, ReadSteps))
-VIGIL_PROTO_FIELDS(v1::Pong, F(view), F(epoch), F(opinion),
-                   AS(version, profile.version, Printable),
+VIGIL_PROTO_FIELDS(
+    v1::FailoverExplanation, AS(epoch, report.epoch), AS(leader, report.leader, Printable),
+    AS(old_master, report.old_master, Printable), AS(new_master, report.new_master, Printable),
+    AS(age_ns, age, ReadNs, absl::ToInt64Nanoseconds),
+    AS(took_ns, report.took, ReadNs, absl::ToInt64Nanoseconds), AS(cause, report.cause, Printable),
+    AS(candidates, report.candidates, ReadCandidates), AS(steps, report.steps, ReadSteps))
+VIGIL_PROTO_FIELDS(v1::Pong, F(view), F(epoch), F(opinion), AS(version, profile.version, Printable),
                    AS(labels, profile.labels, ReadLabels),
 
-                   F(failover),
-                   AS(link_down_ms, link_down, ReadLinkDown, WriteMs<uint64_t>),
+                   F(failover), AS(link_down_ms, link_down, ReadLinkDown, WriteMs<uint64_t>),
                    F(doubts), F(note, Printable))
 VIGIL_PROTO_FIELDS(v1::VoteReply, F(granted), F(epoch), F(voter), F(refusal))
-VIGIL_PROTO_FIELDS(v1::Answer, ONE_OF(pong, value, Pong),
-                   ONE_OF(vote, value, VoteReply),
+VIGIL_PROTO_FIELDS(v1::Answer, ONE_OF(pong, value, Pong), ONE_OF(vote, value, VoteReply),
                    ONE_OF(fence, value, replication::FenceReply),
                    ONE_OF(promote, value, replication::PromoteReply),
                    ONE_OF(replica_of, value, replication::ReplicaOfReply))

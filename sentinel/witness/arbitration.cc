@@ -27,26 +27,20 @@ void Arbitration::OnPing(const Question& question, MonoTime now) {
 bool Arbitration::IsOfAnotherGroup(const MemberView& node) const {
   // A fork keeps the lineage. Takeovers settle between themselves.
   const bool is_fork =
-      !topology_.IsOurs(node) &&
-      node.configuration.recovery == own().configuration.recovery;
-  return own().lineage && node.lineage &&
-         (node.lineage != own().lineage || is_fork);
+      !topology_.IsOurs(node) && node.configuration.recovery == own().configuration.recovery;
+  return own().lineage && node.lineage && (node.lineage != own().lineage || is_fork);
 }
 
 bool Arbitration::IsWitnessed() const {
   return witness_votes_.Agree([&](const WitnessVote& each) {
-    return each.supported == options_.id ||
-           (own().role != Role::kMaster && each.supported &&
-            own().configuration.Names(each.supported));
+    return each.supported == options_.id || (own().role != Role::kMaster && each.supported &&
+                                             own().configuration.Names(each.supported));
   });
 }
 
-void Arbitration::Announce(const std::string& by, bool passes_on,
-                           MonoTime now) {
+void Arbitration::Announce(const std::string& by, bool passes_on, MonoTime now) {
   // Another claimer gets its turn sooner: the last one may have died.
-  if (now <
-      claimed_at_ + (by == last_claimer_ ? kClaimPeriod : kClaimPeriod / 10))
-    return;
+  if (now < claimed_at_ + (by == last_claimer_ ? kClaimPeriod : kClaimPeriod / 10)) return;
   claimed_at_ = now;
   last_claimer_ = by;
   // A replica that has strayed into this group must not take the group along.
@@ -55,28 +49,22 @@ void Arbitration::Announce(const std::string& by, bool passes_on,
 }
 
 void Arbitration::LearnMaster(const MemberView& master) {
-  if (master.id == options_.id || master.commit == 0 ||
-      !topology_.IsOurs(master) || topology_.IsRival(master))
+  if (master.id == options_.id || master.commit == 0 || !topology_.IsOurs(master) ||
+      topology_.IsRival(master))
     return;
   const Epoch& recovery = own().configuration.recovery;
-  const bool outranks =
-      topology_.allows_takeovers() && master.configuration.recovery > recovery;
-  if (!outranks && own().lineage && master.configuration.recovery != recovery)
-    return;
+  const bool outranks = topology_.allows_takeovers() && master.configuration.recovery > recovery;
+  if (!outranks && own().lineage && master.configuration.recovery != recovery) return;
   // This node may know none of the present members.
-  const bool is_news = options_.members_move &&
-                       topology_.StandingMaster() == nullptr &&
+  const bool is_news = options_.members_move && topology_.StandingMaster() == nullptr &&
                        !topology_.IsRecorded(master.id);
   if (outranks || is_news) topology_.Adopt(master);
-  if (own().role != Role::kMaster || !own().healthy ||
-      master.epoch <= own().epoch)
-    return;
-  outbox_.Announce(event_names::kConvertToReplica,
-                   topology_.Describe(topology_.own()));
-  outbox_.AskFor(topology_.own(), 0,
-                 replication::ReplicaOfRequest{master.epoch, master.name,
-                                               master.address, master.id},
-                 options_.failover_timeout);
+  if (own().role != Role::kMaster || !own().healthy || master.epoch <= own().epoch) return;
+  outbox_.Announce(event_names::kConvertToReplica, topology_.Describe(topology_.own()));
+  outbox_.AskFor(
+      topology_.own(), 0,
+      replication::ReplicaOfRequest{master.epoch, master.name, master.address, master.id},
+      options_.failover_timeout);
 }
 
 bool Arbitration::IsNamedMaster(const Instance& node) const {
@@ -89,11 +77,9 @@ void Arbitration::NoticeDeath(MonoTime now) {
   if (last == nullptr || !last->detector.refused_twice()) {
     died_in_reach_.reset();
   } else if (!died_in_reach_.has_value()) {
-    died_in_reach_ =
-        now - last->detector.quiet_since() <= 2 * options_.ping_period();
-  } else if (IsNamedMaster(*last) &&
-             now - last->detector.quiet_since() >
-                 3 * options_.ping_period() + witness_votes_.validity()) {
+    died_in_reach_ = now - last->detector.quiet_since() <= 2 * options_.ping_period();
+  } else if (IsNamedMaster(*last) && now - last->detector.quiet_since() >
+                                         3 * options_.ping_period() + witness_votes_.validity()) {
     died_in_reach_ = false;  // it is a firewall that refuses the connections
   }
 }
@@ -103,13 +89,11 @@ void Arbitration::NoticeDeath(MonoTime now) {
 std::optional<absl::Duration> Arbitration::LinkDown(MonoTime now) const {
   constexpr absl::Duration kReplTimeout = absl::Minutes(1);
   if (!topology_.prefers_availability()) return std::nullopt;
-  return std::max(absl::ZeroDuration(),
-                  now - linked_at_.value_or(now) - kReplTimeout);
+  return std::max(absl::ZeroDuration(), now - linked_at_.value_or(now) - kReplTimeout);
 }
 
 void Arbitration::Update(MonoTime now) {
-  if (own().role == Role::kMaster || (own().linked && own().formed))
-    linked_at_ = now;
+  if (own().role == Role::kMaster || (own().linked && own().formed)) linked_at_ = now;
   witness_votes_.Expire(now);
   NoticeDeath(now);
   if (!witness_votes_.watched()) return;
@@ -118,15 +102,11 @@ void Arbitration::Update(MonoTime now) {
 
   const Instance* const master = topology_.StandingMaster();
   const Epoch given_up =
-      master != nullptr && witness_votes_.GiveUp(master->view->id)
-          ? master->view->epoch
-          : Epoch{};
+      master != nullptr && witness_votes_.GiveUp(master->view->id) ? master->view->epoch : Epoch{};
   if (std::exchange(given_up_, given_up) != given_up) given_up_at_ = now;
 
-  if (own().role == Role::kMaster &&
-      std::exchange(told_watched_, own().epoch) != own().epoch)
-    outbox_.Add(
-        DrainMember{{replication::DrainRequest::Kind::kWatched, own().epoch}});
+  if (own().role == Role::kMaster && std::exchange(told_watched_, own().epoch) != own().epoch)
+    outbox_.Add(DrainMember{{replication::DrainRequest::Kind::kWatched, own().epoch}});
 }
 
 bool Arbitration::Suspects(const Instance& peer, MonoTime now) const {
@@ -138,8 +118,7 @@ bool Arbitration::Suspects(const Instance& peer, MonoTime now) const {
 // A master that this node saw die has taken no writes behind its back. But while
 // the witnesses reach it, it has not died.
 bool Arbitration::VetoesFailover() const {
-  if (!topology_.prefers_availability() || !witness_votes_.watched())
-    return false;
+  if (!topology_.prefers_availability() || !witness_votes_.watched()) return false;
   const Instance* const master = topology_.Find(topology_.newest_master());
   if (master == nullptr) {  // this node has just started
     const MemberView* const named = witness_votes_.Master();
@@ -149,23 +128,20 @@ bool Arbitration::VetoesFailover() const {
       return topology_.IsNamed(each) && !each.reachable();
     };
     return std::ranges::any_of(topology_.instances(), is_absent) &&
-           witness_votes_.Agree(
-               [](const WitnessVote& each) { return !each.supported; });
+           witness_votes_.Agree([](const WitnessVote& each) { return !each.supported; });
   }
-  const replication::Member* const member =
-      topology_.configuration().Find(master->name);
+  const replication::Member* const member = topology_.configuration().Find(master->name);
   return member != nullptr && master->sdown &&
          (!died_in_reach_.value_or(false) || IsNamedMaster(*master)) &&
          !witness_votes_.GiveUp(member->id);
 }
 
 std::optional<HandoverRequest> Arbitration::Handover(MonoTime now) const {
-  const Instance* const master =
-      given_up_ ? topology_.StandingMaster() : nullptr;
+  const Instance* const master = given_up_ ? topology_.StandingMaster() : nullptr;
   if (master == nullptr) return std::nullopt;
   // They may only not have heard of a new master yet.
-  const bool due = now - given_up_at_ > witness_votes_.validity() ||
-                   witness_votes_.Oust(master->view->id);
+  const bool due =
+      now - given_up_at_ > witness_votes_.validity() || witness_votes_.Oust(master->view->id);
   const auto names_this_node = [&](const WitnessVote& each) {
     return each.supported == options_.id;
   };

@@ -13,8 +13,7 @@ void Takeover::OnAsked(const TakeoverAsked& asked) {
 }
 
 Epoch Takeover::NewestRecovery() const {
-  Epoch newest =
-      std::max(witness_votes_.recovery(), topology_.configuration().recovery);
+  Epoch newest = std::max(witness_votes_.recovery(), topology_.configuration().recovery);
   for (const Instance& node : topology_.instances()) {
     if (node.view && node.view->lineage == own().lineage)
       newest = std::max(newest, node.view->configuration.recovery);
@@ -27,15 +26,12 @@ bool Takeover::IsInitialMaster() const {
   const auto may_have_more = [&](const Instance& node) {
     // One that refuses this node, because of its secret perhaps, is alive.
     if (!node.refusal.empty() || (node.reachable() && node.doubts)) return true;
-    return node.reachable() && node.view->position > own().position &&
-           topology_.IsOurs(*node.view);
+    return node.reachable() && node.view->position > own().position && topology_.IsOurs(*node.view);
   };
-  return options_.initial_master == options_.address &&
-         !topology_.has_seen_master() &&
+  return options_.initial_master == options_.address && !topology_.has_seen_master() &&
          own().configuration.Find(options_.id) != nullptr &&
          std::ranges::none_of(topology_.instances(), may_have_more) &&
-         !witness_votes_.Any(
-             [](const WitnessVote& each) { return each.master.has_value(); });
+         !witness_votes_.Any([](const WitnessVote& each) { return each.master.has_value(); });
 }
 
 Consent Takeover::Approval(bool lost) const {
@@ -50,8 +46,7 @@ Consent Takeover::Approval(bool lost) const {
   };
   if (own().configuration.IsCommitQuorum(refuses)) return Consent::kNone;
   if (witness_votes_.Support(options_.id)) return Consent::kTakeover;
-  return lost && !outranked && IsInitialMaster() ? Consent::kProvisional
-                                                 : Consent::kNone;
+  return lost && !outranked && IsInitialMaster() ? Consent::kProvisional : Consent::kNone;
 }
 
 bool Takeover::IsAsked(MonoTime now) const {
@@ -60,33 +55,27 @@ bool Takeover::IsAsked(MonoTime now) const {
 
 void Takeover::Update(bool lost, MonoTime now) {
   plan_.reset();
-  if (!options_.asks_for_takeovers() ||
-      own().configuration.Is(replication::Mode::kStrict) ||
+  if (!options_.asks_for_takeovers() || own().configuration.Is(replication::Mode::kStrict) ||
       own().configuration.Is(replication::Mode::kChanging))
     return;
-  const bool able = own().healthy && own().exact && !own().old_copy &&
-                    own().configuration.version > 0;
+  const bool able =
+      own().healthy && own().exact && !own().old_copy && own().configuration.version > 0;
   const Consent approval = able ? Approval(lost) : Consent::kNone;
   if (std::exchange(approval_, approval) != approval) approved_since_ = now;
   // It outlasts what witnesses said before they lost this node.
-  absl::Duration grace =
-      std::max(options_.takeover_after, witness_votes_.validity());
+  absl::Duration grace = std::max(options_.takeover_after, witness_votes_.validity());
   // The others may have gone on without it, and get the time that a silent master has.
-  if (approval == Consent::kProvisional)
-    grace = std::max(grace, options_.down_after);
+  if (approval == Consent::kProvisional) grace = std::max(grace, options_.down_after);
   const bool asked = able && IsAsked(now);
-  if (!asked && (approval == Consent::kNone || now - approved_since_ <= grace))
-    return;
+  if (!asked && (approval == Consent::kNone || now - approved_since_ <= grace)) return;
 
   const Consent consent = asked ? Consent::kTakeover : approval;
   UncleanPlan plan{
       .consent = consent,
       .recorded = own().configuration,
-      .participants = {.members = {{options_.name, options_.address,
-                                    options_.id}}},
+      .participants = {.members = {{options_.name, options_.address, options_.id}}},
       .position = own().position,
-      .promise = std::max(
-          {own().promise, topology_.HighestPromise(), NewestRecovery()}),
+      .promise = std::max({own().promise, topology_.HighestPromise(), NewestRecovery()}),
       .leap = consent == Consent::kProvisional};
   // A master needs a new epoch, too, if a node has promised more and so cannot follow it.
   if (topology_.StandingMaster() != &topology_.own()) {
@@ -100,8 +89,7 @@ void Takeover::Update(bool lost, MonoTime now) {
     outbox_.Add(
         DrainMember{{.kind = replication::DrainRequest::Kind::kTakeOver,
                      .epoch = own().epoch,
-                     .recovery = {plan.EpochFloor(options_.WallTimeAt(now)) + 1,
-                                  options_.id}}});
+                     .recovery = {plan.EpochFloor(options_.WallTimeAt(now)) + 1, options_.id}}});
   }
 }
 

@@ -30,12 +30,9 @@ namespace vigil::sentinel {
 class Takeover {
  public:
   // The references outlive it.
-  Takeover(const Options& options, const Topology& topology,
-           const WitnessVotes& witness_votes, Outbox& outbox)
-      : options_(options),
-        topology_(topology),
-        witness_votes_(witness_votes),
-        outbox_(outbox) {}
+  Takeover(const Options& options, const Topology& topology, const WitnessVotes& witness_votes,
+           Outbox& outbox)
+      : options_(options), topology_(topology), witness_votes_(witness_votes), outbox_(outbox) {}
 
   void OnAsked(const TakeoverAsked& asked);
   // `lost`: QuorumLoss::lost().

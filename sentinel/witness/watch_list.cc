@@ -10,17 +10,14 @@ using replication::Member;
 using replication::MemberView;
 
 void WatchList::Add(const std::string& address, MonoTime now) {
-  nodes_.try_emplace(
-      address,
-      Watched{{options_.down_after, options_.fast_fail, now}, now, now});
+  nodes_.try_emplace(address, Watched{{options_.down_after, options_.fast_fail, now}, now, now});
 }
 
 // A group that was restored from a backup has the same lineage, but new identities.
 bool WatchList::IsOurs(const MemberView& view) const {
   if (!view.lineage || view.lineage != group_.lineage) return false;
   const replication::Configuration& theirs = view.configuration;
-  return theirs.recovery > configuration().recovery ||
-         theirs.Names(group_.id) ||
+  return theirs.recovery > configuration().recovery || theirs.Names(group_.id) ||
          std::ranges::any_of(nodes_, [&](const auto& each) {
            const NodeId known = each.second.recorded.id;
            return known == view.id || theirs.Names(known);
@@ -37,28 +34,23 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   if (!group_.lineage) {
     // The first address may be dead for long before it counts as down.
     // And a server without data waits for others before it founds a group.
-    const bool is_no_group =
-        first.answered > 0 && now - first.current_at > 2 * kGrace;
+    const bool is_no_group = first.answered > 0 && now - first.current_at > 2 * kGrace;
     return &node == &first || is_no_group || first.detector.Down(now) ||
-           std::ranges::count(theirs.everybody(), options_.join.front(),
-                              &Member::address) > 0;
+           std::ranges::count(theirs.everybody(), options_.join.front(), &Member::address) > 0;
   }
   const bool is_strict = configuration().Is(replication::Mode::kStrict);
-  const bool all_have_left = std::ranges::none_of(
-      nodes_, [](const auto& each) { return each.second.ours; });
+  const bool all_have_left =
+      std::ranges::none_of(nodes_, [](const auto& each) { return each.second.ours; });
   // A strict group that is silent may only be cut off.
-  const bool is_gone = !is_strict && now - group_heard_at_ >
-                                         std::max(kGrace, options_.down_after);
-  return (&node == &first || node.expected == node.view->name) &&
-         (all_have_left || is_gone);
+  const bool is_gone = !is_strict && now - group_heard_at_ > std::max(kGrace, options_.down_after);
+  return (&node == &first || node.expected == node.view->name) && (all_have_left || is_gone);
 }
 
 // Each of its voters has given up its data.
 bool WatchList::IsDeserted() const {
   return std::ranges::all_of(configuration().members, [&](const Member& voter) {
     const auto node = nodes_.find(voter.address);
-    return node != nodes_.end() && node->second.view &&
-           node->second.view->name == voter.name &&
+    return node != nodes_.end() && node->second.view && node->second.view->name == voter.name &&
            node->second.view->id != voter.id;
   });
 }
@@ -68,19 +60,17 @@ std::string WatchList::ClaimOn(const Watched& node, NodeId supported) const {
   const MemberView& view = *node.view;
   const auto rank = [&](const auto& each) {
     const Watched& other = each.second;
-    return std::tuple(other.ours, other.ours && other.view->id == supported,
-                      other.answered);
+    return std::tuple(other.ours, other.ours && other.view->id == supported, other.answered);
   };
   const auto& [address, claimer] = *std::ranges::max_element(nodes_, {}, rank);
   if (!claimer.ours) return {};
   // The two sides of a takeover have one lineage.
   const bool is_apart =
-      !node.ours ||
-      (view.role == replication::Role::kMaster &&
-       view.configuration.recovery != claimer.view->configuration.recovery);
-  const bool belongs = node.expected ? *node.expected == view.name
-                                     : nodes_.contains(view.address) &&
-                                           &nodes_.at(view.address) == &node;
+      !node.ours || (view.role == replication::Role::kMaster &&
+                     view.configuration.recovery != claimer.view->configuration.recovery);
+  const bool belongs = node.expected
+                           ? *node.expected == view.name
+                           : nodes_.contains(view.address) && &nodes_.at(view.address) == &node;
   return is_apart && belongs ? address : "";
 }
 
@@ -89,11 +79,10 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   const MemberView& view = *node.view;
   node.ours = IsOurs(view);
   // A takeover is undone if its node has joined the other side.
-  const bool changes =
-      node.ours ? view.configuration.version > 0 &&
-                      view.configuration.recovery < configuration().recovery &&
-                      IsDeserted()
-                : IsBetterGroup(address, now);
+  const bool changes = node.ours ? view.configuration.version > 0 &&
+                                       view.configuration.recovery < configuration().recovery &&
+                                       IsDeserted()
+                                 : IsBetterGroup(address, now);
   if (changes) {
     // Strangers must not claim the nodes of the former group.
     const bool is_stranger = node.expected.value_or(view.name) != view.name;
@@ -105,9 +94,8 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   }
   if (!node.ours) return false;
   group_heard_at_ = now;
-  const bool newest =
-      changes || std::tie(view.configuration.recovery, view.position) >=
-                     std::tie(configuration().recovery, group_.position);
+  const bool newest = changes || std::tie(view.configuration.recovery, view.position) >=
+                                     std::tie(configuration().recovery, group_.position);
   if (newest && view.configuration.version > 0) group_ = view;
   node.recorded = {view.name, view.address, view.id};
   node.expected = view.name;
@@ -129,8 +117,8 @@ void WatchList::Forget(MonoTime now) {
   while (nodes_.size() > kWatchedMax) {
     nodes_.erase(std::ranges::min_element(nodes_, {}, [&](const auto& each) {
       const auto& [address, node] = each;
-      return std::tuple(address == options_.join.front(),
-                        node.ours && node.IsUp(now), node.current_at);
+      return std::tuple(address == options_.join.front(), node.ours && node.IsUp(now),
+                        node.current_at);
     }));
   }
 }

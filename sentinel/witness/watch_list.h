@@ -53,9 +53,7 @@ class WatchList {
   std::map<std::string, Watched>& nodes() { return nodes_; }
   const std::map<std::string, Watched>& nodes() const { return nodes_; }
   // The newest that the group has shown.
-  const replication::Configuration& configuration() const {
-    return group_.configuration;
-  }
+  const replication::Configuration& configuration() const { return group_.configuration; }
 
  private:
   bool IsOurs(const replication::MemberView& view) const;

@@ -22,27 +22,21 @@ namespace {
 constexpr int kOutdatedAfter = 10;
 
 auto RankOfMaster(const MemberView& view) {
-  return std::tuple(view.configuration.recovery,
-                    view.id && !IsProvisional(view), view.epoch);
+  return std::tuple(view.configuration.recovery, view.id && !IsProvisional(view), view.epoch);
 }
 
 auto RankOfSuccessor(const MemberView& view) {
   // The positions of those that still follow a master move, and witnesses would not agree.
   const uint64_t index = view.linked ? UINT64_MAX : view.position.index;
-  return std::tuple(view.configuration.recovery, !IsProvisional(view),
-                    view.position.epoch, view.role == Role::kMaster,
-                    view.configuration.Find(view.id) != nullptr, index,
+  return std::tuple(view.configuration.recovery, !IsProvisional(view), view.position.epoch,
+                    view.role == Role::kMaster, view.configuration.Find(view.id) != nullptr, index,
                     -view.priority, view.id);
 }
 
 }  // namespace
 
 WitnessCore::WitnessCore(const Options& options, MonoTime now)
-    : options_(options),
-      master_seen_at_(now),
-      hurry_until_(now),
-      now_(now),
-      wake_(now) {
+    : options_(options), master_seen_at_(now), hurry_until_(now), now_(now), wake_(now) {
   assert(!options.join.empty());
   Handle(OptionsChanged{options});
 }
@@ -73,19 +67,16 @@ void WitnessCore::Handle(const Answered& answered) {
   } else if (view.role == Role::kMaster || (view.linked && view.formed)) {
     node.current_at = now_;
   }
-  if (view.id == last_master_.id && view.role == Role::kMaster)
-    master_seen_at_ = now_;
+  if (view.id == last_master_.id && view.role == Role::kMaster) master_seen_at_ = now_;
   // Many pings would slow the election down.
   if (now_ < hurry_until_)
     node.due =
-        std::min(node.due, now_ + options_.ping_period() /
-                                      (view.role == Role::kMaster ? 100 : 4));
+        std::min(node.due, now_ + options_.ping_period() / (view.role == Role::kMaster ? 100 : 4));
   if (list_.OnAnswer(answered.from, now_)) {
     last_master_ = {};
     epoch_ = 0;
   }
-  if (list_.nodes().contains(answered.from) && node.ours)
-    epoch_ = std::max(epoch_, pong.epoch);
+  if (list_.nodes().contains(answered.from) && node.ours) epoch_ = std::max(epoch_, pong.epoch);
 }
 
 void WitnessCore::Handle(const AskFailed& failed) {
@@ -102,8 +93,7 @@ void WitnessCore::Handle(const OptionsChanged& changed) {
   options_.down_after = changed.options.down_after;
   witness_vote_.quorum = changed.options.quorum;
   witness_vote_.valid_for = options_.opinion_validity();
-  for (const std::string& address : changed.options.join)
-    list_.Add(address, now_);
+  for (const std::string& address : changed.options.join) list_.Add(address, now_);
   for (auto& [address, node] : list_.nodes()) {
     node.detector.SetDownAfter(options_.down_after, now_);
     PingSoon(node);
@@ -125,14 +115,11 @@ void WitnessCore::Handle(const PingsAsked&) {
 bool WitnessCore::IsMaster(const Watched& node) const {
   if (!node.ours || !node.IsUp(now_)) return false;
   const MemberView& view = *node.view;
-  if (view.role != Role::kMaster || !view.healthy ||
-      view.id == witness_vote_.ousted)
-    return false;
+  if (view.role != Role::kMaster || !view.healthy || view.id == witness_vote_.ousted) return false;
   if (view.id == last_master_.id) return true;
   // Nobody has elected it, so it counts only if this witness was told that it is master.
   if (IsProvisional(view))
-    return !last_master_.id &&
-           &node == &list_.nodes().at(options_.join.front());
+    return !last_master_.id && &node == &list_.nodes().at(options_.join.front());
   return RankOfMaster(view) > RankOfMaster(last_master_);
 }
 
@@ -140,8 +127,7 @@ const Watched* WitnessCore::ChooseMaster() const {
   // Not one that only was the first to answer.
   const Watched* present = nullptr;
   for (const auto& [address, node] : list_.nodes()) {
-    if (IsMaster(node) && node.view->id == last_master_.id &&
-        !IsProvisional(*node.view) &&
+    if (IsMaster(node) && node.view->id == last_master_.id && !IsProvisional(*node.view) &&
         now_ - node.detector.quiet_since() < options_.ping_timeout() &&
         now_ - master_since_ > options_.opinion_validity())
       present = &node;
@@ -150,11 +136,10 @@ const Watched* WitnessCore::ChooseMaster() const {
   for (const auto& [address, node] : list_.nodes()) {
     if (!IsMaster(node)) continue;
     // Clients write to the present one, so only an election replaces it, and no takeover.
-    if (present != nullptr && node.view->configuration.recovery !=
-                                  present->view->configuration.recovery)
+    if (present != nullptr &&
+        node.view->configuration.recovery != present->view->configuration.recovery)
       continue;
-    if (best == nullptr || RankOfMaster(*node.view) > RankOfMaster(*best->view))
-      best = &node;
+    if (best == nullptr || RankOfMaster(*node.view) > RankOfMaster(*best->view)) best = &node;
   }
   return best;
 }
@@ -163,13 +148,11 @@ bool WitnessCore::IsPromotable(const Watched& node) const {
   if (!node.ours || !node.IsUp(now_)) return false;
   const MemberView& view = *node.view;
   // A newcomer that is not formed has only a part of the data.
-  const bool has_data =
-      view.exact && (view.formed || view.configuration.Names(view.id));
+  const bool has_data = view.exact && (view.formed || view.configuration.Names(view.id));
   return has_data && view.healthy && !view.old_copy && view.priority > 0 &&
          view.id != witness_vote_.ousted &&
          ((last_master_.id && view.position >= last_master_.position) ||
-          master_seen_at_ - node.current_at <=
-              kOutdatedAfter * options_.down_after);
+          master_seen_at_ - node.current_at <= kOutdatedAfter * options_.down_after);
 }
 
 NodeId WitnessCore::ChooseSuccessor() const {
@@ -180,25 +163,22 @@ NodeId WitnessCore::ChooseSuccessor() const {
       end = std::max(end, node.view->announced);
     // It may be the master.
     if (!node.view && !node.detector.Down(now_) && !last_master_.id) return {};
-    if (IsPromotable(node) && (best == nullptr || RankOfSuccessor(*node.view) >
-                                                      RankOfSuccessor(*best)))
+    if (IsPromotable(node) &&
+        (best == nullptr || RankOfSuccessor(*node.view) > RankOfSuccessor(*best)))
       best = &*node.view;
   }
   if (best == nullptr) return {};
   // A master whose process has died may restart with what the others lack. It gets the time that
   // a silent one has.
-  const bool may_return =
-      now_ - master_seen_at_ < options_.down_after && !witness_vote_.ousted;
+  const bool may_return = now_ - master_seen_at_ < options_.down_after && !witness_vote_.ousted;
   return may_return && best->position < end ? NodeId{} : best->id;
 }
 
 void WitnessCore::Judge() {
   if (now_ >= ousted_until_) witness_vote_.ousted = {};
-  const std::pair before(witness_vote_.supported,
-                         witness_vote_.master.has_value());
+  const std::pair before(witness_vote_.supported, witness_vote_.master.has_value());
   if (const Watched* const master = ChooseMaster()) {
-    if (master->view->id != last_master_.id)
-      master_since_ = master_seen_at_ = now_;
+    if (master->view->id != last_master_.id) master_since_ = master_seen_at_ = now_;
     witness_vote_.master = last_master_ = *master->view;
     witness_vote_.supported = last_master_.id;
     witness_vote_.ousted = {};
@@ -208,8 +188,7 @@ void WitnessCore::Judge() {
     witness_vote_.master.reset();
     witness_vote_.supported = ChooseSuccessor();
   }
-  if (before !=
-      std::pair(witness_vote_.supported, witness_vote_.master.has_value()))
+  if (before != std::pair(witness_vote_.supported, witness_vote_.master.has_value()))
     Handle(PingsAsked{});
 }
 
@@ -217,8 +196,7 @@ void WitnessCore::Judge() {
 
 // Not at once, or each answer could cause the next question.
 void WitnessCore::PingSoon(Watched& node) {
-  if (node.due > now_)
-    node.due = std::clamp(node.sent_at + absl::Milliseconds(5), now_, node.due);
+  if (node.due > now_) node.due = std::clamp(node.sent_at + absl::Milliseconds(5), now_, node.due);
 }
 
 std::vector<Ask> WitnessCore::SendPings() {
@@ -262,10 +240,9 @@ WitnessReport WitnessCore::report() const {
                         .kind = MemberKind::kNewcomer,
                         .promotable = IsPromotable(node)};
     // One that a quorum has elected calls itself master when its epoch is committed.
-    const bool settled =
-        view.commit > 0 || IsProvisional(view) || view.configuration.size() < 3;
-    if (view.id == last_master_.id && view.role == Role::kMaster &&
-        view.healthy && !view.interim && settled)
+    const bool settled = view.commit > 0 || IsProvisional(view) || view.configuration.size() < 3;
+    if (view.id == last_master_.id && view.role == Role::kMaster && view.healthy && !view.interim &&
+        settled)
       report.master = view.name;
   }
   const replication::Configuration& members = list_.configuration();
@@ -278,9 +255,8 @@ WitnessReport WitnessCore::report() const {
       const auto& view = each.second.view;
       return view && view->id == member.id && view->formed && view->healthy;
     };
-    const bool votes =
-        members.Find(member.id) != nullptr &&
-        (node.down || std::ranges::any_of(list_.nodes(), is_intact));
+    const bool votes = members.Find(member.id) != nullptr &&
+                       (node.down || std::ranges::any_of(list_.nodes(), is_intact));
     node.kind = votes ? MemberKind::kMember : MemberKind::kReadReplica;
   }
   for (auto& [name, node] : nodes) report.nodes.push_back(std::move(node));
@@ -291,8 +267,7 @@ std::string WitnessCore::Trouble(MonoTime now) const {
   std::string text;
   for (const auto& [address, node] : list_.nodes()) {
     if (node.IsUp(now)) return {};
-    absl::StrAppend(&text, text.empty() ? "" : "; ", address, ": ",
-                    node.failure);
+    absl::StrAppend(&text, text.empty() ? "" : "; ", address, ": ", node.failure);
   }
   return text;
 }

@@ -30,8 +30,8 @@ class FailedAllocation : public EngineTest {
     for (const bool persistent : {false, true}) {
       Which which{.persistent = persistent};
       do {
-        SCOPED_TRACE(absl::StrCat("allocation ", which.after,
-                                  persistent ? " and all later ones" : ""));
+        SCOPED_TRACE(
+            absl::StrCat("allocation ", which.after, persistent ? " and all later ones" : ""));
         attempt(which);
         ++which.after;
       } while (FailingAllocations::happened() && !HasFailure());
@@ -76,16 +76,14 @@ class FailedAllocation : public EngineTest {
         return;
       }
       // Only evictions may precede a refusal.
-      EXPECT_TRUE(!absl::IsResourceExhausted(status) ||
-                  options_.max_memory != 0);
+      EXPECT_TRUE(!absl::IsResourceExhausted(status) || options_.max_memory != 0);
       const auto replica = OpenOn(std::make_shared<MemoryDisk>(image));
       ASSERT_TRUE(replica->Apply(LogAfter(last, *master)).ok());
       EXPECT_EQ(CellsOf(*master), CellsOf(*replica)) << status;
     });
     write(*engine_).IgnoreError();
   }
-  void ExpectFailed(Engine& failed, const absl::Status& status,
-                    const Write& write) {
+  void ExpectFailed(Engine& failed, const absl::Status& status, const Write& write) {
     ++failed_;
     EXPECT_TRUE(absl::IsDeadlineExceeded(status) || absl::IsUnknown(status) ||
                 options_.max_memory != 0)
@@ -105,11 +103,9 @@ class FailedAllocation : public EngineTest {
     }
     return states;
   }
-  static void ExpectOneOf(const std::vector<RawCells>& states,
-                          const Engine& engine) {
+  static void ExpectOneOf(const std::vector<RawCells>& states, const Engine& engine) {
     const RawCells cells = CellsOf(engine);
-    EXPECT_TRUE(engine.absent() != 0 ? cells.empty()
-                                     : std::ranges::count(states, cells) > 0);
+    EXPECT_TRUE(engine.absent() != 0 ? cells.empty() : std::ranges::count(states, cells) > 0);
   }
 
   int not_applied_ = 0;
@@ -123,9 +119,7 @@ TEST_F(FailedAllocation, InACallOnACollectionLeavesAllOfItOrNothing) {
   for (int i = 0; i < 150 && !HasFailure(); ++i) {
     const MadeCall call = maker.Next(clock_.Wall());
     SCOPED_TRACE(call.Text());
-    Sweep([&](Engine& e) {
-      return Mutate(e, call.mutation(), kAtOnce).status();
-    });
+    Sweep([&](Engine& e) { return Mutate(e, call.mutation(), kAtOnce).status(); });
   }
   EXPECT_GT(not_applied_, 0);
   EXPECT_GT(failed_, 0);
@@ -135,24 +129,22 @@ TEST_F(FailedAllocation, InABatchOrATransactionLeavesAllOfItOrNothing) {
   using enum Mutation::Kind;
   OpenMasterOnDisk();
   const std::string large(100'000, 'v');
-  const Mutation steps[] = {
-      {.kind = kIncrement, .key = "from", .delta = -1},
-      {.kind = kSetRange, .key = "text", .value = "y", .offset = 80'000},
-      {.kind = kSet, .key = "large", .value = large, .want_previous = true},
-      {.kind = kAppend, .key = "large", .value = "more"},
-      {.kind = kRename, .key = "large", .value = "renamed"},
-      {.kind = kExpire, .key = "text", .expires_at = {INT64_MAX / 2}},
-      {.kind = kPublish, .key = "channel", .value = "message"},
-      {.kind = kDelete, .key = "renamed"},
-      {.kind = kIncrement, .key = "to", .delta = 1}};
+  const Mutation steps[] = {{.kind = kIncrement, .key = "from", .delta = -1},
+                            {.kind = kSetRange, .key = "text", .value = "y", .offset = 80'000},
+                            {.kind = kSet, .key = "large", .value = large, .want_previous = true},
+                            {.kind = kAppend, .key = "large", .value = "more"},
+                            {.kind = kRename, .key = "large", .value = "renamed"},
+                            {.kind = kExpire, .key = "text", .expires_at = {INT64_MAX / 2}},
+                            {.kind = kPublish, .key = "channel", .value = "message"},
+                            {.kind = kDelete, .key = "renamed"},
+                            {.kind = kIncrement, .key = "to", .delta = 1}};
   for (const Mutation& step : steps)
     Sweep([&](Engine& e) { return Mutate(e, step, kAtOnce).status(); });
   Sweep([&](Engine& e) { return MutateMany(e, steps, kAtOnce).status(); });
   Sweep([&](Engine& e) {
     const auto body = [&](Transaction* t) {
       absl::Status status = SwapDatabases(*t, 0, 1);
-      for (const Mutation& step : steps)
-        status.Update(Mutate(*t, step).status());
+      for (const Mutation& step : steps) status.Update(Mutate(*t, step).status());
       return status.ok() ? Flush(*t, {1}) : status;
     };
     return e.Transact({.all_keys = true}, body, kAtOnce).status();
@@ -168,8 +160,7 @@ TEST_F(FailedAllocation, InAnEvictionLeavesTheKeysAsTheLogSays) {
   const std::string value(1000, 'v');
   for (int i = 0; i < 16; ++i) {
     const std::string key = absl::StrCat("k", i);
-    Sweep(
-        [&](Engine& e) { return SetKey(e, key, value, {}, kAtOnce).status(); });
+    Sweep([&](Engine& e) { return SetKey(e, key, value, {}, kAtOnce).status(); });
   }
   EXPECT_LT(engine_->KeyCount(), 16u);
 }
@@ -181,11 +172,9 @@ TEST_F(FailedAllocation, InHousekeepingIsMadeUpForByTheNextRound) {
     for (int i = 0; i < 8; ++i) Set(absl::StrCat("flushed", i), "v");
     const auto flush = [](Transaction* t) { return Flush(*t, {0}); };
     ASSERT_TRUE(engine_->Transact({.all_keys = true}, flush).ok());
-    for (int i = 0; i < 8; ++i)
-      Set(absl::StrCat("expired", i), "v", {clock_.Wall().ms + 1});
+    for (int i = 0; i < 8; ++i) Set(absl::StrCat("expired", i), "v", {clock_.Wall().ms + 1});
     std::vector<std::string> kept;
-    for (size_t i = 0; i < kKept; ++i)
-      Set(kept.emplace_back(100 - i, 'k'), "v");
+    for (size_t i = 0; i < kKept; ++i) Set(kept.emplace_back(100 - i, 'k'), "v");
     clock_.Advance(absl::Seconds(1));
 
     Try(which, [&] {
@@ -210,8 +199,7 @@ TEST_F(FailedAllocation, ElsewhereMakesNoTransactionAnswerFromAnEmptyStore) {
     EXPECT_FALSE(t->CommitAndContinue().has_value());
     return absl::NotFoundError("no such account");
   };
-  EXPECT_TRUE(absl::IsResourceExhausted(
-      engine_->Transact({.all_keys = true}, body).status()));
+  EXPECT_TRUE(absl::IsResourceExhausted(engine_->Transact({.all_keys = true}, body).status()));
 }
 
 TEST_F(FailedAllocation, OnAReplicaLeavesWholeRecordsOrNoKeys) {

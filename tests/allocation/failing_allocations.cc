@@ -38,27 +38,20 @@ bool FailingAllocations::happened() { return successes_left < 0; }
 }  // namespace vigil
 
 extern "C" void* __real_mmap(void*, size_t, int, int, int, off_t);
-extern "C" void* __wrap_mmap(void* at, size_t bytes, int protection, int flags,
-                             int fd, off_t offset) {
-  if (!vigil::MustFail(bytes))
-    return __real_mmap(at, bytes, protection, flags, fd, offset);
+extern "C" void* __wrap_mmap(void* at, size_t bytes, int protection, int flags, int fd,
+                             off_t offset) {
+  if (!vigil::MustFail(bytes)) return __real_mmap(at, bytes, protection, flags, fd, offset);
   errno = ENOMEM;
   return MAP_FAILED;
 }
 
 // Those for arrays call these, or are AddressSanitizer's in pairs. g++ warns if it sees malloc and delete meet.
-[[gnu::noinline]] void* operator new(size_t bytes,
-                                     const std::nothrow_t&) noexcept {
-  return vigil::MustFail(bytes) ? nullptr
-                                : std::malloc(std::max<size_t>(bytes, 1));
+[[gnu::noinline]] void* operator new(size_t bytes, const std::nothrow_t&) noexcept {
+  return vigil::MustFail(bytes) ? nullptr : std::malloc(std::max<size_t>(bytes, 1));
 }
 void* operator new(size_t bytes) {
   if (void* const memory = operator new(bytes, std::nothrow)) return memory;
   throw std::bad_alloc();
 }
-[[gnu::noinline]] void operator delete(void* memory) noexcept {
-  std::free(memory);
-}
-[[gnu::noinline]] void operator delete(void* memory, size_t) noexcept {
-  std::free(memory);
-}
+[[gnu::noinline]] void operator delete(void* memory) noexcept { std::free(memory); }
+[[gnu::noinline]] void operator delete(void* memory, size_t) noexcept { std::free(memory); }

@@ -51,18 +51,15 @@ class FailedAllocationInAGroup : public ::testing::Test {
   }
 
   static constexpr absl::Duration kShort = absl::Milliseconds(300);
-  Group group_{
-      3, InMemory([](Options& o) { o.close_timeout = absl::Seconds(1); })};
+  Group group_{3, InMemory([](Options& o) { o.close_timeout = absl::Seconds(1); })};
 };
 
 TEST_F(FailedAllocationInAGroup, AReplicaFailsAndTheOthersGoOn) {
-  ASSERT_TRUE(
-      Master(group_).Write(Transfer(1), {.ack = Ack::Replicas(2)}).ok());
+  ASSERT_TRUE(Master(group_).Write(Transfer(1), {.ack = Ack::Replicas(2)}).ok());
   Batch batch = Transfer(1);
   batch.SetRange("text", 8'000'000, "y");
   {
-    const FailingAllocations failing(
-        {.bytes_min = 8'000'000, .spares_this_thread = true});
+    const FailingAllocations failing({.bytes_min = 8'000'000, .spares_this_thread = true});
     EXPECT_TRUE(Master(group_).Write(batch, {.ack = Ack::kQuorum}).ok());
     ASSERT_TRUE(Eventually(FailingAllocations::happened));
   }
@@ -71,14 +68,12 @@ TEST_F(FailedAllocationInAGroup, AReplicaFailsAndTheOthersGoOn) {
 
 // Which allocation is the nth depends on the threads' timing.
 TEST_F(FailedAllocationInAGroup, NoThreadEndsTheProcess) {
-  ASSERT_TRUE(
-      Master(group_).Write(Transfer(1), {.ack = Ack::Replicas(2)}).ok());
+  ASSERT_TRUE(Master(group_).Write(Transfer(1), {.ack = Ack::Replicas(2)}).ok());
   for (int n = 0; n < 300 && !HasFailure(); ++n) {
     SCOPED_TRACE(n);
     group_.WaitForMaster();
     {
-      const FailingAllocations failing(
-          {.after = n, .spares_this_thread = true});
+      const FailingAllocations failing({.after = n, .spares_this_thread = true});
       while (!FailingAllocations::happened()) {
         Replica(group_)
             .Write(Transfer(3000), {.ack = Ack::kQuorum, .timeout = kShort})

@@ -20,9 +20,7 @@ namespace vigil::bench {
 
 // Reads and writes these keys, at random.
 inline constexpr int kApplicationKeys = 100'000;
-inline std::string ApplicationKey(uint64_t number) {
-  return absl::StrCat("key:", number);
-}
+inline std::string ApplicationKey(uint64_t number) { return absl::StrCat("key:", number); }
 inline std::string ApplicationValue() { return std::string(100, 'v'); }
 
 // A cache is asked for these keys, by Zipf's distribution. About a fifth of them fit into its memory.
@@ -39,13 +37,10 @@ struct Work {
   int threads = 1;
   int write_percent = 100;
   bool quorum = false;
-  int in_flight = 0;  // if not 0, a write is so many asynchronous ones
-  bool cache =
-      false;  // each call reads through a cache, whose loader takes no time
+  int in_flight = 0;   // if not 0, a write is so many asynchronous ones
+  bool cache = false;  // each call reads through a cache, whose loader takes no time
   int seconds = 0;
-  auto Fields() {
-    return std::tie(threads, write_percent, quorum, in_flight, cache, seconds);
-  }
+  auto Fields() { return std::tie(threads, write_percent, quorum, in_flight, cache, seconds); }
 };
 
 struct Worked {
@@ -67,20 +62,18 @@ inline Worked RunWork(const Work& work, Access read, Access write) {
       uint64_t done = 0;
       for (; watch.seconds() < work.seconds; ++done) {
         const std::string key = ApplicationKey(random() % kApplicationKeys);
-        (static_cast<int>(random() % 100) < work.write_percent ? write : read)(
-            thread, key);
+        (static_cast<int>(random() % 100) < work.write_percent ? write : read)(thread, key);
       }
       operations += done;
     });
   }
   threads.clear();
-  return {static_cast<double>(operations) *
-          (work.in_flight == 0 ? 1 : work.in_flight) / watch.seconds()};
+  return {static_cast<double>(operations) * (work.in_flight == 0 ? 1 : work.in_flight) /
+          watch.seconds()};
 }
 
 // The same for Work::cache. `get` returns whether it had to load the value.
-inline Worked RunCacheWork(
-    const Work& work, absl::FunctionRef<bool(int, const std::string&)> get) {
+inline Worked RunCacheWork(const Work& work, absl::FunctionRef<bool(int, const std::string&)> get) {
   std::atomic<uint64_t> operations{0}, loads{0};
   std::vector<std::jthread> threads;
   const Stopwatch watch;
@@ -96,8 +89,7 @@ inline Worked RunCacheWork(
   }
   threads.clear();
   const double seconds = watch.seconds();
-  return {static_cast<double>(operations) / seconds,
-          static_cast<double>(loads) / seconds};
+  return {static_cast<double>(operations) / seconds, static_cast<double>(loads) / seconds};
 }
 
 }  // namespace vigil::bench

@@ -53,8 +53,7 @@ class AgeWatch {
     while (!stopped_) {
       int64_t written = 0;
       const auto value = node_.Get(key_);
-      if (value.ok() && absl::SimpleAtoi(value->data, &written))
-        latency_.Add(MonoNs() - written);
+      if (value.ok() && absl::SimpleAtoi(value->data, &written)) latency_.Add(MonoNs() - written);
       std::this_thread::sleep_for(absl::ToChronoMicroseconds(kAgePeriod));
     }
   }
@@ -95,8 +94,7 @@ void Fill(Node& node, const FillKeys& fill) {
 }
 
 Worked ReadThroughCache(Node& node, const Work& work) {
-  const Cache<std::string> cache(node, kCacheName,
-                                 {.ttl = absl::Seconds(kCacheTtlSeconds)});
+  const Cache<std::string> cache(node, kCacheName, {.ttl = absl::Seconds(kCacheTtlSeconds)});
   return RunCacheWork(work, [&](int, const std::string& key) {
     bool loaded = false;
     Must(cache.Get(key, [&] {
@@ -141,9 +139,7 @@ Worked DoWork(Node& node, const Work& work) {
     process::LogToStderr(severity, line);
     if (severity != LogSeverity::kDebug) syncs.OnLog(line);
   };
-  options.on_dropped_writes = [&](const DroppedWrites& dropped) {
-    writer.OnDropped(dropped);
-  };
+  options.on_dropped_writes = [&](const DroppedWrites& dropped) { writer.OnDropped(dropped); };
   const std::unique_ptr<Node> node = Must(Node::Open(options));
   std::unique_ptr<AgeWatch> age;
 
@@ -153,14 +149,10 @@ Worked DoWork(Node& node, const Work& work) {
         [&](const GetState&) {
           SendReport(MemberState{process::StateOf(*node), syncs.last_ns()});
         },
-        [&](const WatchAge& watch) {
-          age = std::make_unique<AgeWatch>(*node, watch.key);
-        },
+        [&](const WatchAge& watch) { age = std::make_unique<AgeWatch>(*node, watch.key); },
         [&](const GetAge&) { SendReport(age->Stop()); },
         [&](const Write& write) { writer.Start(*node, write.pause_us); },
-        [&](const GetWritten& get) {
-          SendReport(writer.Account(*node, get.after_ns));
-        },
+        [&](const GetWritten& get) { SendReport(writer.Account(*node, get.after_ns)); },
         [&](const Work& work) { SendReport(DoWork(*node, work)); },
         [&](const FillKeys& fill) {
           Fill(*node, fill);
@@ -179,6 +171,5 @@ Worked DoWork(Node& node, const Work& work) {
 int main(int argc, char** argv) {
   namespace member = vigil::bench::member;
   if (argc != 2) return 2;
-  member::Serve(vigil::bench::Must(
-      vigil::process::Decode<member::MemberOptions>(argv[1])));
+  member::Serve(vigil::bench::Must(vigil::process::Decode<member::MemberOptions>(argv[1])));
 }

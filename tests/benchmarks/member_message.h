@@ -30,15 +30,13 @@ struct MemberOptions : process::NodeConfig {
   // If set, the node listens here, and a proxy listens at its address.
   std::string listen;
   auto Fields() {
-    return std::tuple_cat(
-        NodeConfig::Fields(),
-        std::tie(priority, unreplicated_mib, max_memory_mib,
-                 refuses_when_isolated, forwards_writes, own_address, listen));
+    return std::tuple_cat(NodeConfig::Fields(),
+                          std::tie(priority, unreplicated_mib, max_memory_mib,
+                                   refuses_when_isolated, forwards_writes, own_address, listen));
   }
 
   std::string name() const {
-    return own_address.empty() ? NodeConfig::name()
-                               : "r" + std::to_string(index);
+    return own_address.empty() ? NodeConfig::name() : "r" + std::to_string(index);
   }
 };
 
@@ -46,8 +44,7 @@ inline Options ToOptions(const MemberOptions& o) {
   Options options = process::ToOptions(o, "benchmark");
   options.priority = o.priority;
   options.listen = o.listen;
-  if (o.unreplicated_mib > 0)
-    options.max_unreplicated_bytes = o.unreplicated_mib << 20;
+  if (o.unreplicated_mib > 0) options.max_unreplicated_bytes = o.unreplicated_mib << 20;
   if (o.max_memory_mib > 0) {
     options.max_memory = options.log_disk_bytes = o.max_memory_mib << 20;
     options.eviction = Eviction::kS3Fifo;
@@ -55,8 +52,7 @@ inline Options ToOptions(const MemberOptions& o) {
   options.refuse_writes_when_isolated = o.refuses_when_isolated;
   options.forward_writes = o.forwards_writes;
   if (!o.own_address.empty()) {
-    for (const MemberAddress& each : options.members)
-      options.join.push_back(each.address);
+    for (const MemberAddress& each : options.members) options.join.push_back(each.address);
     options.node_id = o.name();
     options.members = {{o.name(), o.own_address}};
   }
@@ -115,9 +111,7 @@ struct MemberState : process::NodeState {
   // How long the last full sync or rewind took, from the master's answer to the
   // Hello.
   int64_t synced_ns = 0;
-  auto Fields() {
-    return std::tuple_cat(NodeState::Fields(), std::tie(synced_ns));
-  }
+  auto Fields() { return std::tuple_cat(NodeState::Fields(), std::tie(synced_ns)); }
 };
 
 struct Age {
@@ -141,8 +135,7 @@ struct Written {
   uint64_t missing = 0;
   uint64_t handed_back = 0;
   auto Fields() {
-    return std::tie(accepted, refused, last_before_ns, accepted_after, missing,
-                    handed_back);
+    return std::tie(accepted, refused, last_before_ns, accepted_after, missing, handed_back);
   }
 };
 

@@ -17,22 +17,19 @@ namespace {
 
 // The program lies beside this one.
 std::string MemberProgram() {
-  return (std::filesystem::read_symlink("/proc/self/exe").parent_path() /
-          "benchmark_member")
+  return (std::filesystem::read_symlink("/proc/self/exe").parent_path() / "benchmark_member")
       .string();
 }
 
 }  // namespace
 
-MemberProcess::MemberProcess(const member::MemberOptions& options,
-                             const std::string& dir)
+MemberProcess::MemberProcess(const member::MemberOptions& options, const std::string& dir)
     : options_(options), log_(dir + "/" + options.name() + ".log") {
   Restart();
 }
 
 void MemberProcess::Restart() {
-  child_ = Must(process::Child::Spawn(MemberProgram(),
-                                      {process::Encode(options_)}, log_));
+  child_ = Must(process::Child::Spawn(MemberProgram(), {process::Encode(options_)}, log_));
 }
 
 void MemberProcess::Kill() { child_ = nullptr; }
@@ -43,8 +40,7 @@ member::MemberState MemberProcess::GetState() {
 }
 
 member::MemberState MemberProcess::Await(
-    const std::string& what,
-    const std::function<bool(const member::MemberState&)>& done,
+    const std::string& what, const std::function<bool(const member::MemberState&)>& done,
     absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
   for (;;) {
@@ -57,8 +53,7 @@ member::MemberState MemberProcess::Await(
 
 void MemberProcess::Fail(const std::string& why) {
   std::cerr << std::ifstream(log_).rdbuf();
-  Must(absl::InternalError(
-      absl::StrCat("member '", options_.name(), "': ", why)));
+  Must(absl::InternalError(absl::StrCat("member '", options_.name(), "': ", why)));
   std::abort();  // not reached
 }
 

@@ -49,10 +49,9 @@ class MemberProcess {
   member::MemberState GetState();
   // Sends GetState every two milliseconds until `done` returns true. `what`
   // names the condition in the error message.
-  member::MemberState Await(
-      const std::string& what,
-      const std::function<bool(const member::MemberState&)>& done,
-      absl::Duration timeout = absl::Seconds(60));
+  member::MemberState Await(const std::string& what,
+                            const std::function<bool(const member::MemberState&)>& done,
+                            absl::Duration timeout = absl::Seconds(60));
   const member::MemberOptions& options() const { return options_; }
 
  private:

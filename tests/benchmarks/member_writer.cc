@@ -17,8 +17,7 @@ void MemberWriter::Run(Node& node, int pause_us) {
   const Values values;
   for (uint64_t i = 0; !stopped_; ++i) {
     std::string key = absl::StrCat("written ", i);
-    const bool accepted =
-        node.Set(key, values[i], {.timeout = absl::ZeroDuration()}).ok();
+    const bool accepted = node.Set(key, values[i], {.timeout = absl::ZeroDuration()}).ok();
     if (accepted) {
       accepted_.push_back({std::move(key), MonoNs()});
     } else {
@@ -35,8 +34,7 @@ void MemberWriter::Stop() {
 
 void MemberWriter::OnDropped(const DroppedWrites& dropped) {
   std::lock_guard lock(mu_);
-  for (const DroppedWrite& write : dropped.writes)
-    handed_back_.insert(write.key);
+  for (const DroppedWrite& write : dropped.writes) handed_back_.insert(write.key);
 }
 
 Written MemberWriter::Account(const Node& node, int64_t after_ns) {

@@ -14,8 +14,7 @@ Options OneMember(const std::string& data_dir) {
   Options o;
   o.group = "benchmark";
   o.node_id = std::string("a");
-  o.members = {
-      {"a", absl::StrCat("127.0.0.1:", Must(process::FreePorts(1))[0])}};
+  o.members = {{"a", absl::StrCat("127.0.0.1:", Must(process::FreePorts(1))[0])}};
   o.data_dir = data_dir;
   o.logger = [](LogSeverity severity, std::string_view line) {
     if (severity == LogSeverity::kWarning) std::cerr << line << std::endl;
@@ -38,8 +37,7 @@ std::unique_ptr<Node> OpenMaster(const Options& options) {
     told = true;
     mastered.set_value();
   });
-  if (mastered.get_future().wait_for(std::chrono::seconds(60)) !=
-      std::future_status::ready) {
+  if (mastered.get_future().wait_for(std::chrono::seconds(60)) != std::future_status::ready) {
     Must(absl::DeadlineExceededError("the only member is not master"));
   }
   return node;

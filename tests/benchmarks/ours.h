@@ -35,9 +35,7 @@ class Ours {
     if (!value.ok()) return std::nullopt;
     return std::move(value->data);
   }
-  void Set(std::string_view key, std::string_view value) {
-    Must(node_.Set(key, value).status());
-  }
+  void Set(std::string_view key, std::string_view value) { Must(node_.Set(key, value).status()); }
 
  private:
   Node& node_;

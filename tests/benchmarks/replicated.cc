@@ -24,20 +24,17 @@ std::vector<member::MemberOptions> GroupOptions(const process::Network& network,
   return all;
 }
 
-std::vector<member::MemberOptions> GroupOptions(int members,
-                                                const std::string& dir) {
+std::vector<member::MemberOptions> GroupOptions(int members, const std::string& dir) {
   return GroupOptions(*Must(process::MakeLoopback(members)), dir);
 }
 
-Replicated::Replicated(int replicas, const std::string& parent, bool on_disk,
-                       const Change& change, absl::Duration round_trip)
+Replicated::Replicated(int replicas, const std::string& parent, bool on_disk, const Change& change,
+                       absl::Duration round_trip)
     : dir_(parent) {
   // The ports of the members' addresses, and then the ports behind their proxies.
   const int members = 1 + replicas;
   const std::vector<int> ports = Must(process::FreePorts(2 * members));
-  const auto address = [&](int i) {
-    return absl::StrCat("127.0.0.1:", ports[i]);
-  };
+  const auto address = [&](int i) { return absl::StrCat("127.0.0.1:", ports[i]); };
   std::vector<std::string> addresses;
   for (int i = 0; i < members; ++i) addresses.push_back(address(i));
   std::vector<member::MemberOptions> all =
@@ -51,8 +48,7 @@ Replicated::Replicated(int replicas, const std::string& parent, bool on_disk,
   for (size_t i = 1; i < all.size(); ++i) {
     replicas_.push_back(std::make_unique<MemberProcess>(all[i], dir_.path()));
   }
-  for (int i = 0; i < proxies; ++i)
-    proxies_.emplace_back(ports[i], ports[members + i], round_trip);
+  for (int i = 0; i < proxies; ++i) proxies_.emplace_back(ports[i], ports[members + i], round_trip);
   Options options = member::ToOptions(all[0]);
   options.logger = [](LogSeverity severity, std::string_view line) {
     if (severity == LogSeverity::kWarning) std::cerr << line << std::endl;
@@ -66,8 +62,7 @@ void Replicated::AwaitInSync() {
   const auto marked = master_->Set("level", "");
   Must(marked.status());
   Must(master_
-           ->Wait(marked->receipt,
-                  Ack::Replicas(static_cast<int>(replicas_.size())),
+           ->Wait(marked->receipt, Ack::Replicas(static_cast<int>(replicas_.size())),
                   absl::Seconds(120))
            .status());
 }

@@ -27,8 +27,7 @@ namespace vigil::bench {
 std::vector<member::MemberOptions> GroupOptions(const process::Network& network,
                                                 const std::string& dir);
 // The same on free ports of the loopback device.
-std::vector<member::MemberOptions> GroupOptions(int members,
-                                                const std::string& dir);
+std::vector<member::MemberOptions> GroupOptions(int members, const std::string& dir);
 
 class Replicated {
  public:
@@ -38,8 +37,8 @@ class Replicated {
   // `parent`. With `on_disk` every member has a data directory. `change` may
   // change the options of each member. With a `round_trip`, the members reach each
   // other through proxies that delay all bytes.
-  Replicated(int replicas, const std::string& parent, bool on_disk,
-             const Change& change = {}, absl::Duration round_trip = {});
+  Replicated(int replicas, const std::string& parent, bool on_disk, const Change& change = {},
+             absl::Duration round_trip = {});
 
   Node& master() { return *master_; }
   MemberProcess& replica(size_t i) { return *replicas_[i]; }

@@ -29,14 +29,12 @@ constexpr int kValueBytes = 100;
 // Sends inline commands, whose replies are one line each.
 class Connection {
  public:
-  explicit Connection(int port)
-      : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+  explicit Connection(int port) : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(static_cast<uint16_t>(port));
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    if (connect(fd(), reinterpret_cast<sockaddr*>(&address), sizeof address))
-      socket_.Reset();
+    if (connect(fd(), reinterpret_cast<sockaddr*>(&address), sizeof address)) socket_.Reset();
   }
 
   int fd() const { return socket_.get(); }
@@ -54,9 +52,7 @@ class Connection {
     replies_.append(bytes, static_cast<size_t>(size));
     return (awaited_ -= std::count(bytes, bytes + size, '\n')) == 0;
   }
-  bool succeeded() const {
-    return awaited_ == 0 && replies_.find('-') == std::string::npos;
-  }
+  bool succeeded() const { return awaited_ == 0 && replies_.find('-') == std::string::npos; }
   void MustHaveSucceeded() const {
     if (!succeeded()) Must(absl::InternalError("a server replied " + replies_));
   }
@@ -77,8 +73,7 @@ class Connection {
 void ForEachReply(std::vector<Connection>& connections, absl::Duration time,
                   absl::FunctionRef<void(size_t)> replied) {
   std::vector<pollfd> polled;
-  for (const Connection& connection : connections)
-    polled.push_back({connection.fd(), POLLIN, 0});
+  for (const Connection& connection : connections) polled.push_back({connection.fd(), POLLIN, 0});
   for (const Stopwatch watch; watch.seconds() < absl::ToDoubleSeconds(time);) {
     poll(polled.data(), polled.size(), process::PollTimeout(time));
     for (size_t i = 0; i < polled.size(); ++i) {
@@ -88,8 +83,7 @@ void ForEachReply(std::vector<Connection>& connections, absl::Duration time,
 }
 
 std::string SetCommand(int key) {
-  return absl::StrFormat("SET key:%012d %s\r\n", key,
-                         std::string(kValueBytes, 'x'));
+  return absl::StrFormat("SET key:%012d %s\r\n", key, std::string(kValueBytes, 'x'));
 }
 
 }  // namespace
@@ -107,21 +101,16 @@ ServerGroup::ServerGroup(Options options)
 // As in a real deployment: Vigil's replicas vote once a sentinel has watched them.
 void ServerGroup::GiveVotes() {
   const std::string file = absl::StrCat(dir_.path(), "/sentinel.conf");
-  std::ofstream(file) << "bind 127.0.0.1\nport "
-                      << Must(process::FreePorts(1))[0]
-                      << "\nlogfile /dev/null\nsentinel monitor m 127.0.0.1 "
-                      << ports_[0] << " 2\n";
-  const auto sentinel =
-      Must(process::Child::Spawn(options_.program, {file, "--sentinel"}));
+  std::ofstream(file) << "bind 127.0.0.1\nport " << Must(process::FreePorts(1))[0]
+                      << "\nlogfile /dev/null\nsentinel monitor m 127.0.0.1 " << ports_[0]
+                      << " 2\n";
+  const auto sentinel = Must(process::Child::Spawn(options_.program, {file, "--sentinel"}));
   const auto votes = [](int port) {
-    const std::string info =
-        Connection(port).Call("INFO replication\r\nQUIT\r\n");
-    return info.find("member_kind:") ==
-           info.find("member_kind:member");  // Redis has neither
+    const std::string info = Connection(port).Call("INFO replication\r\nQUIT\r\n");
+    return info.find("member_kind:") == info.find("member_kind:member");  // Redis has neither
   };
   for (const Stopwatch watch; !std::ranges::all_of(ports_, votes);) {
-    if (watch.seconds() > 60)
-      Must(absl::DeadlineExceededError("the replicas get no votes"));
+    if (watch.seconds() > 60) Must(absl::DeadlineExceededError("the replicas get no votes"));
     absl::SleepFor(absl::Milliseconds(20));
   }
 }
@@ -130,8 +119,8 @@ void ServerGroup::Start(int index) {
   const std::string dir = absl::StrCat(dir_.path(), "/", index);
   std::filesystem::create_directory(dir);
   std::ofstream server(dir + "/redis.conf");
-  server << "bind 127.0.0.1\nport " << ports_[static_cast<size_t>(index)]
-         << "\ndir " << dir << "\nlogfile log\nsave \"\"\nappendonly yes\n"
+  server << "bind 127.0.0.1\nport " << ports_[static_cast<size_t>(index)] << "\ndir " << dir
+         << "\nlogfile log\nsave \"\"\nappendonly yes\n"
          << "appendfsync everysec\nrepl-diskless-sync-delay 0\n"
          << options_.directives;
   if (options_.directives.find("write-ack quorum") != std::string::npos) {
@@ -141,15 +130,12 @@ void ServerGroup::Start(int index) {
   }
   if (index > 0) server << "replicaof 127.0.0.1 " << ports_[0] << "\n";
   server.close();
-  servers_.push_back(
-      Must(process::Child::Spawn(options_.program, {dir + "/redis.conf"})));
+  servers_.push_back(Must(process::Child::Spawn(options_.program, {dir + "/redis.conf"})));
 }
 
 void ServerGroup::AwaitReplicas() {
-  const std::string ask =
-      absl::StrCat("SET ready 1\r\nWAIT ", options_.replicas, " 1000\r\n");
-  const std::string expected =
-      absl::StrCat("+OK\r\n:", options_.replicas, "\r\n");
+  const std::string ask = absl::StrCat("SET ready 1\r\nWAIT ", options_.replicas, " 1000\r\n");
+  const std::string expected = absl::StrCat("+OK\r\n:", options_.replicas, "\r\n");
   const absl::Time deadline = absl::Now() + absl::Minutes(1);
   while (Connection(ports_[0]).Call(ask) != expected) {
     if (absl::Now() > deadline)
@@ -169,17 +155,14 @@ void ServerGroup::Load() {
   }
 }
 
-ServerGroup::Throughput ServerGroup::Benchmark(const std::string& command,
-                                               int requests, int pipeline,
-                                               int clients) {
+ServerGroup::Throughput ServerGroup::Benchmark(const std::string& command, int requests,
+                                               int pipeline, int clients) {
   AwaitReplicas();
   const bool whole = command.find(' ') != std::string::npos;
   const std::string words = absl::StrFormat(
-      "--csv -p %d -c %d -d %d -r %d -n %d -P %d %s", ports_[0], clients,
-      kValueBytes, whole ? 1'000'000'000 : options_.keys, requests, pipeline,
-      whole ? command : "-t " + command);
-  const auto client = Must(
-      process::Child::Spawn("redis-benchmark", absl::StrSplit(words, ' ')));
+      "--csv -p %d -c %d -d %d -r %d -n %d -P %d %s", ports_[0], clients, kValueBytes,
+      whole ? 1'000'000'000 : options_.keys, requests, pipeline, whole ? command : "-t " + command);
+  const auto client = Must(process::Child::Spawn("redis-benchmark", absl::StrSplit(words, ' ')));
   std::string last;
   while (const auto line = client->AwaitLine()) last = *line;
   // "test","rps","avg","min","p50","p95","p99","max"
@@ -190,14 +173,12 @@ ServerGroup::Throughput ServerGroup::Benchmark(const std::string& command,
   return {std::atof(fields[1].c_str()), std::atof(fields[6].c_str())};
 }
 
-double ServerGroup::AcknowledgedSets(int clients, bool by_wait,
-                                     absl::Duration time) {
+double ServerGroup::AcknowledgedSets(int clients, bool by_wait, absl::Duration time) {
   AwaitReplicas();
   std::minstd_rand random;
   const auto send = [&](Connection& connection) {
     const int key = static_cast<int>(random() >> 1) % options_.keys;
-    connection.Send(SetCommand(key) +
-                    (options_.replicas > 0 && by_wait ? "WAIT 1 0\r\n" : ""));
+    connection.Send(SetCommand(key) + (options_.replicas > 0 && by_wait ? "WAIT 1 0\r\n" : ""));
   };
   std::vector<Connection> connections;
   for (int i = 0; i < clients; ++i) {

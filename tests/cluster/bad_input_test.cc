@@ -122,14 +122,11 @@ sockaddr_in Loopback(int port) {
 TEST_F(BadInput, PortTakenByAStrangerIsNamed) {
   const UniqueFd stranger(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const sockaddr_in address = Loopback(ports_[0]);
-  ASSERT_EQ(bind(stranger.get(), reinterpret_cast<const sockaddr*>(&address),
-                 sizeof(address)),
-            0);
+  ASSERT_EQ(bind(stranger.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
   ASSERT_EQ(listen(stranger.get(), 1), 0);
   LiveNode refused(Single());
   EXPECT_EQ(refused.status().code(), absl::StatusCode::kUnavailable);
-  EXPECT_THAT(refused.status().ToString(),
-              HasSubstr(absl::StrCat("127.0.0.1:", ports_[0])));
+  EXPECT_THAT(refused.status().ToString(), HasSubstr(absl::StrCat("127.0.0.1:", ports_[0])));
 }
 
 TEST_F(BadInput, PortTakenByANodeIsNamed) {
@@ -139,8 +136,7 @@ TEST_F(BadInput, PortTakenByANodeIsNamed) {
   second.data_dir = folder_ + "/second";
   LiveNode refused(second);
   EXPECT_EQ(refused.status().code(), absl::StatusCode::kUnavailable);
-  EXPECT_THAT(refused.status().ToString(),
-              HasSubstr(absl::StrCat("127.0.0.1:", ports_[0])));
+  EXPECT_THAT(refused.status().ToString(), HasSubstr(absl::StrCat("127.0.0.1:", ports_[0])));
 }
 
 // ---- too much lost -----------------------------------------------------------
@@ -162,8 +158,7 @@ TEST_F(BadInput, AGroupThatLostTooManyDirectoriesSaysSo) {
     ASSERT_TRUE(nodes.back()->status().ok()) << nodes.back()->status();
   }
   // Its status tells why there is no master, and it keeps its data.
-  const auto deadline =
-      std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
   std::string unavailable_reason;
   while (unavailable_reason.find("gone for good") == std::string::npos &&
          std::chrono::steady_clock::now() < deadline) {
@@ -198,21 +193,17 @@ TEST_F(BadInput, OtherMembersThanTheDirectoryWasFormedWithAreRefused) {
 void Throw(int port, const std::string& bytes) {
   const UniqueFd fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const sockaddr_in address = Loopback(port);
-  ASSERT_EQ(connect(fd.get(), reinterpret_cast<const sockaddr*>(&address),
-                    sizeof(address)),
-            0);
+  ASSERT_EQ(connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
   size_t sent = 0;
   while (sent < bytes.size()) {
-    const ssize_t size =
-        send(fd.get(), bytes.data() + sent, bytes.size() - sent, MSG_NOSIGNAL);
+    const ssize_t size = send(fd.get(), bytes.data() + sent, bytes.size() - sent, MSG_NOSIGNAL);
     if (size <= 0) break;  // it may be refused halfway
     sent += static_cast<size_t>(size);
   }
   shutdown(fd.get(), SHUT_WR);
   char answer[4096];
   pollfd readable{fd.get(), POLLIN, 0};
-  while (poll(&readable, 1, 2000) > 0 &&
-         read(fd.get(), answer, sizeof(answer)) > 0) {
+  while (poll(&readable, 1, 2000) > 0 && read(fd.get(), answer, sizeof(answer)) > 0) {
   }
 }
 
@@ -229,11 +220,9 @@ TEST_F(BadInput, GarbageOnThePortHarmsNothing) {
   std::string noise(1 << 20, '\0');
   for (char& c : noise) c = static_cast<char>(random());
   for (const std::string& bytes :
-       {std::string("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
-        std::string("*1\r\n$4\r\nPING"), noise, preface, preface + noise,
-        preface + settings + huge_frame + noise,
-        preface + settings + std::string("\0\0\x04\x01\x05\0\0\0\x01", 9) +
-            "\xff\xff",
+       {std::string("GET / HTTP/1.1\r\nHost: x\r\n\r\n"), std::string("*1\r\n$4\r\nPING"), noise,
+        preface, preface + noise, preface + settings + huge_frame + noise,
+        preface + settings + std::string("\0\0\x04\x01\x05\0\0\0\x01", 9) + "\xff\xff",
         std::string()}) {
     Throw(ports_[0], bytes);
   }
@@ -259,8 +248,7 @@ TEST_F(BadInput, GarbageOnThePortsOfAGroupCausesNoFailover) {
     for (const int port : ports_) {
       Throw(port, "GET / HTTP/1.1\r\n\r\n" + std::string(1000, 'x'));
     }
-    const auto receipt =
-        writer->Set(absl::StrCat(round), "v", {.ack = Ack::kQuorum});
+    const auto receipt = writer->Set(absl::StrCat(round), "v", {.ack = Ack::kQuorum});
     EXPECT_TRUE(receipt.ok()) << receipt.status();
   }
   EXPECT_EQ(writer->status().role.epoch, epoch) << writer.LogText();
@@ -286,21 +274,16 @@ TEST_F(BadInput, AWipedMemberIsANewcomerAndTheGroupGoesOn) {
   ASSERT_TRUE(nodes[wiped]->status().ok()) << nodes[wiped]->status();
 
   // The others may notice it only after it has its place back.
-  EXPECT_TRUE(nodes[wiped]->AwaitLog("-identity-lost"))
-      << nodes[wiped]->LogText();
+  EXPECT_TRUE(nodes[wiped]->AwaitLog("-identity-lost")) << nodes[wiped]->LogText();
   const absl::Time deadline = absl::Now() + absl::Seconds(20);
-  while (!(*nodes[wiped])->Exists("before").value_or(false) &&
-         absl::Now() < deadline) {
+  while (!(*nodes[wiped])->Exists("before").value_or(false) && absl::Now() < deadline) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
-  EXPECT_TRUE((*nodes[wiped])->Exists("before").value())
-      << nodes[wiped]->LogText();
+  EXPECT_TRUE((*nodes[wiped])->Exists("before").value()) << nodes[wiped]->LogText();
   // It was a newcomer, and gets its place back.
-  EXPECT_TRUE(nodes[master]->AwaitLog("changing the members to"))
-      << nodes[master]->LogText();
+  EXPECT_TRUE(nodes[master]->AwaitLog("changing the members to")) << nodes[master]->LogText();
   EXPECT_EQ((*nodes[wiped])->status().role.role, NodeRole::kReplica);
-  const auto receipt =
-      (*nodes[master])->Set("after", "v", {.ack = Ack::kQuorum});
+  const auto receipt = (*nodes[master])->Set("after", "v", {.ack = Ack::kQuorum});
   EXPECT_TRUE(receipt.ok()) << receipt.status();
   EXPECT_TRUE((*nodes[master])->Exists("before").value());
 }

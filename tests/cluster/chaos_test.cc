@@ -39,15 +39,13 @@ void ExpectAllKept(ChaosRun& run) {
   EXPECT_TRUE(std::filesystem::is_empty(run.folder() + "/tmp"));
 }
 
-void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed,
-                        int seconds, int dropped_min = 0) {
-  ChaosRun run({"--seconds=" + std::to_string(seconds),
-                "--seed=" + std::to_string(seed),
+void ExpectAllKeptUnder(const std::vector<std::string>& faults, int seed, int seconds,
+                        int dropped_min = 0) {
+  ChaosRun run({"--seconds=" + std::to_string(seconds), "--seed=" + std::to_string(seed),
                 "--faults=" + absl::StrJoin(faults, ",")});
   ExpectAllKept(run);
   if (run.Field("network") == "\"loopback\"")
-    GTEST_SKIP()
-        << "no faults of the network: they need namespaces, nft and tc";
+    GTEST_SKIP() << "no faults of the network: they need namespaces, nft and tc";
   EXPECT_GE(run.Number("measured"), dropped_min);
   // In a short run, the faults may leave no time for one.
   EXPECT_TRUE(run.Number("locks") > 0 || seconds < 20);
@@ -65,20 +63,19 @@ TEST(Chaos, AMasterIsElectedAfterTheClocksHaveSteppedBack) {
 }
 
 TEST(Chaos, NothingIsLostAndWhatIsDroppedIsReported) {
-  ExpectAllKeptUnder({"kill", "kill_two", "kill_all", "restart", "pause",
-                      "isolate", "unplug", "reset", "slow_link", "full_disk"},
+  ExpectAllKeptUnder({"kill", "kill_two", "kill_all", "restart", "pause", "isolate", "unplug",
+                      "reset", "slow_link", "full_disk"},
                      /*seed=*/1, /*seconds=*/20, /*dropped_min=*/1);
 }
 
 TEST(Chaos, CutsInOneDirectionAndFaultsDuringASyncLoseNothing) {
-  ExpectAllKeptUnder(
-      {"cut_one_way", "cut_between_two", "loss", "in_full_sync", "in_rewind"},
-      /*seed=*/5, /*seconds=*/20);
+  ExpectAllKeptUnder({"cut_one_way", "cut_between_two", "loss", "in_full_sync", "in_rewind"},
+                     /*seed=*/5, /*seconds=*/20);
 }
 
 TEST(Chaos, FaultsDuringTheRecoveriesOfAFullGroupLoseNothing) {
-  ExpectAllKeptUnder({"in_unloaded_sync", "in_two_full_syncs", "in_rewind",
-                      "in_repair", "in_handover", "in_start"},
+  ExpectAllKeptUnder({"in_unloaded_sync", "in_two_full_syncs", "in_rewind", "in_repair",
+                      "in_handover", "in_start"},
                      /*seed=*/6, /*seconds=*/60);
 }
 
@@ -109,8 +106,7 @@ TEST(ChaosEnd, InterruptedLeavesNothingBehind) {
 TEST(ChaosEnd, KilledItTakesItsNodesAndDisksAlong) {
   ChaosRun run({"--seed=4"});
   EXPECT_TRUE(run.AwaitNodes(3)) << run.Output();
-  EXPECT_EQ(Mounts().find(run.folder()), std::string::npos)
-      << "nobody else sees its disks";
+  EXPECT_EQ(Mounts().find(run.folder()), std::string::npos) << "nobody else sees its disks";
   run.process().Kill();
   EXPECT_EQ(run.AwaitEnd(absl::Seconds(20)), -1);
   EXPECT_TRUE(run.AwaitNodes(0)) << run.Output();
@@ -119,8 +115,7 @@ TEST(ChaosEnd, KilledItTakesItsNodesAndDisksAlong) {
 TEST(ChaosEnd, WrongOptionsAreNamed) {
   ChaosRun run({"--faults=flood"});
   EXPECT_EQ(run.AwaitEnd(absl::Seconds(20)), 2);
-  EXPECT_NE(run.Output().find("--faults: \"flood\" is not one of kill, "),
-            std::string::npos)
+  EXPECT_NE(run.Output().find("--faults: \"flood\" is not one of kill, "), std::string::npos)
       << run.Output();
 }
 

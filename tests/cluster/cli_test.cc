@@ -26,13 +26,9 @@ class Cli : public testing::Test {
     const int status = run.AwaitEnd(absl::Seconds(60));
     return absl::StrCat(status, ": ", run.Output());
   }
-  void Use(const std::string& address) {
-    common_ = {"--address", address, "--timeout", "30s"};
-  }
-  static testing::Matcher<std::string> Ends(int status,
-                                            const std::string& words = "") {
-    return AllOf(testing::StartsWith(absl::StrCat(status, ": ")),
-                 testing::HasSubstr(words));
+  void Use(const std::string& address) { common_ = {"--address", address, "--timeout", "30s"}; }
+  static testing::Matcher<std::string> Ends(int status, const std::string& words = "") {
+    return AllOf(testing::StartsWith(absl::StrCat(status, ": ")), testing::HasSubstr(words));
   }
 
   Words common_;
@@ -47,13 +43,9 @@ TEST_F(Cli, PrintsEveryTypeToItsEnd) {
   for (int i = 1; i <= kElements; ++i) {
     const std::string name = absl::StrCat("#", i);
     ASSERT_TRUE(
-        node.Hash("hash").Set(name, "v").ok() &&
-        node.List("list").PushBack(name).ok() &&
-        node.UnorderedSet("set").Add(name).ok() &&
-        node.SortedSet("zset").Add(name, i + 0.5).ok() &&
-        node.Stream("stream")
-            .Add({{name, "v"}}, {.id = StreamId{7}, .next_sequence = true})
-            .ok());
+        node.Hash("hash").Set(name, "v").ok() && node.List("list").PushBack(name).ok() &&
+        node.UnorderedSet("set").Add(name).ok() && node.SortedSet("zset").Add(name, i + 0.5).ok() &&
+        node.Stream("stream").Add({{name, "v"}}, {.id = StreamId{7}, .next_sequence = true}).ok());
   }
   for (const auto& [key, line] : {std::pair("hash", "#1500\tv"),
                                   {"list", "#1499\n#1500"},
@@ -76,8 +68,7 @@ TEST_F(Cli, ListsAndInvalidatesCaches) {
     ASSERT_TRUE(cache.Set(key, "v", {.tags = {std::string("of-") + key}}).ok());
   const auto present = [&] {
     std::string keys;
-    for (const char* key : {"a", "b", "c"})
-      keys += cache.GetIfPresent(key).ok() ? key : "";
+    for (const char* key : {"a", "b", "c"}) keys += cache.GetIfPresent(key).ok() ? key : "";
     return keys;
   };
   EXPECT_THAT(Run({"cache", "invalidate", "pages"}), Ends(2, "--tag"));
@@ -87,14 +78,12 @@ TEST_F(Cli, ListsAndInvalidatesCaches) {
   EXPECT_EQ(present(), "c");
   EXPECT_THAT(Run({"cache", "clear", "pages"}), Ends(0));
   EXPECT_EQ(present(), "");
-  EXPECT_THAT(Run({"cache", "list"}),
-              AllOf(Ends(0), testing::ContainsRegex("pages +3 +0 +6 ")));
+  EXPECT_THAT(Run({"cache", "list"}), AllOf(Ends(0), testing::ContainsRegex("pages +3 +0 +6 ")));
 }
 
 TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   // A master that hears no replica for half of this refuses quorum writes.
-  LiveGroup group(3,
-                  [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
+  LiveGroup group(3, [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
   const size_t replica = (group.master_index() + 1) % 3;
   Use(group.options(0).members[replica].address);
   EXPECT_THAT(Run({"set", "cart:1", "tea"}), Ends(0, "OK"));
@@ -102,8 +91,7 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   EXPECT_THAT(Run({"get", "cart:1"}), Ends(0, "tea"));
   EXPECT_THAT(
       Run({"get", "cart:1", "--details"}),
-      Ends(0, absl::StrCat("version ", group.master().Get("cart:1")->version,
-                           ", ttl none\ntea")));
+      Ends(0, absl::StrCat("version ", group.master().Get("cart:1")->version, ", ttl none\ntea")));
   EXPECT_THAT(Run({"scan", "cart:*"}), Ends(0, "cart:1"));
   EXPECT_THAT(Run({"set", "[cart:1]", "[]"}), Ends(0));
   EXPECT_THAT(Run({"get", "[cart:1]"}), Ends(0, "[]"));
@@ -118,13 +106,11 @@ TEST_F(Cli, ShowsAGroupAndItsKeysThroughAnyNode) {
   EXPECT_THAT(Run({"dropped"}), Ends(0, "UNREAD"));
 
   EXPECT_THAT(Run({"set", "cart:3", "bread"}), Ends(0));
-  ASSERT_TRUE(Eventually(
-      [&] { return group.live(replica)->Exists("cart:3").value_or(false); }));
+  ASSERT_TRUE(Eventually([&] { return group.live(replica)->Exists("cart:3").value_or(false); }));
   group.Close((replica + 1) % 3);
   group.Close(group.master_index());
-  ASSERT_TRUE(Eventually([&] {
-    return !group.live(replica)->status().unavailable_reason.empty();
-  }));
+  ASSERT_TRUE(
+      Eventually([&] { return !group.live(replica)->status().unavailable_reason.empty(); }));
   EXPECT_THAT(Run({"status"}), Ends(1, "TAKES NO WRITES"));
   EXPECT_THAT(Run({"get", "--stale", "cart:3"}), Ends(0, "bread"));
 }
@@ -136,18 +122,14 @@ TEST_F(Cli, ExplainsThatAMasterAloneRefusesOnlyQuorumWrites) {
   Use(group.options(0).members[alone].address);
   group.Close((alone + 1) % 3);
   group.Close((alone + 2) % 3);
-  ASSERT_TRUE(
-      Eventually([&] { return !master.status().unavailable_reason.empty(); }));
+  ASSERT_TRUE(Eventually([&] { return !master.status().unavailable_reason.empty(); }));
   EXPECT_TRUE(master.Set("k", "v").ok());
   EXPECT_THAT(Run({"explain"}), Ends(0, "TAKES NO QUORUM WRITES"));
   EXPECT_THAT(Run({"explain"}), Ends(0, "run `vigil-cli recover`"));
   // Until the master counts as isolated, it admits a quorum write, whose outcome stays unknown.
   ASSERT_TRUE(Eventually([&] {
     return !MayHaveBeenApplied(
-        master
-            .Set("k", "v",
-                 {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(10)})
-            .status());
+        master.Set("k", "v", {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(10)}).status());
   }));
   EXPECT_THAT(Run({"cache", "clear", "pages"}), Ends(3, "repeat the command"));
 }
@@ -155,59 +137,49 @@ TEST_F(Cli, ExplainsThatAMasterAloneRefusesOnlyQuorumWrites) {
 TEST_F(Cli, ChangesMembers) {
   LiveGroup group(1);
   Use(group.options(0).members[0].address);
-  ProgramRun early(VIGIL_CLI_BINARY,
-                   {"member", "add", "d", "--read-replica", "-a", common_[1]});
+  ProgramRun early(VIGIL_CLI_BINARY, {"member", "add", "d", "--read-replica", "-a", common_[1]});
   ASSERT_TRUE(early.AwaitLine("waiting for 'd'", absl::Seconds(60)));
   Options options = OptionsOfGroup(1, "")[0];
   options.node_id = options.members[0].name = "d";
   options.join = {group.options(0).members[0].address};
   LiveNode newcomer(options);
   EXPECT_EQ(early.AwaitEnd(absl::Seconds(60)), 0) << early.Output();
-  EXPECT_THAT(Run({"member", "move", "d", "127.0.0.1:1"}),
-              Ends(2, "'d' is running"));
+  EXPECT_THAT(Run({"member", "move", "d", "127.0.0.1:1"}), Ends(2, "'d' is running"));
   EXPECT_THAT(Run({"member", "add", "d"}), Ends(0));
   EXPECT_THAT(Run({"member", "remove", "d"}), Ends(2, "--yes"));
   EXPECT_EQ(group.master().status().members.size(), 2u);
   EXPECT_THAT(Run({"member", "remove", "d", "--yes"}), Ends(0));
   EXPECT_EQ(group.master().status().members.size(), 1u);
-  EXPECT_TRUE(
-      Eventually([&] { return Ends(0, "newcomer").Matches(Run({"status"})); }));
+  EXPECT_TRUE(Eventually([&] { return Ends(0, "newcomer").Matches(Run({"status"})); }));
   common_.back() = "300ms";
   EXPECT_THAT(Run({"member", "add", "misspelt"}), Ends(3));
 }
 
 TEST_F(Cli, SteersAGroupAndRecoversIt) {
-  LiveGroup group(3,
-                  [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
+  LiveGroup group(3, [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
   const size_t first = group.master_index();
   const size_t second = (first + 1) % 3;
   const size_t third = (first + 2) % 3;
   const auto name = [&](size_t i) { return group.options(i).node_id; };
   Use(group.options(0).members[first].address);
-  ASSERT_TRUE(SetKeys(group.master(), "k", 8, std::string(1 << 20, 'v'),
-                      {.ack = Ack::Replicas(2)})
-                  .ok());
+  ASSERT_TRUE(
+      SetKeys(group.master(), "k", 8, std::string(1 << 20, 'v'), {.ack = Ack::Replicas(2)}).ok());
 
   EXPECT_THAT(Run({"config", "set", "max_memory", "4mb"}), Ends(2, "--yes"));
   EXPECT_THAT(Run({"config", "set", "priority", "0"}), Ends(2, "--node"));
-  EXPECT_THAT(Run({"config", "set", "group", "other"}),
-              Ends(2, "opened again"));
+  EXPECT_THAT(Run({"config", "set", "group", "other"}), Ends(2, "opened again"));
   EXPECT_THAT(Run({"config", "set", "slow_log_length", "77"}), Ends(0));
   for (size_t i = 0; i < 3; ++i)
     EXPECT_EQ(group.live(i)->admin().GetOptions().slow_log_length, 77u);
   EXPECT_THAT(Run({"config", "get"}), Ends(0, " 77 "));
-  EXPECT_THAT(Run({"config", "set", "priority", "0", "labels", "zone=west",
-                   "--node", name(third)}),
+  EXPECT_THAT(Run({"config", "set", "priority", "0", "labels", "zone=west", "--node", name(third)}),
               Ends(0));
-  EXPECT_THAT(Run({"config", "get", "labels", "--node", name(third)}),
-              Ends(0, ": zone=west"));
-  EXPECT_TRUE(Eventually(
-      [&] { return Ends(0, "zone=west").Matches(Run({"status"})); }));
+  EXPECT_THAT(Run({"config", "get", "labels", "--node", name(third)}), Ends(0, ": zone=west"));
+  EXPECT_TRUE(Eventually([&] { return Ends(0, "zone=west").Matches(Run({"status"})); }));
   EXPECT_THAT(Run({"metrics"}), Ends(0, "vigil_keys{"));
 
   EXPECT_THAT(Run({"failover", "z"}), Ends(6, "explain"));
-  EXPECT_THAT(Run({"failover"}),
-              Ends(0, name(second) + " took over from " + name(first)));
+  EXPECT_THAT(Run({"failover"}), Ends(0, name(second) + " took over from " + name(first)));
   EXPECT_TRUE(Eventually([&] {
     return Ends(0, name(second) + " became master in place of " + name(first))
         .Matches(Run({"explain"}));
@@ -217,19 +189,16 @@ TEST_F(Cli, SteersAGroupAndRecoversIt) {
   group.Close(third);
   const RawPeer elsewhere;
   const std::string address = "127.0.0.1:" + elsewhere.port();
-  EXPECT_THAT(Run({"member", "move", name(third), address}),
-              Ends(0, "moved_from"));
+  EXPECT_THAT(Run({"member", "move", name(third), address}), Ends(0, "moved_from"));
   EXPECT_EQ(group.live(second)->status().members.at(third).address, address);
 
   group.Close(second);
   Node& survivor = *group.live(first);
-  ASSERT_TRUE(Eventually(
-      [&] { return survivor.admin().Recover({.dry_run = true}).ok(); }));
+  ASSERT_TRUE(Eventually([&] { return survivor.admin().Recover({.dry_run = true}).ok(); }));
   EXPECT_THAT(Run({"recover", "--dry-run"}), Ends(0, "may be missing"));
   EXPECT_THAT(Run({"recover"}), Ends(2, "--yes"));
   EXPECT_EQ(survivor.status().members.size(), 3u);
-  EXPECT_THAT(Run({"recover", "--yes"}),
-              Ends(0, name(first) + " is the master"));
+  EXPECT_THAT(Run({"recover", "--yes"}), Ends(0, name(first) + " is the master"));
   EXPECT_THAT(Run({"set", "after", "v"}), Ends(0));
   EXPECT_EQ(survivor.KeyCount().value(), 9u);
 }
@@ -240,11 +209,9 @@ TEST_F(Cli, KeepsTheLastBackupsAndRemovesNoneAfterAFailure) {
   ASSERT_TRUE(group.master().Set("k", "v").ok());
   const std::filesystem::path folder = folder_.path() + "/backups";
   const auto oldest = folder / "backup-2001-01-01T000000.000Z",
-             older = folder / "backup-2002-01-01T000000.000Z",
-             foreign = folder / "backup-by-hand";
+             older = folder / "backup-2002-01-01T000000.000Z", foreign = folder / "backup-by-hand";
   for (const auto& each : {oldest, older, foreign}) create_directories(each);
-  EXPECT_THAT(Run({"backup", relative(folder), "--keep", "1", "--node", "a"}),
-              Ends(2, "absolute"));
+  EXPECT_THAT(Run({"backup", relative(folder), "--keep", "1", "--node", "a"}), Ends(2, "absolute"));
   EXPECT_TRUE(exists(oldest));
   EXPECT_THAT(Run({"backup", folder, "--keep", "2", "--node", "a"}),
               AllOf(Ends(0, "intact"), Ends(0, "kept as")));
@@ -258,15 +225,13 @@ TEST_F(Cli, BacksUpVerifiesAndRestores) {
   const std::string backup = folder_.path() + "/backup";
   EXPECT_THAT(Run({"backup", "relative"}), Ends(2, "absolute"));
   EXPECT_THAT(Run({"backup", backup}), Ends(0));
-  EXPECT_THAT(
-      Run({"verify", backup}),
-      AllOf(Ends(0, "intact: group test, made 2"), Ends(0, ", 1 keys")));
+  EXPECT_THAT(Run({"verify", backup}),
+              AllOf(Ends(0, "intact: group test, made 2"), Ends(0, ", 1 keys")));
   EXPECT_THAT(Run({"verify", folder_.path()}), Ends(6));
   const Options options = OptionsOfGroup(1, folder_.path())[0];
-  EXPECT_THAT(
-      Run({"restore", backup, options.data_dir, "--group", "test", "--node",
-           "a", "--member", "a=" + options.members[0].address}),
-      Ends(0, "restored"));
+  EXPECT_THAT(Run({"restore", backup, options.data_dir, "--group", "test", "--node", "a",
+                   "--member", "a=" + options.members[0].address}),
+              Ends(0, "restored"));
   LiveNode restored(options);
   ASSERT_TRUE(restored.status().ok()) << restored.status();
   EXPECT_EQ(restored->Get("k").value().data, "v");
@@ -274,8 +239,7 @@ TEST_F(Cli, BacksUpVerifiesAndRestores) {
 
 TEST_F(Cli, AMistakeGetsAnExitStatusAndItsReason) {
   LiveGroup group(1, [](Options& o) {
-    o.security = {.secrets = {"what only members know"},
-                  .clients = {{"what readers know"}}};
+    o.security = {.secrets = {"what only members know"}, .clients = {{"what readers know"}}};
   });
   EXPECT_THAT(Run({"--help"}), Ends(0, "Exit status"));
   EXPECT_THAT(Run({"status"}), Ends(2, "--address"));
@@ -287,16 +251,14 @@ TEST_F(Cli, AMistakeGetsAnExitStatusAndItsReason) {
   const std::string nobody = "127.0.0.1:" + silent.port();
   EXPECT_THAT(Run({"status", "-a", nobody}), Ends(3, nobody));
   ASSERT_EQ(listen(silent.fd(), 1), 0);
-  EXPECT_THAT(Run({"status", "-a", nobody, "--timeout", "100ms"}),
-              Ends(3, nobody));
+  EXPECT_THAT(Run({"status", "-a", nobody, "--timeout", "100ms"}), Ends(3, nobody));
 
   Use(group.options(0).members[0].address);
   EXPECT_THAT(Run({"status"}), Ends(4, "secret"));
   const std::string secret = folder_.path() + "/secret";
   std::ofstream(secret) << "what readers know\n";
   EXPECT_THAT(Run({"scan", "--secret-file", secret}), Ends(0));
-  EXPECT_THAT(Run({"set", "k", "v", "--secret-file", secret}),
-              Ends(4, "read-only"));
+  EXPECT_THAT(Run({"set", "k", "v", "--secret-file", secret}), Ends(4, "read-only"));
 }
 
 }  // namespace

@@ -33,14 +33,12 @@ TEST(Packages, StanzaIsTheValueAndArchitectureTellsNamesakesApart) {
       "Package: libc6\nArchitecture: i386\n\n\n"
       "Package: zlib\nArchitecture: amd64");
   ASSERT_TRUE(records.ok()) << records.status();
-  EXPECT_THAT(
-      *records,
-      ElementsAre(
-          InputRecord{"pkg:libc6",
-                      "Package: libc6\nArchitecture: amd64\nDescription: C\n "
-                      "library\n"},
-          InputRecord{"pkg:libc6:i386", "Package: libc6\nArchitecture: i386\n"},
-          InputRecord{"pkg:zlib", "Package: zlib\nArchitecture: amd64\n"}));
+  EXPECT_THAT(*records,
+              ElementsAre(InputRecord{"pkg:libc6",
+                                      "Package: libc6\nArchitecture: amd64\nDescription: C\n "
+                                      "library\n"},
+                          InputRecord{"pkg:libc6:i386", "Package: libc6\nArchitecture: i386\n"},
+                          InputRecord{"pkg:zlib", "Package: zlib\nArchitecture: amd64\n"}));
 }
 
 TEST(Packages, StanzaWithoutANameIsRefusedWithItsLine) {
@@ -51,15 +49,12 @@ TEST(Packages, StanzaWithoutANameIsRefusedWithItsLine) {
 TEST(TabSeparated, ValueMayHoldTabsAndBeEmpty) {
   const auto records = ParseTabSeparated("a\tb\tc\nd\t\n");
   ASSERT_TRUE(records.ok()) << records.status();
-  EXPECT_THAT(*records,
-              ElementsAre(InputRecord{"a", "b\tc"}, InputRecord{"d", ""}));
+  EXPECT_THAT(*records, ElementsAre(InputRecord{"a", "b\tc"}, InputRecord{"d", ""}));
 }
 
 TEST(TabSeparated, LineWithoutAKeyOrWithAKnownOneIsRefused) {
-  EXPECT_THAT(ParseTabSeparated("a\t1\nb\n").status().ToString(),
-              HasSubstr("line 2"));
-  EXPECT_THAT(ParseTabSeparated("\tvalue\n").status().ToString(),
-              HasSubstr("line 1"));
+  EXPECT_THAT(ParseTabSeparated("a\t1\nb\n").status().ToString(), HasSubstr("line 2"));
+  EXPECT_THAT(ParseTabSeparated("\tvalue\n").status().ToString(), HasSubstr("line 1"));
   EXPECT_THAT(ParseTabSeparated("a\t1\na\t2\n").status().ToString(),
               HasSubstr("line 2: the key a a second time"));
 }
@@ -141,16 +136,15 @@ TEST(Comparison, OneNodeThatLacksAKeyIsALossAndADifference) {
   ASSERT_TRUE(result.ok()) << result.status();
   EXPECT_EQ(result->lost, 1u);
   EXPECT_FALSE(result->equal);
-  EXPECT_THAT(result->details,
-              ElementsAre("lost on b: k", HasSubstr("a and b")));
+  EXPECT_THAT(result->details, ElementsAre("lost on b: k", HasSubstr("a and b")));
 }
 
 TEST(Comparison, OtherVersionIsADifference) {
   Ledger ledger;
   ledger.Tried("k", "1");
   ledger.Acknowledged("k");
-  const auto result = Compare(ledger, {{"a", WriteFile("v7", "k\t7\t0\t1\n")},
-                                       {"b", WriteFile("v8", "k\t8\t0\t1\n")}});
+  const auto result = Compare(
+      ledger, {{"a", WriteFile("v7", "k\t7\t0\t1\n")}, {"b", WriteFile("v8", "k\t8\t0\t1\n")}});
   ASSERT_TRUE(result.ok()) << result.status();
   EXPECT_EQ(result->lost, 0u);
   EXPECT_FALSE(result->equal);
@@ -214,8 +208,7 @@ TEST(GapMeter, LastWordOfAPausedNodeMayComeAfterTheRecovery) {
 TEST(GapMeter, WritesMayGoOnForAWhileBeforeTheGap) {
   GapMeter meter;
   meter.OnFault(100 * kMs, {});
-  for (const int64_t ms : {99, 101, 102, 122, 123, 500})
-    meter.OnAcknowledged(kNew, ms * kMs);
+  for (const int64_t ms : {99, 101, 102, 122, 123, 500}) meter.OnAcknowledged(kNew, ms * kMs);
   meter.OnFaultEnd(123 * kMs);
   EXPECT_THAT(meter.gaps_ms(), ElementsAre(20));
 }
@@ -247,13 +240,12 @@ Outcome Good() {
 }
 
 TEST(Outcome, JsonHasTheFieldsInOrder) {
-  EXPECT_EQ(
-      Json(Good()),
-      "{\"acknowledged\":9,\"lost\":0,\"unknown\":2,\"refused\":0,"
-      "\"failovers\":3,"
-      "\"gap_ms\":[700.0,650.2,800.0],\"gap_ms_median\":700.0,\"epoch\":4,"
-      "\"keys\":5,\"data_equal\":true,\"unexpected\":0,\"get_ns_median\":210,"
-      "\"seed\":1}");
+  EXPECT_EQ(Json(Good()),
+            "{\"acknowledged\":9,\"lost\":0,\"unknown\":2,\"refused\":0,"
+            "\"failovers\":3,"
+            "\"gap_ms\":[700.0,650.2,800.0],\"gap_ms_median\":700.0,\"epoch\":4,"
+            "\"keys\":5,\"data_equal\":true,\"unexpected\":0,\"get_ns_median\":210,"
+            "\"seed\":1}");
 }
 
 TEST(Outcome, PassesOnlyWithoutLossWithEqualDataAndTheFailovers) {
@@ -287,13 +279,12 @@ TEST(Screen, OneLineANode) {
                                    .reads_per_second = 20000,
                                    .writes_per_second = 1999},
                                   {.name = "b", .role = "-", .state = "down"}};
-  EXPECT_THAT(RenderTable(rows),
-              ElementsAre("node role     epoch      index    lag  state        "
-                          "     reads/s  writes/s",
-                          "a    master       2      12345      0  accepts "
-                          "writes      20000      1999",
-                          "b    -            0          0      0  down         "
-                          "           0         0"));
+  EXPECT_THAT(RenderTable(rows), ElementsAre("node role     epoch      index    lag  state        "
+                                             "     reads/s  writes/s",
+                                             "a    master       2      12345      0  accepts "
+                                             "writes      20000      1999",
+                                             "b    -            0          0      0  down         "
+                                             "           0         0"));
 }
 
 TEST(Member, RatesAreOfTheLastSecond) {

@@ -54,8 +54,7 @@ TEST_F(Demo, MasterKilledThreeTimes) {
   EXPECT_LT(run_->Number("gap_ms_median"), 1000);
   EXPECT_GT(run_->Number("acknowledged"), 1000);
   EXPECT_GT(run_->Number("get_ns_median"), 0);
-  EXPECT_NE(run_->Output().find("became master in place of"),
-            std::string::npos);
+  EXPECT_NE(run_->Output().find("became master in place of"), std::string::npos);
 }
 
 TEST_F(Demo, MasterPausedThreeTimes) {
@@ -99,8 +98,7 @@ TEST_F(Demo, PlannedRollingRestart) {
 }
 
 TEST_F(Demo, PlannedRollingRestartWithoutDirectories) {
-  Run({"--fault=rolling", "--memory-only", "--rounds=1", "--seed=22",
-       "--down-after=5s"});
+  Run({"--fault=rolling", "--memory-only", "--rounds=1", "--seed=22", "--down-after=5s"});
 }
 
 TEST_F(Demo, LoadsKeysAndValuesOfAFile) {
@@ -115,8 +113,7 @@ TEST_F(Demo, LoadsKeysAndValuesOfAFile) {
 
 TEST(DemoEnd, InterruptedLeavesNothingBehind) {
   DemoRun run({"--plain", "--seed=18", "--rounds=100"});
-  ASSERT_TRUE(run.AwaitLine("round 1 of 100", absl::Seconds(60)))
-      << run.Output();
+  ASSERT_TRUE(run.AwaitLine("round 1 of 100", absl::Seconds(60))) << run.Output();
   EXPECT_EQ(run.Nodes().size(), 3u);
   run.process().Terminate();
   EXPECT_EQ(run.AwaitEnd(absl::Seconds(20)), 130) << run.Output();
@@ -126,8 +123,7 @@ TEST(DemoEnd, InterruptedLeavesNothingBehind) {
 
 TEST(DemoEnd, KilledSupervisorTakesItsNodesAlong) {
   DemoRun run({"--plain", "--seed=19", "--rounds=100"});
-  ASSERT_TRUE(run.AwaitLine("round 1 of 100", absl::Seconds(60)))
-      << run.Output();
+  ASSERT_TRUE(run.AwaitLine("round 1 of 100", absl::Seconds(60))) << run.Output();
   run.process().Kill();
   EXPECT_EQ(run.AwaitEnd(absl::Seconds(20)), -1);
   EXPECT_TRUE(run.AwaitNodes(0));

@@ -39,11 +39,10 @@ inline void ExpectExitsCleanly(const std::function<void()>& body) {
     return skipped || status == 0;
   };
   std::string why;
-  const testing::Matcher<const std::string&> printed =
-      testing::Truly([&](const std::string& text) {
-        why = text;
-        return true;
-      });
+  const testing::Matcher<const std::string&> printed = testing::Truly([&](const std::string& text) {
+    why = text;
+    return true;
+  });
   EXPECT_EXIT(body(), ended, printed);
   if (skipped) GTEST_SKIP() << why;
 }

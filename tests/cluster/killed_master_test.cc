@@ -22,8 +22,7 @@ namespace {
 // Runs lone_writer_main.cc as a child process.
 class LoneWriter {
  public:
-  LoneWriter(const std::string& folder, size_t index,
-             const std::vector<int>& ports) {
+  LoneWriter(const std::string& folder, size_t index, const std::vector<int>& ports) {
     std::vector<std::string> words = {folder, absl::StrCat(index)};
     for (const int port : ports) words.push_back(absl::StrCat(port));
     process_ = process::Child::Spawn(VIGIL_LONE_WRITER, words).value();
@@ -54,8 +53,7 @@ uint64_t LoadedUpTo(const std::string& log) {
   const std::string line = "data loaded: log ends at ";
   const size_t at = log.find(line);
   EXPECT_NE(at, std::string::npos) << log;
-  return at == std::string::npos ? 0
-                                 : std::stoull(log.substr(at + line.size()));
+  return at == std::string::npos ? 0 : std::stoull(log.substr(at + line.size()));
 }
 
 TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
@@ -76,8 +74,7 @@ TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
   ASSERT_TRUE(Eventually([&] { return writer.written().size() > 300; }));
   for (const size_t i : {1, 2}) nodes[i].reset();
   const size_t together = writer.written().size();
-  ASSERT_TRUE(
-      Eventually([&] { return writer.written().size() > together + 500; }));
+  ASSERT_TRUE(Eventually([&] { return writer.written().size() > together + 500; }));
   writer.Kill();
 
   open(1);
@@ -100,10 +97,7 @@ TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
       const std::lock_guard lock(mu);
       EXPECT_EQ(dropped.unread_records, 0u);
       for (const DroppedWrite& w : dropped.writes) {
-        EXPECT_TRUE(
-            handed_back
-                .emplace(w.key, absl::StrCat(w.position.index, " ", w.value))
-                .second)
+        EXPECT_TRUE(handed_back.emplace(w.key, absl::StrCat(w.position.index, " ", w.value)).second)
             << w.key << " is handed back twice";
       }
       ended = !dropped.more;
@@ -126,16 +120,13 @@ TEST(NodeKilled, AMasterThatWroteAloneHandsBackWhatItsDiskKept) {
     // The process may have been killed after its last write, but before it
     // printed the line for it.
     if (handed_back.size() == expected.size() + 1) {
-      handed_back.erase(
-          absl::StrCat("w", writer.written().rbegin()->first + 1));
+      handed_back.erase(absl::StrCat("w", writer.written().rbegin()->first + 1));
     }
     EXPECT_EQ(handed_back, expected);
-    EXPECT_GE(expected.size(), 400u)
-        << "of 500: the last hundred may not be on disk yet";
+    EXPECT_GE(expected.size(), 400u) << "of 500: the last hundred may not be on disk yet";
   }
   EXPECT_GE(AwaitGroup(nodes), 0);
-  for (const size_t i : {size_t{0}, 3 - now})
-    EXPECT_EQ(DataOf(**nodes[i]), DataOf(master)) << i;
+  for (const size_t i : {size_t{0}, 3 - now}) EXPECT_EQ(DataOf(**nodes[i]), DataOf(master)) << i;
   EXPECT_EQ((*nodes[0])->status().full_syncs, 0u);
 }
 

@@ -26,13 +26,12 @@ struct LiveNode::Watched {
   }
 };
 
-Options OptionsOf(const std::vector<int>& ports, size_t index,
-                  const std::string& folder) {
+Options OptionsOf(const std::vector<int>& ports, size_t index, const std::string& folder) {
   Options o;
   o.group = "test";
   for (size_t i = 0; i < ports.size(); ++i) {
-    o.members.push_back({std::string(1, static_cast<char>('a' + i)),
-                         absl::StrCat("127.0.0.1:", ports[i])});
+    o.members.push_back(
+        {std::string(1, static_cast<char>('a' + i)), absl::StrCat("127.0.0.1:", ports[i])});
   }
   o.node_id = o.members[index].name;
   if (!folder.empty()) o.data_dir = folder + "/" + o.node_id;
@@ -43,8 +42,7 @@ Options OptionsOf(const std::vector<int>& ports, size_t index,
 std::vector<Options> OptionsOfGroup(int members, const std::string& folder) {
   const std::vector<int> ports = process::FreePorts(members).value();
   std::vector<Options> options;
-  for (size_t i = 0; i < ports.size(); ++i)
-    options.push_back(OptionsOf(ports, i, folder));
+  for (size_t i = 0; i < ports.size(); ++i) options.push_back(OptionsOf(ports, i, folder));
   return options;
 }
 
@@ -66,8 +64,7 @@ LiveNode::LiveNode(Options options) : watched_(std::make_shared<Watched>()) {
 }
 
 bool LiveNode::AwaitRole(NodeRole role, absl::Duration timeout) {
-  return watched_->Await(
-      timeout, [&] { return watched_->role && watched_->role->role == role; });
+  return watched_->Await(timeout, [&] { return watched_->role && watched_->role->role == role; });
 }
 
 bool LiveNode::AwaitLog(const std::string& text, absl::Duration timeout) {
@@ -83,18 +80,15 @@ bool LiveNode::AwaitLog(const std::string& text, absl::Duration timeout) {
 std::string LiveNode::LogText() const {
   std::lock_guard lock(watched_->mu);
   std::string out;
-  for (const std::string& line : watched_->lines)
-    absl::StrAppend(&out, line, "\n");
+  for (const std::string& line : watched_->lines) absl::StrAppend(&out, line, "\n");
   return out;
 }
 
-int AwaitMaster(std::vector<std::unique_ptr<LiveNode>>& nodes,
-                absl::Duration timeout) {
+int AwaitMaster(std::vector<std::unique_ptr<LiveNode>>& nodes, absl::Duration timeout) {
   const absl::Time deadline = absl::Now() + timeout;
   while (absl::Now() < deadline) {
     for (size_t i = 0; i < nodes.size(); ++i) {
-      if (nodes[i] &&
-          nodes[i]->AwaitRole(NodeRole::kMaster, absl::Milliseconds(20))) {
+      if (nodes[i] && nodes[i]->AwaitRole(NodeRole::kMaster, absl::Milliseconds(20))) {
         return static_cast<int>(i);
       }
     }

@@ -15,8 +15,7 @@ namespace vigil::test {
 // Options of node number `index` of a group on these ports of 127.0.0.1. The
 // nodes are called "a", "b", ..., and each has a data directory of its name
 // below `folder`. If `folder` is empty they keep their data in memory only.
-Options OptionsOf(const std::vector<int>& ports, size_t index,
-                  const std::string& folder);
+Options OptionsOf(const std::vector<int>& ports, size_t index, const std::string& folder);
 
 // The options of all nodes of such a group, on free ports.
 std::vector<Options> OptionsOfGroup(int members, const std::string& folder);
@@ -32,8 +31,7 @@ class LiveNode {
 
   bool AwaitRole(NodeRole role, absl::Duration timeout = absl::Seconds(20));
   // Waits for a log line that contains `text`.
-  bool AwaitLog(const std::string& text,
-                absl::Duration timeout = absl::Seconds(20));
+  bool AwaitLog(const std::string& text, absl::Duration timeout = absl::Seconds(20));
   // All log lines, for the message of a failed test.
   std::string LogText() const;
 

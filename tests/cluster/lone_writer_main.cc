@@ -20,8 +20,8 @@ int main(int argc, char** argv) {
   if (argc < 4) return 2;
   std::vector<int> ports;
   for (int i = 3; i < argc; ++i) ports.push_back(std::atoi(argv[i]));
-  vigil::Options options = vigil::test::OptionsOf(
-      ports, static_cast<size_t>(std::atoi(argv[2])), argv[1]);
+  vigil::Options options =
+      vigil::test::OptionsOf(ports, static_cast<size_t>(std::atoi(argv[2])), argv[1]);
   options.priority = 1;  // makes it the first master
   vigil::test::LiveNode node(options);
   if (!node.status().ok()) {
@@ -30,14 +30,12 @@ int main(int argc, char** argv) {
   }
   if (!node.AwaitRole(vigil::NodeRole::kMaster)) return 1;
   // A member that has never acknowledged anything cannot succeed this one.
-  const vigil::SetOptions everywhere{.ack = vigil::Ack::Replicas(2),
-                                     .timeout = absl::Seconds(60)};
+  const vigil::SetOptions everywhere{.ack = vigil::Ack::Replicas(2), .timeout = absl::Seconds(60)};
   if (!node->Set("first", "", everywhere).ok()) return 1;
   for (int i = 0;; ++i) {
-    const auto set = node->Set(
-        absl::StrCat("w", i), absl::StrCat("value", i),
-        {.ack = i % 100 == 0 ? vigil::Ack::kDisk : vigil::Ack::kMemory,
-         .timeout = absl::Seconds(60)});
+    const auto set = node->Set(absl::StrCat("w", i), absl::StrCat("value", i),
+                               {.ack = i % 100 == 0 ? vigil::Ack::kDisk : vigil::Ack::kMemory,
+                                .timeout = absl::Seconds(60)});
     if (!set.ok()) return 1;
     vigil::process::SendLine(absl::StrCat(i, " ", set->receipt.index, "\n"));
     std::this_thread::sleep_for(std::chrono::microseconds(300));

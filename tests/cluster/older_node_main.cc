@@ -28,8 +28,8 @@ int main(int argc, char** argv) {
   sigprocmask(SIG_BLOCK, &end, nullptr);
   std::vector<int> ports;
   for (int i = 4; i < argc; ++i) ports.push_back(std::atoi(argv[i]));
-  vigil::test::LiveNode node(vigil::test::OptionsOf(
-      ports, static_cast<size_t>(std::atoi(argv[3])), argv[2]));
+  vigil::test::LiveNode node(
+      vigil::test::OptionsOf(ports, static_cast<size_t>(std::atoi(argv[3])), argv[2]));
   SendLine(node.status().ok() ? "open\n" : node.status().ToString() + "\n");
   if (!node.status().ok()) return 1;
   const timespec period{.tv_nsec = 10'000'000};

@@ -46,12 +46,10 @@ TEST(LineCodec, FieldsOfEveryTypeAndAnyBytesComeBack) {
 TEST(LineCodec, AMalformedLineIsRefusedAndShown) {
   ASSERT_TRUE(Decode<Sample>("sample\tt\t1\t0\t0\t1s").ok());
   for (const std::string line :
-       {"", "unheard of", "sample", "sample\tt\tx\t0\t0\t1s",
-        "sample\tt\t1\t0\t0\t1s\textra", "sample\tt\t1\t2\t0\t1s",
-        "sample\tbad\\escape\t1\t0\t0\t1s",
+       {"", "unheard of", "sample", "sample\tt\tx\t0\t0\t1s", "sample\tt\t1\t0\t0\t1s\textra",
+        "sample\tt\t1\t2\t0\t1s", "sample\tbad\\escape\t1\t0\t0\t1s",
         "sample\tt\t99999999999999999999\t0\t0\t1s"}) {
-    EXPECT_THAT(Decode<Sample>(line).status().ToString(),
-                HasSubstr("\"" + line + "\""));
+    EXPECT_THAT(Decode<Sample>(line).status().ToString(), HasSubstr("\"" + line + "\""));
   }
 }
 
@@ -99,8 +97,7 @@ TEST(Flags, ErrorsNameOptionValueAndRange) {
   const auto error = [&](std::vector<std::string> arguments) {
     return flags.Parse(arguments).ToString();
   };
-  EXPECT_THAT(error({"--number=10"}),
-              HasSubstr("--number: \"10\" is not a number from 0 to 9"));
+  EXPECT_THAT(error({"--number=10"}), HasSubstr("--number: \"10\" is not a number from 0 to 9"));
   EXPECT_THAT(error({"--number"}), HasSubstr("--number needs a value"));
   EXPECT_THAT(error({"--on=yes"}), HasSubstr("--on: \"yes\" is not wanted"));
   EXPECT_THAT(error({"--what"}), HasSubstr("--what: no such option"));

@@ -26,14 +26,12 @@ std::string ContentOf(const fs::path& path) {
 
 }  // namespace
 
-ProgramRun::ProgramRun(const std::string& program,
-                       const std::vector<std::string>& arguments) {
+ProgramRun::ProgramRun(const std::string& program, const std::vector<std::string>& arguments) {
   fs::create_directory(folder() + "/tmp");
   // Use env(1), not setenv(), so that this process keeps its own TMPDIR.
   std::vector<std::string> command{"TMPDIR=" + folder() + "/tmp", program};
   command.insert(command.end(), arguments.begin(), arguments.end());
-  auto process =
-      process::Child::Spawn("/usr/bin/env", command, folder() + "/stderr");
+  auto process = process::Child::Spawn("/usr/bin/env", command, folder() + "/stderr");
   EXPECT_TRUE(process.ok()) << process.status();
   process_ = *std::move(process);
 }
@@ -74,9 +72,7 @@ std::string ProgramRun::Output() const {
   return absl::StrCat(out, "-- stderr\n", ContentOf(folder() + "/stderr"));
 }
 
-std::string ProgramRun::LastLine() const {
-  return lines_.empty() ? std::string() : lines_.back();
-}
+std::string ProgramRun::LastLine() const { return lines_.empty() ? std::string() : lines_.back(); }
 
 std::string ProgramRun::Field(const std::string& name) const {
   const std::string json = LastLine();
@@ -84,8 +80,7 @@ std::string ProgramRun::Field(const std::string& name) const {
   const size_t begin = json.find(label);
   if (begin == std::string::npos) return "";
   const size_t from = begin + label.size();
-  const size_t end = json[from] == '[' ? json.find(']', from) + 1
-                                       : json.find_first_of(",}", from);
+  const size_t end = json[from] == '[' ? json.find(']', from) + 1 : json.find_first_of(",}", from);
   return json.substr(from, end - from);
 }
 
@@ -100,8 +95,7 @@ std::vector<int> ProgramRun::Nodes() const {
   for (const auto& entry : fs::directory_iterator("/proc", ignored)) {
     const int pid = std::atoi(entry.path().filename().c_str());
     if (pid == 0 || pid == process_->pid()) continue;
-    if (ContentOf(entry.path() / "cmdline").find(folder()) !=
-        std::string::npos) {
+    if (ContentOf(entry.path() / "cmdline").find(folder()) != std::string::npos) {
       pids.push_back(pid);
     }
   }

@@ -15,8 +15,7 @@ namespace vigil::test {
 class ProgramRun {
  public:
   // Starts the program. Its temporary files go to a folder of this run.
-  ProgramRun(const std::string& program,
-             const std::vector<std::string>& arguments);
+  ProgramRun(const std::string& program, const std::vector<std::string>& arguments);
   // Ends the program if it still runs, and removes the folder.
   ~ProgramRun();
 

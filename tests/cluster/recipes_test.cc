@@ -37,8 +37,7 @@ std::string TestNameOf(const std::string& title) {
   std::string name;
   char before = ' ';
   for (const char c : title) {
-    if (absl::ascii_isalnum(c))
-      name += before == ' ' ? absl::ascii_toupper(c) : c;
+    if (absl::ascii_isalnum(c)) name += before == ' ' ? absl::ascii_toupper(c) : c;
     if (c != '`') before = c;
   }
   return name;
@@ -50,8 +49,8 @@ Commands CommandsIn(const std::string& recipe) {
   Commands commands = {"status"};  // each recipe begins with it
   for (size_t at = 0; (at = text.find(program, at)) != std::string::npos;) {
     at += program.size();
-    commands.emplace(absl::StripTrailingAsciiWhitespace(
-        text.substr(at, text.find_first_of("`#\n", at) - at)));
+    commands.emplace(
+        absl::StripTrailingAsciiWhitespace(text.substr(at, text.find_first_of("`#\n", at) - at)));
   }
   return commands;
 }
@@ -62,12 +61,11 @@ std::map<std::string, Commands> RecipesOfTheGuide() {
   file << std::ifstream(VIGIL_SOURCE_DIR "/docs/recovery.md").rdbuf();
   const std::string guide = file.str();
   const size_t begin = guide.find("\n## Troubleshooting\n");
-  const std::vector<std::string> texts = absl::StrSplit(
-      guide.substr(begin, guide.find("\n## ", begin + 1) - begin), "\n\n**");
+  const std::vector<std::string> texts =
+      absl::StrSplit(guide.substr(begin, guide.find("\n## ", begin + 1) - begin), "\n\n**");
   std::map<std::string, Commands> recipes;
   for (size_t i = 1; i < texts.size(); ++i)
-    recipes[TestNameOf(texts[i].substr(0, texts[i].find("**")))] =
-        CommandsIn(texts[i]);
+    recipes[TestNameOf(texts[i].substr(0, texts[i].find("**")))] = CommandsIn(texts[i]);
   return recipes;
 }
 
@@ -77,8 +75,7 @@ TEST(Recipes, EachHasItsTest) {
   for (int i = 0; i < all.total_test_suite_count(); ++i) {
     const testing::TestSuite& suite = *all.GetTestSuite(i);
     if (std::string(suite.name()) != "Recipe") continue;
-    for (int j = 0; j < suite.total_test_count(); ++j)
-      tests.emplace(suite.GetTestInfo(j)->name());
+    for (int j = 0; j < suite.total_test_count(); ++j) tests.emplace(suite.GetTestInfo(j)->name());
   }
   std::set<std::string> recipes;
   for (const auto& each : RecipesOfTheGuide()) recipes.insert(each.first);
@@ -103,50 +100,39 @@ class Recipe : public testing::Test {
   }
   void TearDown() override {
     if (HasFatalFailure()) return;
-    EXPECT_EQ(
-        run_,
-        RecipesOfTheGuide()
-            [testing::UnitTest::GetInstance()->current_test_info()->name()]);
+    EXPECT_EQ(run_,
+              RecipesOfTheGuide()[testing::UnitTest::GetInstance()->current_test_info()->name()]);
   }
 
   // Runs a command as the recipe spells it. `keys` stand for what the operator would
   // do at the terminal. Returns "exit status: output".
-  std::string Cli(const std::string& command,
-                  const std::vector<std::string>& keys = {}) {
+  std::string Cli(const std::string& command, const std::vector<std::string>& keys = {}) {
     run_.insert(command);
-    std::vector<std::string> words =
-        absl::StrSplit(absl::StrReplaceAll(command, places_), ' ');
+    std::vector<std::string> words = absl::StrSplit(absl::StrReplaceAll(command, places_), ' ');
     words.insert(words.end(), keys.begin(), keys.end());
-    words.insert(words.end(),
-                 {"--address", addresses_[kA] + "," + addresses_[kB]});
-    if (!absl::StrContains(command, "--timeout"))
-      words.insert(words.end(), {"--timeout", "30s"});
+    words.insert(words.end(), {"--address", addresses_[kA] + "," + addresses_[kB]});
+    if (!absl::StrContains(command, "--timeout")) words.insert(words.end(), {"--timeout", "30s"});
     test::ProgramRun run(VIGIL_CLI_BINARY, words);
     const int status = run.AwaitEnd(absl::Seconds(60));
     return absl::StrCat(status, ": ", run.Output());
   }
   // For a command that only looks: returns its output once that matches.
-  std::string Await(const std::string& command,
-                    const testing::Matcher<std::string>& matcher,
+  std::string Await(const std::string& command, const testing::Matcher<std::string>& matcher,
                     const std::vector<std::string>& keys = {}) {
     std::string output;
     Eventually([&] { return matcher.Matches(output = Cli(command, keys)); });
     EXPECT_THAT(output, matcher);
     return output;
   }
-  static testing::Matcher<std::string> Says(const std::string& pattern,
-                                            int status = 0) {
-    return AllOf(testing::StartsWith(absl::StrCat(status, ": ")),
-                 ContainsRegex(pattern));
+  static testing::Matcher<std::string> Says(const std::string& pattern, int status = 0) {
+    return AllOf(testing::StartsWith(absl::StrCat(status, ": ")), ContainsRegex(pattern));
   }
 
   Node& node(size_t i) { return *group_.live(i); }
   void CloseAll() {
     for (size_t i : {kC, kB, kA}) group_.Close(i);
   }
-  void Wipe(size_t i) {
-    std::filesystem::remove_all(group_.options(i).data_dir);
-  }
+  void Wipe(size_t i) { std::filesystem::remove_all(group_.options(i).data_dir); }
   static bool IsMemberWith(Node& member, const std::string& key) {
     return Eventually([&] {
       const NodeStatus status = member.status();
@@ -155,22 +141,19 @@ class Recipe : public testing::Test {
     });
   }
   static bool TakesQuorumWrites(Node& member) {
-    return Eventually(
-        [&] { return member.Set("after", "v", {.ack = Ack::kQuorum}).ok(); });
+    return Eventually([&] { return member.Set("after", "v", {.ack = Ack::kQuorum}).ok(); });
   }
   static std::string FreeAddress() {
     return absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);
   }
   // Opens the new node d, and waits until it follows a.
   Node& OpenNewNode() {
-    new_node_ = std::make_unique<test::LiveNode>(
-        Options{.group = "shop",
-                .node_id = "d",
-                .members = {{"d", FreeAddress()}},
-                .join = addresses_,
-                .data_dir = folder_.path() + "/d"});
-    EXPECT_TRUE(
-        Eventually([&] { return (*new_node_)->Exists("k").value_or(false); }));
+    new_node_ = std::make_unique<test::LiveNode>(Options{.group = "shop",
+                                                         .node_id = "d",
+                                                         .members = {{"d", FreeAddress()}},
+                                                         .join = addresses_,
+                                                         .data_dir = folder_.path() + "/d"});
+    EXPECT_TRUE(Eventually([&] { return (*new_node_)->Exists("k").value_or(false); }));
     return **new_node_;
   }
 
@@ -212,11 +195,9 @@ TEST_F(Recipe, CopiesDiffer) {
   ASSERT_TRUE(IsMemberWith(node(kC), "big"));
   Await("check", Says("3 of 3 copies were compared"));
   FlipBit(node(kC), "big");
-  EXPECT_THAT(Cli("check"),
-              Says("\nc differs from the majority .* in 'big'", 1));
+  EXPECT_THAT(Cli("check"), Says("\nc differs from the majority .* in 'big'", 1));
   EXPECT_THAT(Cli("status"), Says("\nc +[^ ]+ +member +replica +differs ", 1));
-  EXPECT_THAT(Metrics(node(kA).status()),
-              ContainsRegex("\nvigil_differing_copies[^ ]* 1\n"));
+  EXPECT_THAT(Metrics(node(kA).status()), ContainsRegex("\nvigil_differing_copies[^ ]* 1\n"));
   group_.Close(kC);
   group_.options(kC).auto_repair = true;
   group_.Open(kC);
@@ -226,8 +207,7 @@ TEST_F(Recipe, CopiesDiffer) {
 TEST_F(Recipe, AMembersMachineIsGoneForGood) {
   group_.Close(kC);
   Node& d = OpenNewNode();
-  EXPECT_THAT(Cli("member replace c d --timeout 10m"),
-              Says("d has replaced c"));
+  EXPECT_THAT(Cli("member replace c d --timeout 10m"), Says("d has replaced c"));
   EXPECT_TRUE(IsMemberWith(d, "k"));
   group_.Close(kB);
   EXPECT_TRUE(TakesQuorumWrites(d));
@@ -246,24 +226,20 @@ TEST_F(Recipe, AMemberNeedsAnotherAddress) {
 }
 
 TEST_F(Recipe, TheMastersMachineNeedsMaintenance) {
-  EXPECT_THAT(Cli("failover b"),
-              Says("b took over from a in [0-9]+ ms; nothing was lost"));
+  EXPECT_THAT(Cli("failover b"), Says("b took over from a in [0-9]+ ms; nothing was lost"));
   EXPECT_THAT(Cli("config set priority 0 --node a"), Says("a: OK"));
-  ASSERT_TRUE(Eventually(
-      [&] { return node(kB).status().candidates.at(kA).priority == 0; }));
+  ASSERT_TRUE(Eventually([&] { return node(kB).status().candidates.at(kA).priority == 0; }));
   group_.Close(kB);
   EXPECT_EQ(group_.AwaitNextMaster(), int{kC});
 }
 
 TEST_F(Recipe, ThereWasAFailoverAndNobodyKnowsWhy) {
   node(kA).SetHealth(absl::UnavailableError("no connection to the database"));
-  Await("explain",
-        Says("became master in place of a.*application is unhealthy"));
+  Await("explain", Says("became master in place of a.*application is unhealthy"));
   Await("events", Says("[+]new-master . took over from a"));
   EXPECT_THAT(Cli("config set down_after 5s"), Says("c: OK"));
   for (size_t i : {kA, kB, kC}) {
-    EXPECT_EQ(node(i).admin().GetOptions().sentinel.down_after,
-              absl::Seconds(5));
+    EXPECT_EQ(node(i).admin().GetOptions().sentinel.down_after, absl::Seconds(5));
   }
 
   // Regression test: a master that is stopped may take the report of its handover
@@ -298,9 +274,7 @@ TEST_F(Recipe, AMajorityIsGoneForGood) {
 }
 
 TEST_F(Recipe, MemoryIsFull) {
-  const auto fill = [&] {
-    return test::SetKeys(node(kA), "big", 20, std::string(100'000, 'v'));
-  };
+  const auto fill = [&] { return test::SetKeys(node(kA), "big", 20, std::string(100'000, 'v')); };
   ASSERT_TRUE(absl::IsResourceExhausted(fill()));
   EXPECT_THAT(Cli("config set max_memory 8gb"), Says("c: OK"));
   EXPECT_EQ(fill(), absl::OkStatus());
@@ -316,8 +290,7 @@ TEST_F(Recipe, MemoryIsFull) {
 TEST_F(Recipe, ANodeIsRefused) {
   const Options right = group_.options(kC);
   const std::pair<const char*, void (*)(Options&)> mistakes[] = {
-      {"secret",
-       [](Options& o) { o.security.secrets = {"what only c knows"}; }},
+      {"secret", [](Options& o) { o.security.secrets = {"what only c knows"}; }},
       {"group .shed.", [](Options& o) {
          o.group = "shed";
          o.data_dir.clear();
@@ -335,17 +308,13 @@ TEST_F(Recipe, ANodeIsRefused) {
 }
 
 TEST_F(Recipe, AReplicaLagsOrWritesAreSlow) {
-  ASSERT_TRUE(node(kA)
-                  .admin()
-                  .SetOptions({.slow_log_threshold = absl::ZeroDuration()})
-                  .ok());
+  ASSERT_TRUE(node(kA).admin().SetOptions({.slow_log_threshold = absl::ZeroDuration()}).ok());
   ASSERT_TRUE(node(kA).Set("culprit", std::string(100'000, 'v')).ok());
   EXPECT_THAT(Cli("top", {"-n", "1"}), Says(" LAG "));
   EXPECT_THAT(Cli("info persistence --node b"), Says("durable"));
   EXPECT_THAT(Cli("info slowlog"), Says("culprit"));
   ASSERT_TRUE(Eventually([&] {
-    for (int i = 0; i < 1000; ++i)
-      EXPECT_TRUE(node(kA).GetPinned("culprit").ok());
+    for (int i = 0; i < 1000; ++i) EXPECT_TRUE(node(kA).GetPinned("culprit").ok());
     return !node(kA).status().hot_keys.empty();
   }));
   EXPECT_THAT(Cli("info hotkeys"), Says("culprit"));
@@ -374,18 +343,15 @@ TEST_F(Recipe, AFailoverHasLostWrites) {
   group_.Open(kA);
   EXPECT_THAT(Cli("dropped"), lists_it);
   places_["FILE"] = std::filesystem::path(file).filename();
-  EXPECT_THAT(Cli("dropped /var/lib/shop/dropped/FILE"),
-              Says("set\t0\torder:7\tpaid"));
+  EXPECT_THAT(Cli("dropped /var/lib/shop/dropped/FILE"), Says("set\t0\torder:7\tpaid"));
   std::filesystem::remove(file);
   EXPECT_THAT(Cli("dropped"), Says("\na +0 "));
 }
 
 TEST_F(Recipe, TheDataAreWrongOrAllDisksAreLost) {
-  EXPECT_THAT(Cli("backup /var/backups/shop-monday --node b"),
-              Says("backed up"));
+  EXPECT_THAT(Cli("backup /var/backups/shop-monday --node b"), Says("backed up"));
   // First all have `members`. Then ever more have `join`, at last the restored one.
-  for (const std::vector<size_t>& joining :
-       std::vector<std::vector<size_t>>{{}, {kB, kC}, {kA}}) {
+  for (const std::vector<size_t>& joining : std::vector<std::vector<size_t>>{{}, {kB, kC}, {kA}}) {
     ASSERT_TRUE(node(kA).Set("wrong", "v", {.ack = Ack::kQuorum}).ok());
     CloseAll();
     for (size_t i : {kA, kB, kC}) Wipe(i);
@@ -401,8 +367,7 @@ TEST_F(Recipe, TheDataAreWrongOrAllDisksAreLost) {
       options.join = addresses_;
     }
     for (size_t i : {kB, kA, kC}) group_.Open(i);
-    ASSERT_EQ(group_.AwaitNextMaster(), int{kA})
-        << node(kA).status().unavailable_reason;
+    ASSERT_EQ(group_.AwaitNextMaster(), int{kA}) << node(kA).status().unavailable_reason;
     for (size_t i : {kA, kB, kC}) {
       EXPECT_TRUE(IsMemberWith(node(i), "k"));
       EXPECT_FALSE(node(i).Exists("wrong").value());

@@ -25,8 +25,7 @@ class RollingUpgrade : public ::testing::Test {
   static constexpr absl::Duration kLongEnough = absl::Seconds(60);
 
   void StartOld(size_t i, const std::string& says = "open") {
-    std::vector<std::string> words = {absl::StrCat(old_protocol_),
-                                      folder_.path(), absl::StrCat(i)};
+    std::vector<std::string> words = {absl::StrCat(old_protocol_), folder_.path(), absl::StrCat(i)};
     for (const int port : ports_) words.push_back(absl::StrCat(port));
     old_[i] = std::make_unique<ProgramRun>(VIGIL_OLDER_NODE, words);
     EXPECT_TRUE(old_[i]->AwaitLine(says, kLongEnough)) << old_[i]->Output();
@@ -48,8 +47,7 @@ class RollingUpgrade : public ::testing::Test {
   Node& node(size_t i) { return **new_[i]; }
 
   static bool WriteEverywhere(Store& store, const std::string& key) {
-    return Eventually(
-        [&] { return store.Set(key, "v", {.ack = Ack::Replicas(2)}).ok(); });
+    return Eventually([&] { return store.Set(key, "v", {.ack = Ack::Replicas(2)}).ok(); });
   }
 
   uint32_t old_protocol_ = replication::kProtocol - 1;
@@ -81,8 +79,7 @@ TEST_F(RollingUpgrade, CanBeUndoneUntilItIsFinished) {
   EXPECT_TRUE(Eventually([&] {
     const auto master = client->status();
     return master.ok() &&
-           std::ranges::count(master->upgrade_holds,
-                              UpgradeHold::Cause::kRollbackWindow,
+           std::ranges::count(master->upgrade_holds, UpgradeHold::Cause::kRollbackWindow,
                               &UpgradeHold::cause) == 3;
   }));
   new_[2].reset();
@@ -93,8 +90,7 @@ TEST_F(RollingUpgrade, CanBeUndoneUntilItIsFinished) {
   ASSERT_EQ(client->admin().FinishUpgrade(kLongEnough), absl::OkStatus());
   EXPECT_EQ(client->admin().FinishUpgrade(), absl::OkStatus()) << "again";
   for (const size_t i : {0, 1, 2}) {
-    EXPECT_TRUE(Eventually(
-        [&] { return node(i).status().protocol == replication::kProtocol; }));
+    EXPECT_TRUE(Eventually([&] { return node(i).status().protocol == replication::kProtocol; }));
     for (const char* key : {"before", "during0", "during1", "rolled back"})
       EXPECT_TRUE(node(i).Exists(key).value()) << key;
   }
@@ -131,25 +127,21 @@ TEST_F(RollingUpgrade, FromBeforeVersion04IsRefusedAndChangesNoFile) {
   ports_.resize(1);
   StartOld(0);
   EXPECT_THAT(
-      Client::Connect({.addresses = {absl::StrCat("127.0.0.1:", ports_[0])}})
-          .status()
-          .ToString(),
+      Client::Connect({.addresses = {absl::StrCat("127.0.0.1:", ports_[0])}}).status().ToString(),
       ::testing::HasSubstr("cannot be mixed"));
   ASSERT_NO_FATAL_FAILURE(StopOld(0));
 
   const Options options = OptionsOf(ports_, 0, folder_.path());
   const auto files = [&] {
     std::map<std::string, std::filesystem::file_time_type> written;
-    for (const auto& file :
-         std::filesystem::directory_iterator(options.data_dir))
+    for (const auto& file : std::filesystem::directory_iterator(options.data_dir))
       written[file.path()] = file.last_write_time();
     return written;
   };
   const auto before = files();
   const absl::Status refused = LiveNode(options).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(refused)) << refused;
-  EXPECT_THAT(refused.ToString(),
-              ::testing::HasSubstr("Finish the upgrade with 0.4 first"));
+  EXPECT_THAT(refused.ToString(), ::testing::HasSubstr("Finish the upgrade with 0.4 first"));
   EXPECT_TRUE(files() == before);
 }
 

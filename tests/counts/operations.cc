@@ -21,8 +21,7 @@
 namespace vigil {
 namespace {
 
-constexpr size_t kPresent =
-    20'000;  // keys or elements, before the count begins
+constexpr size_t kPresent = 20'000;  // keys or elements, before the count begins
 constexpr size_t kCalls = 4'096;
 constexpr size_t kPipeline = 32;
 constexpr size_t kSmall = 10;  // elements
@@ -33,8 +32,7 @@ const std::string kValue(100, 'x');
 const std::vector<std::string> kNames = [] {
   std::vector<std::string> names;
   for (uint64_t i = 0; i < kPresent + kCalls; ++i)
-    names.push_back(
-        absl::StrCat(absl::Hex(i * 0x9e3779b97f4a7c15, absl::kZeroPad16)));
+    names.push_back(absl::StrCat(absl::Hex(i * 0x9e3779b97f4a7c15, absl::kZeroPad16)));
   return names;
 }();
 
@@ -85,24 +83,19 @@ void Strings(Node& node) {
 // A hit without tags. Set stores each entry before it returns, so no hit is that of a pending fill.
 void Caches(Node& node) {
   const Cache<std::string> cache(node, "cache", {.ttl = absl::Hours(1)});
-  Repeat(0, kCalls,
-         [&](size_t i) { return cache.Set(kNames[i], kValue).ok(); });
+  Repeat(0, kCalls, [&](size_t i) { return cache.Set(kNames[i], kValue).ok(); });
   const auto miss = [] { return absl::InternalError("a miss"); };
   Use("cache_get", [&](size_t i) { return cache.Get(kNames[i], miss).ok(); });
 }
 
 void Hashes(Node& node) {
   const auto hash = node.Hash("hash"), small = node.Hash("small");
-  Grow("hash_set",
-       [&](size_t i) { return hash.Set(kNames[i], kNames[i]).ok(); });
+  Grow("hash_set", [&](size_t i) { return hash.Set(kNames[i], kNames[i]).ok(); });
   Use("hash_get", [&](size_t i) { return hash.Get(kNames[i]).ok(); });
-  Repeat(0, kSmall,
-         [&](size_t i) { return small.Set(kNames[i], kNames[i]).ok(); });
-  Use("small_hash_set", [&](size_t i) {
-    return small.Set(kNames[i % kSmall], kNames[i + kSmall]).ok();
-  });
-  Use("small_hash_get",
-      [&](size_t i) { return small.Get(kNames[i % kSmall]).ok(); });
+  Repeat(0, kSmall, [&](size_t i) { return small.Set(kNames[i], kNames[i]).ok(); });
+  Use("small_hash_set",
+      [&](size_t i) { return small.Set(kNames[i % kSmall], kNames[i + kSmall]).ok(); });
+  Use("small_hash_get", [&](size_t i) { return small.Get(kNames[i % kSmall]).ok(); });
 }
 
 void OtherCollections(Node& node) {
@@ -119,13 +112,10 @@ void OtherCollections(Node& node) {
     const uint64_t score = i * 0xd1342543de82ef95 >> 40;
     return sorted.Add(kNames[i], static_cast<double>(score)).ok();
   });
-  Use("sorted_set_score",
-      [&](size_t i) { return sorted.Score(kNames[i]).ok(); });
+  Use("sorted_set_score", [&](size_t i) { return sorted.Score(kNames[i]).ok(); });
 
   const auto stream = node.Stream("stream");
-  Grow("stream_add", [&](size_t i) {
-    return stream.Add({{"field", kNames[i]}}).ok();
-  });
+  Grow("stream_add", [&](size_t i) { return stream.Add({{"field", kNames[i]}}).ok(); });
 }
 
 void Port(Node& node, const TempDir& dir) {
@@ -175,12 +165,9 @@ void Port(Node& node, const TempDir& dir) {
 }
 
 // What a replica spends on the records of write().
-void Apply(const std::string& row,
-           absl::FunctionRef<internal::Request(size_t i)> write) {
+void Apply(const std::string& row, absl::FunctionRef<internal::Request(size_t i)> write) {
   const SystemClock clock;
-  const auto open = [&] {
-    return engine::Engine::Open({}, nullptr, clock, nullptr).value();
-  };
+  const auto open = [&] { return engine::Engine::Open({}, nullptr, clock, nullptr).value(); };
   const auto master = open(), replica = open();
   master->OpenGate({});
   const auto records = [&](size_t from, size_t to) {
@@ -188,9 +175,7 @@ void Apply(const std::string& row,
       internal::Outcome outcome;
       return master->Execute(write(i).command(), outcome).ok();
     });
-    return master->ReadLog(replica->last_index() + 1, SIZE_MAX)
-        .value()
-        .records.ToString();
+    return master->ReadLog(replica->last_index() + 1, SIZE_MAX).value().records.ToString();
   };
   const auto apply = [&](const std::string& bytes) {
     Repeat(0, 1, [&](size_t) { return replica->Apply(bytes).ok(); });
@@ -201,14 +186,12 @@ void Apply(const std::string& row,
 }
 
 void Replica() {
-  Apply("apply_set", [](size_t i) {
-    return internal::SetRequest(kNames[i % kPresent], kValue, {});
-  });
+  Apply("apply_set",
+        [](size_t i) { return internal::SetRequest(kNames[i % kPresent], kValue, {}); });
   Apply("apply_hash_set", [](size_t i) {
     const std::string_view name = kNames[i];
     return internal::Request({.rule = "hash.set", .key = "hash"},
-                             /*has options*/ false,
-                             std::array{std::pair(name, name)});
+                             /*has options*/ false, std::array{std::pair(name, name)});
   });
 }
 
@@ -216,9 +199,7 @@ void Replica() {
 }  // namespace vigil
 
 // In place of vigil::RandomFromSystem, so that each key is in the same place in each run.
-extern "C" uint64_t __wrap__ZN5vigil16RandomFromSystemEv() {
-  return 0x9e3779b97f4a7c15;
-}
+extern "C" uint64_t __wrap__ZN5vigil16RandomFromSystemEv() { return 0x9e3779b97f4a7c15; }
 
 int main(int argc, char** argv) {
   vigil::wanted.insert(argv + 1, argv + argc);

@@ -35,31 +35,25 @@ using PresentValues = std::map<std::string, std::string>;
 // The keys of one thread, and a journal of its changes with their indexes.
 class Owner {
  public:
-  Owner(int number, uint64_t seed)
-      : prefix_(absl::StrCat("own:", number, ":")), random_(seed) {}
+  Owner(int number, uint64_t seed) : prefix_(absl::StrCat("own:", number, ":")), random_(seed) {}
 
   void Write(Engine& engine) {
     const std::string key = Key();
     const std::string other = Key();
-    const std::string text(
-        random_.Uniform(random_.Uniform(40) == 0 ? 5000 : 60),
-        static_cast<char>('a' + random_.Uniform(26)));
+    const std::string text(random_.Uniform(random_.Uniform(40) == 0 ? 5000 : 60),
+                           static_cast<char>('a' + random_.Uniform(26)));
     switch (random_.Uniform(6)) {
       case 0:
-        return Do(engine, {.kind = Mutation::Kind::kDelete, .key = key},
-                  {{key, std::nullopt}});
+        return Do(engine, {.kind = Mutation::Kind::kDelete, .key = key}, {{key, std::nullopt}});
       case 1:
-        return Do(engine,
-                  {.kind = Mutation::Kind::kAppend, .key = key, .value = text},
+        return Do(engine, {.kind = Mutation::Kind::kAppend, .key = key, .value = text},
                   {{key, ValueOf(key) + text}});
       case 2:
         if (!present_.contains(key) || key == other) return;
-        return Do(engine,
-                  {.kind = Mutation::Kind::kRename, .key = key, .value = other},
+        return Do(engine, {.kind = Mutation::Kind::kRename, .key = key, .value = other},
                   {{other, ValueOf(key)}, {key, std::nullopt}});
       case 3: {
-        const Mutation both[] = {{.key = key, .value = text},
-                                 {.key = other, .value = key}};
+        const Mutation both[] = {{.key = key, .value = text}, {.key = other, .value = key}};
         const auto results = MutateMany(engine, both, kForever);
         ASSERT_TRUE(results.ok()) << results.status();
         return Record(results->front().index, {{key, text}, {other, key}});
@@ -114,8 +108,7 @@ class Owner {
     std::string key;
     std::optional<std::string> value;  // nullopt: deleted
   };
-  using Changes =
-      std::vector<std::pair<std::string, std::optional<std::string>>>;
+  using Changes = std::vector<std::pair<std::string, std::optional<std::string>>>;
 
   std::string Key() { return absl::StrCat(prefix_, random_.Uniform(40)); }
   std::string ValueOf(const std::string& key) const {
@@ -126,8 +119,7 @@ class Owner {
     const auto result = Mutate(engine, mutation, kForever);
     ASSERT_TRUE(result.ok()) << result.status();
     const bool deletes = mutation.kind == Mutation::Kind::kDelete;
-    ASSERT_EQ(result->applied,
-              !deletes || present_.contains(std::string(mutation.key)));
+    ASSERT_EQ(result->applied, !deletes || present_.contains(std::string(mutation.key)));
     if (result->index != 0) Record(result->index, changes);
   }
   void Record(uint64_t index, const Changes& changes) {
@@ -154,9 +146,7 @@ std::vector<std::string> Numbered(const char* prefix, size_t count) {
   return names;
 }
 
-std::string Account(uint64_t number) {
-  return absl::StrCat("account:", number);
-}
+std::string Account(uint64_t number) { return absl::StrCat("account:", number); }
 
 // The sum of all accounts at one moment; nullopt before they are opened.
 std::optional<int64_t> Money(const Engine& engine) {
@@ -175,8 +165,7 @@ void OpenAccounts(Engine& engine) {
   const std::vector<std::string> names = Numbered("account:", kAccounts);
   const std::string money = absl::StrCat(kMoney);
   std::vector<Mutation> batch;
-  for (const std::string& name : names)
-    batch.push_back({.key = name, .value = money});
+  for (const std::string& name : names) batch.push_back({.key = name, .value = money});
   ASSERT_TRUE(MutateMany(engine, batch, kForever).ok());
 }
 
@@ -193,9 +182,8 @@ void Transfer(Engine& engine, Random& random, std::atomic<uint64_t>& refused) {
     const auto seen = engine.Get(from);
     if (random.Uniform(2) == 0) std::this_thread::yield();
     ASSERT_TRUE(seen.has_value());
-    batch.insert(batch.begin(), {.kind = Mutation::Kind::kCheck,
-                                 .key = from,
-                                 .version = seen->version});
+    batch.insert(batch.begin(),
+                 {.kind = Mutation::Kind::kCheck, .key = from, .version = seen->version});
   }
   const auto results = MutateMany(engine, batch, kForever);
   if (absl::IsAborted(results.status())) {
@@ -252,17 +240,15 @@ bool Follow(const Engine& master, Engine& replica) {
   return applied.ok();
 }
 
-class EngineUnderManyThreads : public EngineTest,
-                               public ::testing::WithParamInterface<int> {
+class EngineUnderManyThreads : public EngineTest, public ::testing::WithParamInterface<int> {
  protected:
   static constexpr int kOwners = 2;
   static constexpr int kTellers = 2;
 
   EngineUnderManyThreads() {
     options_.shards = 16;
-    options_.log_memory_bytes =
-        100'000;  // so writers sometimes meet back-pressure
-    options_.log_disk_bytes = 1 << 30;  // so no full sync is needed
+    options_.log_memory_bytes = 100'000;  // so writers sometimes meet back-pressure
+    options_.log_disk_bytes = 1 << 30;    // so no full sync is needed
     options_.checkpoint_period = absl::Milliseconds(1);
     options_.housekeeping_period = absl::Milliseconds(1);
     OpenMasterOnDisk();
@@ -271,9 +257,7 @@ class EngineUnderManyThreads : public EngineTest,
     OpenAccounts(*engine_);
   }
 
-  static uint64_t Seed(int thread) {
-    return static_cast<uint64_t>(100 * GetParam() + thread);
-  }
+  static uint64_t Seed(int thread) { return static_cast<uint64_t>(100 * GetParam() + thread); }
   bool Fine() const { return !HasFailure(); }
 
   void StartWriters() {
@@ -294,10 +278,8 @@ class EngineUnderManyThreads : public EngineTest,
     Write([this](int round) {
       const std::string key = absl::StrCat("mayfly:", round);
       const WallTime end{clock_.Wall().ms + round % 20};
-      ASSERT_TRUE(Mutate(*engine_,
-                         {.database = kMayflies, .key = key, .expires_at = end},
-                         kForever)
-                      .ok());
+      ASSERT_TRUE(
+          Mutate(*engine_, {.database = kMayflies, .key = key, .expires_at = end}, kForever).ok());
       clock_.Advance(absl::Milliseconds(1));
       ASSERT_FALSE(engine_->Exists("mayfly:-1", kMayflies));
     });
@@ -332,8 +314,7 @@ class EngineUnderManyThreads : public EngineTest,
 
   // Checks that `engine` has exactly the data as of its last record.
   void RequireExact(const Engine& engine) const {
-    for (const Owner& owner : owners_)
-      EXPECT_EQ(owner.In(engine), owner.At(engine.last_index()));
+    for (const Owner& owner : owners_) EXPECT_EQ(owner.In(engine), owner.At(engine.last_index()));
     EXPECT_EQ(Money(engine), kMoney * kAccounts);
     RequireOneRound(engine, 1);
     RequireOneRound(engine, 2);

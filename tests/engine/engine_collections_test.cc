@@ -17,8 +17,7 @@ class EngineCollections : public EngineTest {
   using Kind = Mutation::Kind;
   static constexpr size_t kOneHash = 50'000;  // bytes, at least
 
-  absl::Status Fill(std::string_view key, int fields = 500,
-                    size_t value_bytes = 100) {
+  absl::Status Fill(std::string_view key, int fields = 500, size_t value_bytes = 100) {
     std::string call;
     TupleWriter out(call);
     out.Add("hash.set", false, /*options*/ false);
@@ -30,10 +29,7 @@ class EngineCollections : public EngineTest {
     return Mutate(*engine_, mutation, kForever).status();
   }
   void LetExpire(std::string_view key) {
-    ASSERT_TRUE(Do({.kind = Kind::kExpire,
-                    .key = key,
-                    .expires_at = {clock_.Wall().ms + 1}})
-                    .ok());
+    ASSERT_TRUE(Do({.kind = Kind::kExpire, .key = key, .expires_at = {clock_.Wall().ms + 1}}).ok());
     clock_.Advance(absl::Seconds(1));
   }
   size_t cell_bytes() const { return engine_->status().bytes.cells; }
@@ -51,14 +47,12 @@ TEST_F(EngineCollections, AnInsertionLogsLittle) {
 
 TEST_F(EngineCollections, HoweverItEndsItsPagesAreFreedAlsoAfterARestart) {
   const std::map<std::string, std::function<void()>> ends = {
-      {"deleted",
-       [&] { Do({.kind = Kind::kDelete, .key = "k"}).IgnoreError(); }},
+      {"deleted", [&] { Do({.kind = Kind::kDelete, .key = "k"}).IgnoreError(); }},
       {"overwritten", [&] { Set("k", ""); }},
       {"renamed over",
        [&] {
          Set("other", "");
-         Do({.kind = Kind::kRename, .key = "other", .value = "k"})
-             .IgnoreError();
+         Do({.kind = Kind::kRename, .key = "other", .value = "k"}).IgnoreError();
        }},
       {"expired", [&] { LetExpire("k"); }},
       {"expired and set",
@@ -82,8 +76,7 @@ TEST_F(EngineCollections, HoweverItEndsItsPagesAreFreedAlsoAfterARestart) {
   OpenMasterOnDisk();
   for (const auto& [name, end] : ends) {
     ASSERT_TRUE(Fill("elsewhere", 200, 600).ok());
-    ASSERT_TRUE(
-        Do({.kind = Kind::kRename, .key = "elsewhere", .value = "k"}).ok());
+    ASSERT_TRUE(Do({.kind = Kind::kRename, .key = "elsewhere", .value = "k"}).ok());
     ASSERT_TRUE(engine_->Checkpoint().ok());
     EXPECT_GT(cell_bytes(), kOneHash);
     end();
@@ -93,8 +86,7 @@ TEST_F(EngineCollections, HoweverItEndsItsPagesAreFreedAlsoAfterARestart) {
   }
 }
 
-TEST_F(EngineCollections,
-       EveryPolicyEvictsWholeCollectionsAndNoMoreThanItMust) {
+TEST_F(EngineCollections, EveryPolicyEvictsWholeCollectionsAndNoMoreThanItMust) {
   options_.max_memory = 1 << 20;
   for (const Eviction policy :
        {Eviction::kAllkeysLru, Eviction::kAllkeysRandom, Eviction::kS3Fifo}) {
@@ -107,8 +99,7 @@ TEST_F(EngineCollections,
   }
 }
 
-TEST_F(EngineCollections,
-       AHotCollectionOutlastsColdKeysThatAreRareAmongItsPages) {
+TEST_F(EngineCollections, AHotCollectionOutlastsColdKeysThatAreRareAmongItsPages) {
   options_.shards = 1;
   options_.page_bytes_max = 64;
   options_.max_memory = 1 << 20;
@@ -117,8 +108,7 @@ TEST_F(EngineCollections,
   OpenMasterInMemory();
   for (int i = 0; i < 50; ++i) ASSERT_TRUE(Fill("hot", 100, 20).ok());
   for (int i = 0; i < 1000; ++i) engine_->Touch("hot");
-  for (int i = 0; i < 100; ++i)
-    Set(std::to_string(i), std::string(80'000, 'v'));
+  for (int i = 0; i < 100; ++i) Set(std::to_string(i), std::string(80'000, 'v'));
   EXPECT_GT(engine_->status().evicted_keys, 80u);
   EXPECT_TRUE(engine_->Exists("hot"));
 }
@@ -147,8 +137,7 @@ TEST_F(EngineCollections, AtMaxMemoryADeletionMakesRoomAtOnce) {
   EXPECT_TRUE(Fill("other").ok());
 }
 
-TEST_F(EngineCollections,
-       AnElementMayBeAsLargeAsAValueAndALargerWriteChangesNothing) {
+TEST_F(EngineCollections, AnElementMayBeAsLargeAsAValueAndALargerWriteChangesNothing) {
   options_.max_value_bytes = 1 << 20;
   OpenMasterInMemory();
   ASSERT_TRUE(Fill("k", 1, 1 << 20).ok());

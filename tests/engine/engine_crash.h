@@ -38,10 +38,9 @@ class CrashDisk {
   virtual void CutPower(Random& random) = 0;
 };
 
-class EngineCrash
-    : public EngineTest,
-      public ::testing::WithParamInterface<
-          std::tuple<std::function<std::unique_ptr<CrashDisk>()>, uint64_t>> {
+class EngineCrash : public EngineTest,
+                    public ::testing::WithParamInterface<
+                        std::tuple<std::function<std::unique_ptr<CrashDisk>()>, uint64_t>> {
  protected:
   void Open() {
     engine_.reset();
@@ -130,8 +129,7 @@ TEST_P(EngineCrash, KeepsALargeRecordWholeOrNotAtAll) {
   ASSERT_NO_FATAL_FAILURE(Open());
   engine_->OpenGate({});
   for (int record = 0; record < 3; ++record) {
-    ASSERT_TRUE(
-        engine_->Transact({.all_keys = true}, overwrite, kForever).ok());
+    ASSERT_TRUE(engine_->Transact({.all_keys = true}, overwrite, kForever).ok());
     if (record == 0 || random.Uniform(3) == 0) {
       ASSERT_TRUE((record == 1 ? engine_->Checkpoint() : engine_->Sync()).ok());
     }
@@ -150,31 +148,25 @@ TEST_P(EngineCrash, KeepsALargeRecordWholeOrNotAtAll) {
 TEST_P(EngineCrash, LeavesAnExternalReplicaWhoseDataAndPositionAgree) {
   Random random(seed());
   const auto phase_at = [](uint64_t i) {
-    return i % 10 < 4 ? ExternalReplicaPhase::kLoading
-                      : ExternalReplicaPhase::kFollowing;
+    return i % 10 < 4 ? ExternalReplicaPhase::kLoading : ExternalReplicaPhase::kFollowing;
   };
   const auto transact = [&](TransactionBody body) {
     return engine_
-        ->Transact({.all_keys = true, .from_source = true}, body,
-                   MonoTime::InfiniteFuture())
+        ->Transact({.all_keys = true, .from_source = true}, body, MonoTime::InfiniteFuture())
         .ok();
   };
   uint64_t at = 0;
   const auto advance = [&](Transaction* t) {
     const std::string key = std::to_string(at);
     absl::Status status = at % 10 == 0 ? Flush(*t, {0}) : absl::OkStatus();
-    status.Update(
-        Mutate(*t, {.kind = Mutation::Kind::kSet, .key = key, .value = key})
-            .status());
+    status.Update(Mutate(*t, {.kind = Mutation::Kind::kSet, .key = key, .value = key}).status());
     status.Update(t->SetExternalReplica({phase_at(at), key}));
     return status;
   };
   const auto check = [&](Transaction* t) {
     EXPECT_EQ(t->external_replica().position, std::to_string(at));
     for (uint64_t i = 1; i < at + 40; ++i)
-      EXPECT_EQ(t->Get(std::to_string(i), 0).has_value(),
-                i <= at && i / 10 == at / 10)
-          << i;
+      EXPECT_EQ(t->Get(std::to_string(i), 0).has_value(), i <= at && i / 10 == at / 10) << i;
     return absl::OkStatus();
   };
   ASSERT_NO_FATAL_FAILURE(Open());
@@ -184,8 +176,7 @@ TEST_P(EngineCrash, LeavesAnExternalReplicaWhoseDataAndPositionAgree) {
       ++at;
       ASSERT_TRUE(transact(advance));
       if (at == 1 || random.Uniform(8) == 0) {
-        ASSERT_TRUE(
-            (at % 2 == 0 ? engine_->Checkpoint() : engine_->Sync()).ok());
+        ASSERT_TRUE((at % 2 == 0 ? engine_->Checkpoint() : engine_->Sync()).ok());
       }
     }
     const uint64_t survived = Crash(random);
@@ -210,9 +201,7 @@ TEST_P(EngineCrash, InAFullSyncLeavesTheOldDataSetOrTheNewOne) {
     if (step == 0) {
       ASSERT_TRUE(engine_->BeginStaging(100).ok());
     } else if (step < 3) {
-      ASSERT_TRUE(
-          engine_->StageEntries(SetRecord(step, "e" + std::to_string(step), ""))
-              .ok());
+      ASSERT_TRUE(engine_->StageEntries(SetRecord(step, "e" + std::to_string(step), "")).ok());
     } else if (step < 5) {
       ASSERT_TRUE(engine_->StageLog(SetRecords(98 + step, 98 + step)).ok());
     } else {
@@ -232,10 +221,9 @@ TEST_P(EngineCrash, InARewindLeavesTheOldTailOrTheGroupsLog) {
   Random random(seed());
   ASSERT_NO_FATAL_FAILURE(Open());
   const std::string common = SetRecords(1, 10);
-  const std::string tail = SetRecord(11, "k1", "dropped") +
-                           DeleteRecord(12, "k2") + SetRecord(13, "mine", "");
-  const std::string theirs =
-      SetRecord(11, "k3", "new") + SetRecord(12, "a", "");
+  const std::string tail =
+      SetRecord(11, "k1", "dropped") + DeleteRecord(12, "k2") + SetRecord(13, "mine", "");
+  const std::string theirs = SetRecord(11, "k3", "new") + SetRecord(12, "a", "");
   ASSERT_TRUE(engine_->Apply(common).ok());
   if (random.Uniform(2) == 0) {
     ASSERT_TRUE(engine_->Checkpoint().ok());
@@ -261,8 +249,7 @@ TEST_P(EngineCrash, InARewindLeavesTheOldTailOrTheGroupsLog) {
     EXPECT_EQ(ContentOf(*engine_), content);
     EXPECT_EQ(engine_->Exists("mine"), !committed);
     EXPECT_EQ(engine_->Exists("k2"), committed);
-    EXPECT_EQ(engine_->ReadLog(1, 1 << 20)->records,
-              common + (committed ? theirs : tail));
+    EXPECT_EQ(engine_->ReadLog(1, 1 << 20)->records, common + (committed ? theirs : tail));
     EXPECT_EQ(engine_->ReadMeta("member"), committed ? "m" : "");
   }
 }

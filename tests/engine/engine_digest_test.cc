@@ -51,14 +51,11 @@ TEST_F(EngineDigest, IsOfTheKeysAtItsRecordWhateverIsWrittenAfterIt) {
   CallMaker maker(random, 0, 1);
   const auto write = [&](int calls) {
     for (; calls > 0; --calls) {
-      Mutate(*engine_, maker.Next(clock_.Wall()).mutation(), kAtOnce)
-          .IgnoreError();
-      Set(absl::StrCat(random.Uniform(20)),
-          std::string(random.Uniform(5000), 'v'));
+      Mutate(*engine_, maker.Next(clock_.Wall()).mutation(), kAtOnce).IgnoreError();
+      Set(absl::StrCat(random.Uniform(20)), std::string(random.Uniform(5000), 'v'));
     }
     if (random.Uniform(4) == 0) Flush(*engine_, {0}, kAtOnce).IgnoreError();
-    if (random.Uniform(4) == 0)
-      SwapDatabases(*engine_, 0, 1, kAtOnce).IgnoreError();
+    if (random.Uniform(4) == 0) SwapDatabases(*engine_, 0, 1, kAtOnce).IgnoreError();
     clock_.Advance(absl::Milliseconds(100));
     if (random.Uniform(2) == 0) engine_->DeleteExpired();
   };
@@ -68,13 +65,11 @@ TEST_F(EngineDigest, IsOfTheKeysAtItsRecordWhateverIsWrittenAfterIt) {
     CatchUp();
     // One of the two scans before the later writes, and the other after them.
     const bool replica_first = round % 2 == 0;
-    const std::string first =
-        BytesOf(Finish(replica_first ? *replica_ : *engine_));
+    const std::string first = BytesOf(Finish(replica_first ? *replica_ : *engine_));
     write(20);
     CatchUp();
     ASSERT_NE(first, "none");
-    ASSERT_EQ(BytesOf(Finish(replica_first ? *engine_ : *replica_)), first)
-        << round;
+    ASSERT_EQ(BytesOf(Finish(replica_first ? *engine_ : *replica_)), first) << round;
   }
 }
 
@@ -97,13 +92,11 @@ TEST_F(EngineDigest, IsExactBesideAWriter) {
         Random random(1);
         for (uint64_t n = 0; n < 4 * kKeys && !stop.stop_requested(); ++n) {
           Set(absl::StrCat(random.Uniform(2 * kKeys)), absl::StrCat(n));
-          DeleteKey(*engine_, absl::StrCat(random.Uniform(2 * kKeys)), kForever)
-              .IgnoreError();
+          DeleteKey(*engine_, absl::StrCat(random.Uniform(2 * kKeys)), kForever).IgnoreError();
         }
       });
       engine_->AskDigest({.urgent = true});
-      ASSERT_TRUE(
-          Soon([&] { return (taken = engine_->TakeDigest()).has_value(); }));
+      ASSERT_TRUE(Soon([&] { return (taken = engine_->TakeDigest()).has_value(); }));
     }
     CatchUp();
     EXPECT_EQ(BytesOf(Finish(*replica_)), BytesOf(taken));
@@ -134,8 +127,7 @@ TEST_F(EngineDigest, AtFullDepthHasABucketForEachKeyWithAllItsPages) {
   const Digest digest = Finish(*engine_).value().digest;
   EXPECT_EQ(digest.keys(), engine_->KeyCount(0) + engine_->KeyCount(1));
   for (const Digest::Bucket& bucket : digest.buckets) {
-    EXPECT_TRUE(bucket.keys == 0 ||
-                engine_->Exists(bucket.key, bucket.database));
+    EXPECT_TRUE(bucket.keys == 0 || engine_->Exists(bucket.key, bucket.database));
   }
   const uint64_t prefix = digest.buckets[0].prefix >> 48;
   Begin({.depth = DigestRequest::kKeyDepth, .bits = 16, .prefixes = {prefix}});

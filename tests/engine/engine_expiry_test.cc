@@ -8,9 +8,7 @@ namespace {
 class EngineExpiry : public EngineTest {
  protected:
   void SetUp() override { OpenMasterInMemory(); }
-  WallTime In(absl::Duration d) const {
-    return {clock_.Wall().ms + absl::ToInt64Milliseconds(d)};
-  }
+  WallTime In(absl::Duration d) const { return {clock_.Wall().ms + absl::ToInt64Milliseconds(d)}; }
 };
 
 TEST_F(EngineExpiry, AKeyIsThereUntilItsTimeAndNotAMillisecondLonger) {

@@ -24,16 +24,14 @@ class EngineFieldExpiry : public EngineTest {
   }
   std::string Call(std::string_view rule, const auto&... arguments) {
     const std::string call = Tuple(rule, kEnd, arguments...);
-    return Mutate(*engine_,
-                  {.kind = Mutation::Kind::kRule, .key = key_, .value = call},
-                  kForever)
+    return Mutate(*engine_, {.kind = Mutation::Kind::kRule, .key = key_, .value = call}, kForever)
         .value()
         .tuple;
   }
   // True: it is new.
   bool Put(std::string_view field, int64_t ttl_ms) {
-    return Call("hash.set", true, false, false, std::optional(ttl_ms), false,
-                kItem, field, "1") == Tuple(1);
+    return Call("hash.set", true, false, false, std::optional(ttl_ms), false, kItem, field, "1") ==
+           Tuple(1);
   }
   void Pass(int ms) { clock_.Advance(absl::Milliseconds(ms)); }
   // Returns how many records that took.
@@ -67,24 +65,22 @@ TEST_F(EngineFieldExpiry, NoWriteRevivesAField) {
   for (const char* field : {"a", "b", "c"}) Put(field, 100);
   Pass(100);
   EXPECT_EQ(Call("hash.remove", kItem, "a"), Tuple(0));
-  EXPECT_EQ(Call("hash.expire", ExpireIf::kAlways, kEnd, kEnd, kItem, "a"),
-            Tuple(kItem, -2));
+  EXPECT_EQ(Call("hash.expire", ExpireIf::kAlways, kEnd, kEnd, kItem, "a"), Tuple(kItem, -2));
   EXPECT_EQ(Call("hash.increment", "b", 5), Tuple(5));
   EXPECT_TRUE(Put("c", kNever));
   RunTimers();
-  EXPECT_EQ(Call("hash.all", true, true),
-            Tuple(kItem, "b", "5", kItem, "c", "1"));
+  EXPECT_EQ(Call("hash.all", true, true), Tuple(kItem, "b", "5", kItem, "c", "1"));
 }
 
 TEST_F(EngineFieldExpiry, ANewFieldDoesNotInheritTheExpiryOfAHashThatHasEnded) {
   for (const bool ended : {false, true}) {
     Put("old", 100);
-    ASSERT_TRUE(Mutate(*engine_,
-                       {.kind = Mutation::Kind::kExpire,
-                        .key = key_,
-                        .expires_at = {clock_.Wall().ms + 200}},
-                       kForever)
-                    .ok());
+    ASSERT_TRUE(
+        Mutate(
+            *engine_,
+            {.kind = Mutation::Kind::kExpire, .key = key_, .expires_at = {clock_.Wall().ms + 200}},
+            kForever)
+            .ok());
     Pass(ended ? 100 : 99);
     Put("new", kNever);
     Pass(200);
@@ -124,9 +120,7 @@ TEST_F(EngineFieldExpiry, ManyFieldsGoInRecordsThatFit) {
 TEST_F(EngineFieldExpiry, TheTimerFollowsARenameAndOutlastsARestart) {
   Put("a", 100);
   ASSERT_TRUE(
-      Mutate(*engine_,
-             {.kind = Mutation::Kind::kRename, .key = key_, .value = "new"},
-             kForever)
+      Mutate(*engine_, {.kind = Mutation::Kind::kRename, .key = key_, .value = "new"}, kForever)
           .ok());
   ASSERT_TRUE(engine_->Checkpoint().ok());
   Pass(100);
@@ -151,10 +145,7 @@ TEST_F(EngineFieldExpiry, ACopyInAnotherDatabaseHasItsOwnTimer) {
   Put("a", 100);
   const std::string copy = Tuple("key.copy", kItem, "copy", 1);
   ASSERT_TRUE(
-      Mutate(*engine_,
-             {.kind = Mutation::Kind::kRule, .key = key_, .value = copy},
-             kForever)
-          .ok());
+      Mutate(*engine_, {.kind = Mutation::Kind::kRule, .key = key_, .value = copy}, kForever).ok());
   EXPECT_EQ(engine_->status().keys, 2u);
   Pass(100);
   RunTimers();

@@ -52,14 +52,11 @@ inline bool Soon(absl::FunctionRef<bool()> done) {
 
 class EngineTest : public ::testing::Test {
  protected:
-  void OpenInMemory() {
-    engine_ = *Engine::Open(options_, nullptr, clock_, nullptr);
-  }
+  void OpenInMemory() { engine_ = *Engine::Open(options_, nullptr, clock_, nullptr); }
 
   void OpenOnDisk() {
     engine_.reset();
-    auto engine = Engine::Open(options_, std::make_unique<MemoryStorage>(disk_),
-                               clock_, nullptr);
+    auto engine = Engine::Open(options_, std::make_unique<MemoryStorage>(disk_), clock_, nullptr);
     ASSERT_TRUE(engine.ok()) << engine.status();
     engine_ = *std::move(engine);
   }
@@ -80,8 +77,7 @@ class EngineTest : public ::testing::Test {
     OpenOnDisk();
   }
 
-  uint64_t Set(std::string_view key, std::string_view value,
-               WallTime expires = {}) {
+  uint64_t Set(std::string_view key, std::string_view value, WallTime expires = {}) {
     const auto index = SetKey(*engine_, key, value, expires, kForever);
     EXPECT_TRUE(index.ok()) << index.status();
     return index.value_or(0);
@@ -94,8 +90,7 @@ class EngineTest : public ::testing::Test {
 
   // Writes until the log applies back-pressure.
   void FillLog(size_t value_bytes) {
-    while (SetKey(*engine_, "k", std::string(value_bytes, 'v'), {}, kAtOnce)
-               .ok()) {
+    while (SetKey(*engine_, "k", std::string(value_bytes, 'v'), {}, kAtOnce).ok()) {
     }
   }
 
@@ -110,8 +105,7 @@ class EngineTest : public ::testing::Test {
   void AwaitPersisted(uint64_t index) {
     for (;;) {
       const uint64_t seen = engine_->persisted().Seen();
-      if (engine_->persisted_index() >= index || !engine_->health().ok())
-        return;
+      if (engine_->persisted_index() >= index || !engine_->health().ok()) return;
       engine_->PersistNow();
       engine_->persisted().WaitPast(seen, kForever);
     }

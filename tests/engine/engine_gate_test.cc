@@ -16,17 +16,14 @@ using EngineGate = EngineTest;
 
 TEST_F(EngineGate, MarkersComeFirst) {
   OpenInMemory();
-  EXPECT_EQ(engine_->OpenGate(
-                {{RecordType::kEpoch, "e"}, {RecordType::kConfiguration, "c"}}),
-            2u);
+  EXPECT_EQ(engine_->OpenGate({{RecordType::kEpoch, "e"}, {RecordType::kConfiguration, "c"}}), 2u);
   EXPECT_EQ(Set("k", "v"), 3u);
   EXPECT_EQ(engine_->OpenGate({}), 3u) << "no marker, no record";
 }
 
 TEST_F(EngineGate, AMarkerBetweenTheRecordsOfWriters) {
   OpenInMemory();
-  EXPECT_EQ(engine_->AppendMarker({RecordType::kConfiguration, "c"}), 0u)
-      << "the gate is closed";
+  EXPECT_EQ(engine_->AppendMarker({RecordType::kConfiguration, "c"}), 0u) << "the gate is closed";
   engine_->OpenGate({});
   EXPECT_EQ(Set("k", "v"), 1u);
   EXPECT_EQ(engine_->AppendMarker({RecordType::kConfiguration, "c"}), 2u);
@@ -55,8 +52,7 @@ TEST_F(EngineGate, ClosingIsFinalWhateverWritersDo) {
           const auto index = SetKey(*engine_, key, "v", {}, kForever);
           if (!index.ok()) return;
           uint64_t before = highest;
-          while (before < *index &&
-                 !highest.compare_exchange_weak(before, *index)) {
+          while (before < *index && !highest.compare_exchange_weak(before, *index)) {
           }
         }
       });
@@ -83,8 +79,7 @@ TEST_F(EngineGate, WritersWaitForTheDiskAndNoLongerThanTheirDeadline) {
   }
   EXPECT_EQ(index.status().code(), absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(engine_->last_index(), written) << "nothing was written";
-  EXPECT_LT(engine_->status().memory.log_bytes,
-            options_.log_memory_bytes + 2000);
+  EXPECT_LT(engine_->status().memory.log_bytes, options_.log_memory_bytes + 2000);
   EXPECT_EQ(Get("k").size(), 1000u) << "reads do not wait";
 
   std::thread waiting([&] { Set("waiting", "v"); });
@@ -99,8 +94,7 @@ TEST_F(EngineGate, AWriterUnderBackPressureLearnsThatTheGateClosed) {
   disk_->Hang(true);
   FillLog(1000);
   absl::Status refused;
-  std::thread writer(
-      [&] { refused = SetKey(*engine_, "k", "v", {}, kForever).status(); });
+  std::thread writer([&] { refused = SetKey(*engine_, "k", "v", {}, kForever).status(); });
   engine_->CloseGate();
   writer.join();
   EXPECT_EQ(refused.code(), absl::StatusCode::kFailedPrecondition);
@@ -115,13 +109,11 @@ TEST_F(EngineGate, ManyWritersAndReadersAgreeOnTheLog) {
     threads.emplace_back([&, w] {
       for (int i = 0; i < 3000; ++i) {
         const std::string key = "k" + std::to_string((i * 7 + w) % 50);
-        const auto index =
-            SetKey(*engine_, key, std::to_string(i), {}, kForever);
+        const auto index = SetKey(*engine_, key, std::to_string(i), {}, kForever);
         ASSERT_TRUE(index.ok());
         const auto entry = engine_->Get(key);
         ASSERT_TRUE(entry.has_value());
-        ASSERT_GE(entry->version, *index)
-            << "a write is visible when it returns";
+        ASSERT_GE(entry->version, *index) << "a write is visible when it returns";
       }
     });
   }

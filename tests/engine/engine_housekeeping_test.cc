@@ -80,11 +80,9 @@ TEST(Housekeeper, TakesAQuarterOfACoreHoweverMuchHasExpired) {
   constexpr absl::Duration kPeriod = absl::Milliseconds(100);
   for (const absl::Duration worked :
        {absl::Microseconds(1), absl::Microseconds(500), absl::Seconds(1)}) {
-    const absl::Duration rest =
-        Housekeeper::RestAfter(worked, /*done=*/false, kPeriod);
+    const absl::Duration rest = Housekeeper::RestAfter(worked, /*done=*/false, kPeriod);
     EXPECT_EQ(worked + rest, 4 * worked) << worked;
-    EXPECT_EQ(Housekeeper::RestAfter(worked, /*done=*/true, kPeriod),
-              std::max(rest, kPeriod))
+    EXPECT_EQ(Housekeeper::RestAfter(worked, /*done=*/true, kPeriod), std::max(rest, kPeriod))
         << worked;
   }
 }
@@ -136,9 +134,8 @@ TEST_F(HousekeepingTest, TheSweeperEmptiesSparsePages) {
   for (int i = 0; i < 200'000; i += 10) {
     const std::string key = "k" + std::to_string(i);
     const uint64_t hash = data_.Hash(0, key);
-    ASSERT_TRUE(data_.ReadHash(hash, [&](Shard& shard) {
-      return shard.FindStored(hash, 0, key) != nullptr;
-    }));
+    ASSERT_TRUE(data_.ReadHash(
+        hash, [&](Shard& shard) { return shard.FindStored(hash, 0, key) != nullptr; }));
   }
 }
 
@@ -161,8 +158,7 @@ TEST_F(EngineHousekeeping, LargeValuesAreMovedOffPagesThatTheyShareWithHoles) {
   const int rounds = 3 * getpagesize() / 4096;
   for (int round = 0; round < rounds; ++round) engine_->DeleteExpired();
   EXPECT_LT(engine_->status().idle_page_bytes, kKeys / 4 * 3000u);
-  for (int i = 1; i < kKeys; i += 2)
-    ASSERT_EQ(Get(std::to_string(i)), value(i));
+  for (int i = 1; i < kKeys; i += 2) ASSERT_EQ(Get(std::to_string(i)), value(i));
   EXPECT_EQ(pin.value(), value(1));
 }
 
@@ -197,8 +193,7 @@ TEST(LogShrinker, DropsTheLogAWhileAfterMostOfTheDataAreGone) {
     EXPECT_EQ(update(row.mib_before, 10, {}), 0u);
     EXPECT_EQ(update(row.mib_after, 11, {}), 0u);
     EXPECT_EQ(update(row.mib_after, 12, LogShrinker::kGrace / 2), 0u);
-    EXPECT_EQ(update(row.mib_after, 13, LogShrinker::kGrace),
-              row.dropped ? 11u : 0u)
+    EXPECT_EQ(update(row.mib_after, 13, LogShrinker::kGrace), row.dropped ? 11u : 0u)
         << row.mib_before << " to " << row.mib_after;
     EXPECT_EQ(update(row.mib_after, 14, 2 * LogShrinker::kGrace), 0u);
   }

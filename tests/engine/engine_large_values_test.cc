@@ -36,24 +36,21 @@ class EngineLargeValues : public EngineTest {
   std::vector<Mutation> SetsOf(std::string_view keys, size_t value_bytes) {
     std::vector<Mutation> sets;
     for (const char& key : keys) {
-      sets.push_back(
-          {.key = {&key, 1}, .value = values_.emplace_back(value_bytes, key)});
+      sets.push_back({.key = {&key, 1}, .value = values_.emplace_back(value_bytes, key)});
     }
     return sets;
   }
 
   // Calls `attempt` when an attempt of the write has its locks.
-  static DedupEntry OnEachAttempt(std::function<void()> attempt,
-                                  size_t entry_bytes = 10) {
-    return {
-        .key = "once/1",
-        .check =
-            [attempt](const KeyState&) {
-              attempt();
-              return absl::OkStatus();
-            },
-        .value = [entry_bytes](const absl::Status&,
-                               bool) { return std::string(entry_bytes, 'd'); }};
+  static DedupEntry OnEachAttempt(std::function<void()> attempt, size_t entry_bytes = 10) {
+    return {.key = "once/1",
+            .check =
+                [attempt](const KeyState&) {
+                  attempt();
+                  return absl::OkStatus();
+                },
+            .value = [entry_bytes](const absl::Status&,
+                                   bool) { return std::string(entry_bytes, 'd'); }};
   }
 
   std::deque<std::string> values_;
@@ -108,13 +105,11 @@ TEST_F(EngineLargeValues, ABatchTakesItsMemoryWhileNoShardIsLocked) {
   OpenWithoutThreads();
   const std::string commands = CommandsOf(SetsOf("abcdefghijklmnop", 1 << 20));
   std::vector<long> faults;
-  DedupEntry dedup =
-      OnEachAttempt([&] { faults.push_back(PageFaultsOfThisThread()); });
+  DedupEntry dedup = OnEachAttempt([&] { faults.push_back(PageFaultsOfThisThread()); });
   internal::Outcome outcome;
-  ASSERT_TRUE(engine_
-                  ->Execute({.rule = "batch", .value = commands}, outcome,
-                            kPlainWrite, {}, &dedup)
-                  .ok());
+  ASSERT_TRUE(
+      engine_->Execute({.rule = "batch", .value = commands}, outcome, kPlainWrite, {}, &dedup)
+          .ok());
   const long at_end = PageFaultsOfThisThread();
   ASSERT_EQ(faults.size(), 2u);
   // ThreadSanitizer takes shadow memory also for what is only read.
@@ -134,15 +129,13 @@ TEST_F(EngineLargeValues, TheSecondAttemptOfABatchMayMakeAnotherRecord) {
       OpenWithoutThreads();
       Set("old", std::string(appended_to, 'o'), {clock_.Wall().ms + 1000});
       std::vector<Mutation> batch = SetsOf("abc", 200'000);
-      batch.insert(
-          batch.begin() + 1,
-          {{.kind = Mutation::Kind::kAppend, .key = "old", .value = "+"},
-           {.kind = Mutation::Kind::kPublish, .key = "c", .value = "m"}});
-      batch.push_back(
-          {.kind = Mutation::Kind::kAppend, .key = "c", .value = "+"});
+      batch.insert(batch.begin() + 1,
+                   {{.kind = Mutation::Kind::kAppend, .key = "old", .value = "+"},
+                    {.kind = Mutation::Kind::kPublish, .key = "c", .value = "m"}});
+      batch.push_back({.kind = Mutation::Kind::kAppend, .key = "c", .value = "+"});
       int attempts = 0;
-      DedupEntry dedup = OnEachAttempt(
-          [&] { clock_.Advance(absl::Seconds(2 * attempts++)); }, entry_bytes);
+      DedupEntry dedup =
+          OnEachAttempt([&] { clock_.Advance(absl::Seconds(2 * attempts++)); }, entry_bytes);
       ASSERT_TRUE(MutateMany(*engine_, batch, kForever, &dedup).ok());
       EXPECT_EQ(attempts, 2);
       EXPECT_EQ(Get("old"), "+");
@@ -175,13 +168,10 @@ TEST_F(EngineLargeValues, ABatchThatWouldCopyOneAgainAndAgainIsRefused) {
   const uint64_t last = Set("k", std::string(1 << 20, 'v'));
   std::vector<Mutation> renames;
   for (int i = 0; i < 150; ++i) {
-    renames.push_back(
-        {.kind = Mutation::Kind::kRename, .key = "k", .value = "l"});
-    renames.push_back(
-        {.kind = Mutation::Kind::kRename, .key = "l", .value = "k"});
+    renames.push_back({.kind = Mutation::Kind::kRename, .key = "k", .value = "l"});
+    renames.push_back({.kind = Mutation::Kind::kRename, .key = "l", .value = "k"});
   }
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      MutateMany(*engine_, renames, kForever).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(MutateMany(*engine_, renames, kForever).status()));
   EXPECT_EQ(engine_->last_index(), last);
   renames.resize(20);
   EXPECT_TRUE(MutateMany(*engine_, renames, kForever).ok());

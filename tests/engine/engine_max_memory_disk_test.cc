@@ -23,9 +23,7 @@ class EngineMaxMemoryOnDisk : public EngineTest {
   absl::Status Write(int i, MonoTime deadline = kForever) {
     return SetKey(*engine_, Key(i), "12345678", {}, deadline).status();
   }
-  static std::string Key(int i) {
-    return "session:" + std::to_string(100'000'000 + i);
-  }
+  static std::string Key(int i) { return "session:" + std::to_string(100'000'000 + i); }
   // Writes keys until one does not fit or evicts another. Returns their number.
   int FillAndCheckpoint() {
     int keys = 0;
@@ -52,8 +50,7 @@ TEST_F(EngineMaxMemoryOnDisk, WhatIsDeletedOrFlushedFreesMemoryAtOnce) {
   Open(Eviction::kNoEviction);
   const int keys = FillAndCheckpoint();
   ASSERT_FALSE(Write(keys).ok());
-  for (int i = 0; i < keys / 2; ++i)
-    ASSERT_TRUE(DeleteKey(*engine_, Key(i), kForever).ok());
+  for (int i = 0; i < keys / 2; ++i) ASSERT_TRUE(DeleteKey(*engine_, Key(i), kForever).ok());
   for (int i = 0; i < keys / 10; ++i) ASSERT_TRUE(Write(i).ok()) << i;
   ASSERT_TRUE(engine_->Checkpoint().ok());
   ASSERT_TRUE(Flush(*engine_, std::vector<int>{0}, kForever).ok());

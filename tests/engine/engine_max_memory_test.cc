@@ -26,10 +26,8 @@ class EngineMaxMemory : public EngineTest {
     options_.eviction = policy;
     OpenMasterInMemory();
   }
-  absl::Status Write(const std::string& key, size_t bytes = kValueBytes,
-                     WallTime expires_at = {}) {
-    return SetKey(*engine_, key, std::string(bytes, 'v'), expires_at, kForever)
-        .status();
+  absl::Status Write(const std::string& key, size_t bytes = kValueBytes, WallTime expires_at = {}) {
+    return SetKey(*engine_, key, std::string(bytes, 'v'), expires_at, kForever).status();
   }
   absl::Status WriteBatch(const std::vector<Mutation>& batch) {
     return MutateMany(*engine_, batch, kForever).status();
@@ -53,12 +51,9 @@ TEST_F(EngineMaxMemory, WithoutEvictionAWriteIsRefusedBeforeAnythingChanges) {
   const uint64_t last = engine_->last_index();
   EXPECT_EQ(Write("new").code(), absl::StatusCode::kResourceExhausted);
   // What Fill() leaves free is less than a new key with its value needs.
-  EXPECT_EQ(Write(Key(0), 3 * kValueBytes).code(),
-            absl::StatusCode::kResourceExhausted);
+  EXPECT_EQ(Write(Key(0), 3 * kValueBytes).code(), absl::StatusCode::kResourceExhausted);
   const std::string value(kValueBytes, 'w');
-  EXPECT_EQ(WriteBatch(
-                {{.key = Key(0), .value = value}, {.key = "b", .value = value}})
-                .code(),
+  EXPECT_EQ(WriteBatch({{.key = Key(0), .value = value}, {.key = "b", .value = value}}).code(),
             absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(engine_->last_index(), last);
   EXPECT_TRUE(ContentOf(*engine_) == before);
@@ -89,12 +84,9 @@ TEST_F(EngineMaxMemory, DeletingAndExpiringIsAlwaysAllowed) {
   Fill();
   EXPECT_TRUE(DeleteKey(*engine_, Key(0), kForever).ok());
   EXPECT_TRUE(DeleteKey(*engine_, Key(1), kForever).ok());
-  EXPECT_TRUE(
-      Mutate(
-          *engine_,
-          {.kind = Mutation::Kind::kExpire, .key = Key(2), .expires_at = {1}},
-          kForever)
-          .ok());
+  EXPECT_TRUE(Mutate(*engine_, {.kind = Mutation::Kind::kExpire, .key = Key(2), .expires_at = {1}},
+                     kForever)
+                  .ok());
   EXPECT_TRUE(Write("fits now").ok());
   EXPECT_TRUE(Flush(*engine_, std::vector<int>{0}, kForever).ok());
   engine_->DeleteExpired();
@@ -102,20 +94,16 @@ TEST_F(EngineMaxMemory, DeletingAndExpiringIsAlwaysAllowed) {
 }
 
 TEST_F(EngineMaxMemory, FlushedKeysGoBeforeAnythingIsRefusedOrEvicted) {
-  for (const Eviction policy :
-       {kNoEviction, kVolatileLru, kAllkeysLru, kS3Fifo}) {
+  for (const Eviction policy : {kNoEviction, kVolatileLru, kAllkeysLru, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     // Keys with an expiry, and as many in another database, which is flushed.
     for (int i = 0; i < 400; ++i)
-      ASSERT_TRUE(
-          Write(Key(i), kValueBytes, {clock_.Wall().ms + 3'600'000}).ok());
+      ASSERT_TRUE(Write(Key(i), kValueBytes, {clock_.Wall().ms + 3'600'000}).ok());
     const std::string value(kValueBytes, 'v');
     for (int i = 0; used() + kWriteBytes < kMaxMemory; ++i) {
       const std::string key = Key(i);
-      ASSERT_TRUE(Mutate(*engine_, {.database = 1, .key = key, .value = value},
-                         kForever)
-                      .ok());
+      ASSERT_TRUE(Mutate(*engine_, {.database = 1, .key = key, .value = value}, kForever).ok());
     }
     ASSERT_TRUE(Flush(*engine_, std::vector<int>{1}, kForever).ok());
     const uint64_t last = engine_->last_index();
@@ -136,12 +124,8 @@ TEST_F(EngineMaxMemory, WhatIsNotAppliedEvictsNobody) {
   const std::string_view present = "k1999";
   const Mutation refused[] = {
       {.key = "new", .value = large, .version = 77},
-      {.key = "new",
-       .value = large,
-       .existence = Mutation::Existence::kPresent},
-      {.key = present,
-       .value = large,
-       .existence = Mutation::Existence::kAbsent},
+      {.key = "new", .value = large, .existence = Mutation::Existence::kPresent},
+      {.key = present, .value = large, .existence = Mutation::Existence::kAbsent},
       {.kind = Mutation::Kind::kIncrement, .key = present, .delta = 1}};
   for (const Mutation& mutation : refused) {
     const auto alone = Mutate(*engine_, mutation, kForever);
@@ -155,8 +139,7 @@ TEST_F(EngineMaxMemory, WhatIsNotAppliedEvictsNobody) {
 // Regression test: the oldest key was evicted for its own increment, which then
 // began again at 1.
 TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
-  for (const Eviction policy :
-       {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kVolatileTtl, kS3Fifo}) {
+  for (const Eviction policy : {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kVolatileTtl, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     constexpr int kOwn = 200;
@@ -171,11 +154,9 @@ TEST_F(EngineMaxMemory, AWriteDoesNotEvictItsOwnKeys) {
     const std::string more(kValueBytes, 'x');
     std::vector<Mutation> appends;
     for (const std::string& key : keys) {
-      appends.push_back({.kind = Mutation::Kind::kCheck,
-                         .key = key,
-                         .existence = Mutation::Existence::kPresent});
       appends.push_back(
-          {.kind = Mutation::Kind::kAppend, .key = key, .value = more});
+          {.kind = Mutation::Kind::kCheck, .key = key, .existence = Mutation::Existence::kPresent});
+      appends.push_back({.kind = Mutation::Kind::kAppend, .key = key, .value = more});
     }
     EXPECT_EQ(WriteBatch(appends), absl::OkStatus());
     EXPECT_GT(engine_->status().evicted_keys, 0u);
@@ -192,15 +173,13 @@ TEST_F(EngineMaxMemory, ABatchLargerThanARecordMayBeEvictsNobody) {
   std::vector<std::string> names;
   std::vector<Mutation> batch;
   for (int i = 0; i < 4000; ++i) names.push_back("b" + Key(i));
-  for (const std::string& name : names)
-    batch.push_back({.key = name, .value = value});
+  for (const std::string& name : names) batch.push_back({.key = name, .value = value});
   EXPECT_EQ(WriteBatch(batch).code(), absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(engine_->last_index(), last);
 }
 
 TEST_F(EngineMaxMemory, EvictionGoesOnUntilTheWriteFits) {
-  for (const Eviction policy :
-       {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kS3Fifo}) {
+  for (const Eviction policy : {kAllkeysLru, kAllkeysLfu, kAllkeysRandom, kS3Fifo}) {
     Open(policy);
     for (int i = 0; i < 3000; ++i) {
       ASSERT_TRUE(Write(Key(i)).ok()) << i;
@@ -276,20 +255,16 @@ TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
   } table[] = {
       {"nothing", [](const Engine&, const std::string&) {}, false},
       {"Get", [](const Engine& e, const std::string& k) { e.Get(k); }, true},
-      {"GetPinned",
-       [](const Engine& e, const std::string& k) { e.GetPinned(k); }, true},
+      {"GetPinned", [](const Engine& e, const std::string& k) { e.GetPinned(k); }, true},
       {"GetMany",
        [](const Engine& e, const std::string& k) {
          const std::string_view keys[] = {k};
          GetMany(e, keys);
        },
        true},
-      {"Touch", [](const Engine& e, const std::string& k) { e.Touch(k); },
-       true},
-      {"Exists", [](const Engine& e, const std::string& k) { e.Exists(k); },
-       false},
-      {"Inspect", [](const Engine& e, const std::string& k) { e.Inspect(k); },
-       false},
+      {"Touch", [](const Engine& e, const std::string& k) { e.Touch(k); }, true},
+      {"Exists", [](const Engine& e, const std::string& k) { e.Exists(k); }, false},
+      {"Inspect", [](const Engine& e, const std::string& k) { e.Inspect(k); }, false},
   };
   options_.shards = 1;
   for (const auto& row : table) {
@@ -298,8 +273,7 @@ TEST_F(EngineMaxMemory, WhatOnlyAsksAboutAKeyDoesNotCountAsARead) {
     constexpr int kFirst = 10;
     constexpr int kOldest = 50;  // fewer than a policy may skip at once
     int keys = 0;
-    for (; engine_->status().evicted_keys == 0; ++keys)
-      ASSERT_TRUE(Write(Key(keys)).ok());
+    for (; engine_->status().evicted_keys == 0; ++keys) ASSERT_TRUE(Write(Key(keys)).ok());
     for (int i = 0; i < kOldest; ++i) row.ask(*engine_, Key(kFirst + i));
     for (; engine_->status().evicted_keys < kFirst + kOldest; ++keys)
       ASSERT_TRUE(Write(Key(keys)).ok());
@@ -321,9 +295,8 @@ TEST_F(EngineMaxMemory, AnEvictionIsARecordThatSaysSo) {
   EXPECT_EQ(replayed, ContentOf(*engine_));
   const auto records = DecodeRecords(log->records);
   const auto evictions = static_cast<uint64_t>(std::count_if(
-      records->begin(), records->end(), [](const EncodedRecord& each) {
-        return each.record.cause == Cause::kEvicted;
-      }));
+      records->begin(), records->end(),
+      [](const EncodedRecord& each) { return each.record.cause == Cause::kEvicted; }));
   // A write evicts more than one key if the table has just grown.
   EXPECT_EQ(evictions, engine_->status().evicted_keys);
 }
@@ -332,8 +305,7 @@ TEST_F(EngineMaxMemory, AValueLargerThanTheLimitIsRefused) {
   for (const Eviction policy : {kNoEviction, kS3Fifo}) {
     Open(policy);
     ASSERT_TRUE(Write("other").ok());
-    EXPECT_EQ(Write("k", kMaxMemory + 1).code(),
-              absl::StatusCode::kResourceExhausted);
+    EXPECT_EQ(Write("k", kMaxMemory + 1).code(), absl::StatusCode::kResourceExhausted);
     EXPECT_TRUE(engine_->Exists("other")) << "nothing goes in vain";
     EXPECT_FALSE(engine_->Exists("k"));
     EXPECT_TRUE(Write("small").ok());
@@ -344,12 +316,10 @@ TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNobody) {
   for (const Eviction policy : {kAllkeysLru, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
-    for (int i = 0; engine_->status().evicted_keys == 0; ++i)
-      ASSERT_TRUE(Write(Key(i), 8).ok());
+    for (int i = 0; engine_->status().evicted_keys == 0; ++i) ASSERT_TRUE(Write(Key(i), 8).ok());
     const uint64_t last = engine_->last_index();
     const size_t table = engine_->status().bytes.table;
-    EXPECT_EQ(Write("large", kMaxMemory - table / 2).code(),
-              absl::StatusCode::kResourceExhausted);
+    EXPECT_EQ(Write("large", kMaxMemory - table / 2).code(), absl::StatusCode::kResourceExhausted);
     EXPECT_EQ(engine_->last_index(), last) << "nothing goes in vain";
     EXPECT_TRUE(Write("large", kMaxMemory / 2).ok());
   }
@@ -358,18 +328,16 @@ TEST_F(EngineMaxMemory, AWriteThatDoesNotFitBesideTheTablesEvictsNobody) {
 TEST_F(EngineMaxMemory, ABatchThatIsRefusedHasEvictedNobodyHoweverCloseItWas) {
   constexpr WallTime kLate{int64_t{1} << 50};
   const std::string large(kMaxMemory, 'w');
-  for (const Eviction policy :
-       {kAllkeysLru, kVolatileLru, kVolatileTtl, kS3Fifo}) {
+  for (const Eviction policy : {kAllkeysLru, kVolatileLru, kVolatileTtl, kS3Fifo}) {
     SCOPED_TRACE(static_cast<int>(policy));
     Open(policy);
     ASSERT_TRUE(Write("checked", kMaxMemory / 8, kLate).ok());
     for (int i = 0; used() < kMaxMemory - kWriteBytes; ++i)
       ASSERT_TRUE(Write(Key(i), 100, i % 2 == 0 ? kLate : WallTime{}).ok());
     const uint64_t last = engine_->last_index();
-    std::vector<Mutation> batch = {
-        {.kind = Mutation::Kind::kCheck, .key = "checked"},
-        {.kind = Mutation::Kind::kCheck, .key = "checked"},
-        {.key = "large", .value = large}};
+    std::vector<Mutation> batch = {{.kind = Mutation::Kind::kCheck, .key = "checked"},
+                                   {.kind = Mutation::Kind::kCheck, .key = "checked"},
+                                   {.key = "large", .value = large}};
     std::string_view& value = batch.back().value;
     for (; !WriteBatch(batch).ok(); value.remove_suffix(1000)) {
       ASSERT_EQ(engine_->last_index(), last) << value.size();
@@ -393,8 +361,7 @@ TEST_F(EngineMaxMemory, WritersTogetherAreOverTheLimitByAWriteEachAtMost) {
   std::vector<std::thread> writers;
   for (int t = 0; t < kThreads; ++t) {
     writers.emplace_back([&, t] {
-      for (int i = 0; !stop; ++i)
-        ASSERT_TRUE(Write(std::to_string(t) + Key(i % 5000)).ok());
+      for (int i = 0; !stop; ++i) ASSERT_TRUE(Write(std::to_string(t) + Key(i % 5000)).ok());
     });
   }
   while (engine_->status().evicted_keys < 5000)
@@ -412,10 +379,8 @@ TEST_F(EngineMaxMemory, TheMemoryInUseIsReportedAsOfOneMoment) {
   std::atomic<bool> done{false};
   std::jthread mover([&] {
     for (int i = 0; i < 500; ++i) {
-      EXPECT_TRUE(WriteBatch({{.kind = Mutation::Kind::kRename,
-                               .key = Key(i),
-                               .value = Key(i + 1)}})
-                      .ok());
+      EXPECT_TRUE(
+          WriteBatch({{.kind = Mutation::Kind::kRename, .key = Key(i), .value = Key(i + 1)}}).ok());
     }
     done = true;
   });
@@ -454,16 +419,15 @@ TEST_F(EngineMaxMemory, ALimitThatIsRemovedEvictsNothingMore) {
 TEST_F(EngineMaxMemory, EachPolicyCanEvictTheKeysThatAnotherHasStored) {
   Open(kNoEviction);
   int next = Fill();
-  for (const Eviction policy : {kS3Fifo, kAllkeysLfu, kVolatileLru, kS3Fifo,
-                                kNoEviction, kAllkeysLru}) {
+  for (const Eviction policy :
+       {kS3Fifo, kAllkeysLfu, kVolatileLru, kS3Fifo, kNoEviction, kAllkeysLru}) {
     options_.eviction = policy;
     engine_->SetOptions(options_);
     // No key expires. The value needs the room of half of the keys.
     const bool evicts = policy != kNoEviction && policy != kVolatileLru;
     ASSERT_EQ(Write("large", kMaxMemory / 2).ok(), evicts);
     ASSERT_TRUE(DeleteKey(*engine_, "large", kForever).ok());
-    for (int i = 0; evicts && i < 1000; ++i)
-      ASSERT_TRUE(Write(Key(next++)).ok());
+    for (int i = 0; evicts && i < 1000; ++i) ASSERT_TRUE(Write(Key(next++)).ok());
     EXPECT_LE(used(), kMaxMemory + kWriteBytes);
   }
 }
@@ -489,8 +453,7 @@ TEST_F(EngineMaxMemory, LimitsAndPoliciesChangeUnderWritersWithoutARefusal) {
     done = true;
   });
   for (size_t i = 0; !done; ++i) {
-    constexpr Eviction kPolicies[] = {kNoEviction, kS3Fifo, kAllkeysLru,
-                                      kAllkeysLfu};
+    constexpr Eviction kPolicies[] = {kNoEviction, kS3Fifo, kAllkeysLru, kAllkeysLfu};
     options_.max_memory = i % 4 * kMaxMemory;
     options_.eviction = kPolicies[i % 4];
     engine_->SetOptions(options_);

@@ -25,12 +25,9 @@ class EnginePatch : public EngineTest {
     before_ = engine_->appended_bytes();
   }
   static Mutation Write(uint64_t offset, std::string_view bytes) {
-    return {
-        .kind = Kind::kSetRange, .key = "k", .value = bytes, .offset = offset};
+    return {.kind = Kind::kSetRange, .key = "k", .value = bytes, .offset = offset};
   }
-  void Do(const Mutation& mutation) {
-    ASSERT_TRUE(Mutate(*engine_, mutation, kForever).ok());
-  }
+  void Do(const Mutation& mutation) { ASSERT_TRUE(Mutate(*engine_, mutation, kForever).ok()); }
   uint64_t logged() const { return engine_->appended_bytes() - before_; }
 
   uint64_t before_ = 0;
@@ -38,12 +35,9 @@ class EnginePatch : public EngineTest {
 
 TEST_F(EnginePatch, OnlyTheChangeIsLogged) {
   const std::string piece(100, 'a');
-  for (int i = 0; i < 100; ++i)
-    Do({.kind = Kind::kAppend, .key = "k", .value = piece});
+  for (int i = 0; i < 100; ++i) Do({.kind = Kind::kAppend, .key = "k", .value = piece});
   Do(Write(2 * kLarge, "end"));
-  Do({.kind = Kind::kExpire,
-      .key = "k",
-      .expires_at = {clock_.Wall().ms + 1000}});
+  Do({.kind = Kind::kExpire, .key = "k", .expires_at = {clock_.Wall().ms + 1000}});
   EXPECT_LT(logged(), 102u * 140);
   EXPECT_TRUE(Get("k") == std::string(kLarge, 'v') + std::string(10'000, 'a') +
                               std::string(kLarge - 10'000, '\0') + "end");
@@ -78,21 +72,17 @@ TEST_F(EnginePatch, TheEditsOfATransactionAreOnePatch) {
 
 TEST_F(EnginePatch, APatchThatIsLongerThanTheValueIsNotLogged) {
   const std::string most(kLarge - 100, 'x');
-  ASSERT_TRUE(
-      MutateMany(*engine_, {Write(0, most), Write(50, most)}, kForever).ok());
+  ASSERT_TRUE(MutateMany(*engine_, {Write(0, most), Write(50, most)}, kForever).ok());
   EXPECT_LT(logged(), kLarge + 100);
 }
 
 TEST_F(EnginePatch, WhoWantsSetsGetsEachEdit) {
-  ASSERT_TRUE(
-      MutateMany(*engine_, {Write(5, "a"), Write(9, "b")}, kForever).ok());
-  Do({.kind = Kind::kExpire,
-      .key = "k",
-      .expires_at = {clock_.Wall().ms + 1000}});
+  ASSERT_TRUE(MutateMany(*engine_, {Write(5, "a"), Write(9, "b")}, kForever).ok());
+  Do({.kind = Kind::kExpire, .key = "k", .expires_at = {clock_.Wall().ms + 1000}});
   const LogSlice slice = *engine_->ReadLog(2, 1 << 20);
   DatabaseNumbers numbers;
-  const auto changes = FilterChanges(
-      slice, 3, {.kinds = static_cast<uint32_t>(ChangeKind::kSet)}, numbers);
+  const auto changes =
+      FilterChanges(slice, 3, {.kinds = static_cast<uint32_t>(ChangeKind::kSet)}, numbers);
   std::vector<std::string> seen;
   for (const ChangeView& change : changes.value()) {
     EXPECT_EQ(change.kind, ChangeKind::kPatched);
@@ -111,8 +101,7 @@ TEST_F(EnginePatch, AReplicaThatLacksTheBaseStops) {
                     .value = EncodePatch(base, {0, std::to_string(index)})});
   };
   EXPECT_TRUE(engine_->Apply(patch(2, 1)).ok());
-  EXPECT_THAT(engine_->Apply(patch(3, 1)).ToString(),
-              ::testing::HasSubstr("for another value"));
+  EXPECT_THAT(engine_->Apply(patch(3, 1)).ToString(), ::testing::HasSubstr("for another value"));
   EXPECT_EQ(Get("k")[0], '2');
   EXPECT_FALSE(engine_->health().ok());
 }

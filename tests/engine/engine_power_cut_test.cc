@@ -18,12 +18,11 @@ class InMemory final : public CrashDisk {
   const std::shared_ptr<MemoryDisk> disk_ = std::make_shared<MemoryDisk>();
 };
 
-INSTANTIATE_TEST_SUITE_P(
-    Seeds, EngineCrash,
-    ::testing::Combine(::testing::Values([] {
-                         return std::make_unique<InMemory>();
-                       }),
-                       ::testing::Range<uint64_t>(1, 101)));
+INSTANTIATE_TEST_SUITE_P(Seeds, EngineCrash,
+                         ::testing::Combine(::testing::Values([] {
+                                              return std::make_unique<InMemory>();
+                                            }),
+                                            ::testing::Range<uint64_t>(1, 101)));
 
 }  // namespace
 }  // namespace vigil::engine

@@ -25,8 +25,7 @@ TEST_F(EngineReads, GetManySeesABatchWholeOrNotAtAll) {
     for (int i = 0; !stop.stop_requested(); ++i) {
       const std::string value = std::to_string(i);
       std::vector<Mutation> batch;
-      for (size_t k = 0; k < 5; ++k)
-        batch.push_back({.key = keys[k], .value = value});
+      for (size_t k = 0; k < 5; ++k) batch.push_back({.key = keys[k], .value = value});
       ASSERT_TRUE(MutateMany(*engine_, batch, kForever).ok());
     }
   });
@@ -124,8 +123,8 @@ TEST_F(EngineReads, PinnedValuesAreWholeWhileTheirKeyChanges) {
   Set("k", std::string(5000, 'a'));
   const std::jthread writer([&](std::stop_token stop) {
     for (int i = 0; !stop.stop_requested(); ++i)
-      Set("k", std::string(3000 + static_cast<size_t>(i % 5) * 30'000,
-                           static_cast<char>('a' + i % 26)));
+      Set("k",
+          std::string(3000 + static_cast<size_t>(i % 5) * 30'000, static_cast<char>('a' + i % 26)));
   });
   for (int i = 0; i < 2000; ++i) {
     const auto pinned = engine_->GetPinned("k");

@@ -31,10 +31,8 @@ TEST_F(EngineReplica, AppliesWholeBatchesOrNothing) {
   const std::string torn = SetRecords(3, 5).substr(0, 40);
   EXPECT_EQ(engine_->Apply(damaged).code(), absl::StatusCode::kDataLoss);
   EXPECT_EQ(engine_->Apply(torn).code(), absl::StatusCode::kDataLoss);
-  EXPECT_EQ(engine_->Apply(SetRecords(4, 5)).code(),
-            absl::StatusCode::kOutOfRange);
-  EXPECT_EQ(engine_->Apply(SetRecords(2, 5)).code(),
-            absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(engine_->Apply(SetRecords(4, 5)).code(), absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(engine_->Apply(SetRecords(2, 5)).code(), absl::StatusCode::kOutOfRange);
   EXPECT_EQ(engine_->Apply(SetRecords(3, 3) + SetRecords(5, 5)).code(),
             absl::StatusCode::kOutOfRange);
   EXPECT_EQ(engine_->last_index(), 2u);
@@ -113,13 +111,10 @@ TEST_F(EngineReplica, AStagedDataSetShowsAtItsCommit) {
   OpenOnDisk();
   ASSERT_TRUE(engine_->Apply(SetRecords(1, 50)).ok());
   ASSERT_TRUE(engine_->BeginStaging(20).ok());
+  ASSERT_TRUE(engine_->StageEntries(SetRecord(7, "a", "1") + SetRecord(22, "b", "2")).ok());
   ASSERT_TRUE(
-      engine_->StageEntries(SetRecord(7, "a", "1") + SetRecord(22, "b", "2"))
+      engine_->StageLog(SetRecord(21, "b", "1") + SetRecord(22, "b", "2") + SetRecord(23, "c", "3"))
           .ok());
-  ASSERT_TRUE(engine_
-                  ->StageLog(SetRecord(21, "b", "1") + SetRecord(22, "b", "2") +
-                             SetRecord(23, "c", "3"))
-                  .ok());
   EXPECT_EQ(Get("k50"), "v50") << "the old one until the commit";
   EXPECT_EQ(Get("a"), "(none)");
   EXPECT_EQ(engine_->last_index(), 50u);
@@ -133,8 +128,7 @@ TEST_F(EngineReplica, AStagedDataSetShowsAtItsCommit) {
     EXPECT_EQ(engine_->durable_index(), 23u);
     EXPECT_EQ(engine_->ReadMeta("lineage"), "new");
     EXPECT_EQ(engine_->ReadLog(21, 1000)->last, 23u);
-    EXPECT_EQ(engine_->ReadLog(20, 1000).status().code(),
-              absl::StatusCode::kOutOfRange);
+    EXPECT_EQ(engine_->ReadLog(20, 1000).status().code(), absl::StatusCode::kOutOfRange);
     PowerCut();
   }
   ASSERT_TRUE(engine_->Apply(SetRecords(24, 30)).ok());
@@ -166,12 +160,9 @@ TEST_F(EngineReplica, DroppedStagingIsGone) {
 TEST_F(EngineReplica, StagingRefusesWhatIsNotRecords) {
   OpenOnDisk();
   ASSERT_TRUE(engine_->BeginStaging(20).ok());
-  EXPECT_EQ(engine_->StageEntries("garbage that is no record").code(),
-            absl::StatusCode::kDataLoss);
-  EXPECT_EQ(engine_->StageEntries(DeleteRecord(7, "a")).code(),
-            absl::StatusCode::kDataLoss);
-  EXPECT_EQ(engine_->StageLog(SetRecords(22, 23)).code(),
-            absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(engine_->StageEntries("garbage that is no record").code(), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(engine_->StageEntries(DeleteRecord(7, "a")).code(), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(engine_->StageLog(SetRecords(22, 23)).code(), absl::StatusCode::kOutOfRange);
   EXPECT_TRUE(engine_->health().ok());
   EXPECT_TRUE(engine_->StageLog(SetRecords(21, 23)).ok());
 }
@@ -181,18 +172,12 @@ TEST_F(EngineReplica, StagingRefusesWhatIsNotRecords) {
 TEST_F(EngineReplica, AnEntryDoesNotComeBackAfterTheRecordThatDeletesIt) {
   OpenOnDisk();
   ASSERT_TRUE(engine_->BeginStaging(20).ok());
-  ASSERT_TRUE(
-      engine_->StageLog(DeleteRecord(21, "gone") + SetRecord(22, "new", "2"))
-          .ok());
-  ASSERT_TRUE(
-      engine_
-          ->StageEntries(SetRecord(5, "gone", "old") + SetRecord(6, "new", "1"))
-          .ok());
+  ASSERT_TRUE(engine_->StageLog(DeleteRecord(21, "gone") + SetRecord(22, "new", "2")).ok());
+  ASSERT_TRUE(engine_->StageEntries(SetRecord(5, "gone", "old") + SetRecord(6, "new", "1")).ok());
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   EXPECT_EQ(ContentOf(*engine_), (Content{{"new", "2@22"}}));
   ASSERT_TRUE(engine_->Checkpoint().ok());
-  EXPECT_EQ(disk_->Read().present.blobs,
-            std::vector{SetRecord(22, "new", "2")});
+  EXPECT_EQ(disk_->Read().present.blobs, std::vector{SetRecord(22, "new", "2")});
   OpenOnDisk();
   EXPECT_EQ(ContentOf(*engine_), (Content{{"new", "2@22"}}));
 }
@@ -204,8 +189,7 @@ TEST_F(EngineReplica, WithoutADiskKeepsItsOldDataAboveTheLimit) {
   const auto key = [](uint64_t i) { return "k" + std::to_string(i); };
   options_.max_memory = 10 * tenth.size();
   OpenInMemory();
-  for (uint64_t i = 1; i <= 9; ++i)
-    ASSERT_TRUE(engine_->Apply(SetRecord(i, key(i), tenth)).ok());
+  for (uint64_t i = 1; i <= 9; ++i) ASSERT_TRUE(engine_->Apply(SetRecord(i, key(i), tenth)).ok());
   const Content before = ContentOf(*engine_);
   ASSERT_TRUE(engine_->BeginStaging(1000).ok());
   for (uint64_t i = 11; i <= 19; ++i)
@@ -311,8 +295,7 @@ TEST_F(EngineReplicaOfLittleMemory, MeanwhileNoCheckpointIsWritten) {
 TEST_F(EngineReplicaOfLittleMemory, MeanwhileNothingContinuesTheOldLog) {
   const std::string map = engine_->database_map();
   ASSERT_TRUE(engine_->BeginStaging(1000).ok());
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      engine_->Apply(SetRecords(last_ + 1, last_ + 1))));
+  EXPECT_TRUE(absl::IsFailedPrecondition(engine_->Apply(SetRecords(last_ + 1, last_ + 1))));
   EXPECT_EQ(engine_->database_map(), map);
 }
 

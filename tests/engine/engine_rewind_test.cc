@@ -18,11 +18,8 @@ constexpr size_t kPlenty = 1 << 20;
 
 std::string FlushRecord(uint64_t index) {
   std::string effects;
-  AppendEffect(
-      {.type = RecordType::kSet, .key = FlushKey(0), .database = kOwnDatabase},
-      effects);
-  return Encoded(
-      {.type = RecordType::kBatch, .index = index, .value = effects});
+  AppendEffect({.type = RecordType::kSet, .key = FlushKey(0), .database = kOwnDatabase}, effects);
+  return Encoded({.type = RecordType::kBatch, .index = index, .value = effects});
 }
 
 // Two masters with ten common records, after which each wrote its own.
@@ -40,10 +37,9 @@ class EngineRewind : public EngineTest {
     const auto keys = engine_->BeginRewind(10, 100);
     ASSERT_TRUE(keys.ok()) << keys.status();
     for (const std::string& piece : *keys) {
-      const absl::Status found =
-          master_->LookUp(piece, 100, [&](const std::string& records) {
-            return engine_->StageEntries(records).ok();
-          });
+      const absl::Status found = master_->LookUp(piece, 100, [&](const std::string& records) {
+        return engine_->StageEntries(records).ok();
+      });
       ASSERT_TRUE(found.ok()) << found;
     }
     const auto log = master_->ReadLog(11, kPlenty);
@@ -71,14 +67,12 @@ class EngineRewindOfALittleLog : public EngineRewind {
 
 // A node that was away for a while needs everything that its group has changed
 // since. While that is less than the data set, a full sync would cost more.
-TEST_F(EngineRewindOfALittleLog,
-       MayTakeMoreThanTheLogInMemoryIfTheDataSetIsLarge) {
+TEST_F(EngineRewindOfALittleLog, MayTakeMoreThanTheLogInMemoryIfTheDataSetIsLarge) {
   const std::string value(64 << 10, 'v');
   const size_t values = options_.log_memory_bytes / value.size() * 4;
   for (Engine* engine : {engine_.get(), master_.get()}) {
     for (uint64_t i = 11; i <= 10 + values; ++i) {
-      ASSERT_TRUE(
-          engine->Apply(SetRecord(i, absl::StrCat("large", i), value)).ok());
+      ASSERT_TRUE(engine->Apply(SetRecord(i, absl::StrCat("large", i), value)).ok());
     }
   }
   const uint64_t common = 10 + values;
@@ -93,8 +87,7 @@ TEST_F(EngineRewindOfALittleLog,
   EXPECT_GT(engine_->status().memory.staging_bytes, options_.log_memory_bytes);
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   EXPECT_FALSE(engine_->Exists("mine"));
-  EXPECT_EQ(engine_->Get(absl::StrCat("theirs", common + news))->version,
-            common + news);
+  EXPECT_EQ(engine_->Get(absl::StrCat("theirs", common + news))->version, common + news);
   EXPECT_EQ(engine_->status().memory.staging_bytes, 0u);
 }
 
@@ -109,8 +102,7 @@ TEST_F(EngineRewindOfALittleLog, AHotKeyCostsOnceHoweverLongTheLogIs) {
     ASSERT_TRUE(engine_->StageLog(record).ok());
     ASSERT_TRUE(master_->Apply(record).ok());
   }
-  EXPECT_LT(engine_->status().memory.staging_bytes,
-            2 * options_.log_memory_bytes);
+  EXPECT_LT(engine_->status().memory.staging_bytes, 2 * options_.log_memory_bytes);
   EXPECT_EQ(disk_->Read().present.last_index(), 11u) << "until the switch";
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   for (int round = 0; round < 2; ++round) {
@@ -136,13 +128,12 @@ TEST_F(EngineRewind, ATailThatTheSnapshotOnDiskHasSeenIsLeftToAFullSync) {
 TEST_F(EngineRewind, ReplacesWhatTheTailTouchedAndGoesOn) {
   ASSERT_TRUE(engine_->Checkpoint().ok());
   ASSERT_TRUE(engine_
-                  ->Apply(SetRecord(11, "k1", "dropped") +
-                          DeleteRecord(12, "k2") + SetRecord(13, "mine", "v") +
-                          SetRecord(14, "k3", "dropped"))
+                  ->Apply(SetRecord(11, "k1", "dropped") + DeleteRecord(12, "k2") +
+                          SetRecord(13, "mine", "v") + SetRecord(14, "k3", "dropped"))
                   .ok());
   ASSERT_TRUE(master_
-                  ->Apply(SetRecord(11, "k3", "theirs") +
-                          DeleteRecord(12, "k4") + SetRecord(13, "new", "v"))
+                  ->Apply(SetRecord(11, "k3", "theirs") + DeleteRecord(12, "k4") +
+                          SetRecord(13, "new", "v"))
                   .ok());
   Stage();
   EXPECT_TRUE(absl::IsUnavailable(engine_->Checkpoint()));
@@ -154,8 +145,7 @@ TEST_F(EngineRewind, ReplacesWhatTheTailTouchedAndGoesOn) {
   EXPECT_EQ(Get("mine"), "(none)");
   EXPECT_EQ(Get("k3"), "theirs");
   EXPECT_EQ(engine_->durable_index(), 13u);
-  EXPECT_EQ(engine_->ReadLog(1, kPlenty)->records,
-            master_->ReadLog(1, kPlenty)->records);
+  EXPECT_EQ(engine_->ReadLog(1, kPlenty)->records, master_->ReadLog(1, kPlenty)->records);
   PowerCut();
   ExpectLikeMaster();
   EXPECT_EQ(engine_->ReadMeta("member"), "m");
@@ -205,10 +195,8 @@ TEST_F(EngineRewind, ASwitchThatTheDiskRefusesChangesNothing) {
 }
 
 TEST_F(EngineRewind, ATailOfNothingButMarkersAsksForNoKey) {
-  ASSERT_TRUE(engine_
-                  ->Apply(Encoded(
-                      {.type = RecordType::kEpoch, .index = 11, .value = "2"}))
-                  .ok());
+  ASSERT_TRUE(
+      engine_->Apply(Encoded({.type = RecordType::kEpoch, .index = 11, .value = "2"})).ok());
   ASSERT_TRUE(master_->Apply(SetRecords(11, 12)).ok());
   EXPECT_EQ(*engine_->BeginRewind(10, 100), std::vector<std::string>{""});
   RewindToMaster();
@@ -220,21 +208,14 @@ TEST_F(EngineRewind, WithoutADiskToo) {
   ASSERT_TRUE(engine_->Apply(SetRecord(11, "k1", "dropped")).ok());
   ASSERT_TRUE(master_->Apply(SetRecords(11, 12)).ok());
   RewindToMaster();
-  EXPECT_EQ(engine_->ReadLog(1, kPlenty)->last, 12u)
-      << "it can go on feeding others";
+  EXPECT_EQ(engine_->ReadLog(1, kPlenty)->last, 12u) << "it can go on feeding others";
 }
 
 TEST_F(EngineRewind, LargeValuesAndExpiryComeAsTheyAre) {
   const std::string large(100'000, 'x');
   const WallTime soon{clock_.Wall().ms + 10};
-  ASSERT_TRUE(engine_
-                  ->Apply(SetRecord(11, "k1", "dropped") +
-                          SetRecord(12, "k2", "dropped"))
-                  .ok());
-  ASSERT_TRUE(master_
-                  ->Apply(SetRecord(11, "k1", large) +
-                          SetRecord(12, "k2", "brief", soon))
-                  .ok());
+  ASSERT_TRUE(engine_->Apply(SetRecord(11, "k1", "dropped") + SetRecord(12, "k2", "dropped")).ok());
+  ASSERT_TRUE(master_->Apply(SetRecord(11, "k1", large) + SetRecord(12, "k2", "brief", soon)).ok());
   clock_.Advance(absl::Milliseconds(20));
   RewindToMaster();
   EXPECT_EQ(Get("k1"), large);
@@ -277,15 +258,12 @@ TEST(Rewind, IsBounded) {
 
 TEST(Rewind, OfEachKeyTheLastEffectIsLeft) {
   Rewind rewind(LogRing(10), kPlenty, kPlenty);
-  ASSERT_TRUE(
-      rewind
-          .AddTail(SetRecord(11, "a", "mine") + SetRecord(12, "b", "mine") +
-                   SetRecord(13, "c", "mine") + SetRecord(14, "d", "mine"))
-          .ok());
+  ASSERT_TRUE(rewind
+                  .AddTail(SetRecord(11, "a", "mine") + SetRecord(12, "b", "mine") +
+                           SetRecord(13, "c", "mine") + SetRecord(14, "d", "mine"))
+                  .ok());
   // The entries were read when the log had reached 12.
-  ASSERT_TRUE(
-      rewind.AddEntries(SetRecord(12, "a", "2") + SetRecord(3, "b", "old"))
-          .ok());
+  ASSERT_TRUE(rewind.AddEntries(SetRecord(12, "a", "2") + SetRecord(3, "b", "old")).ok());
   ASSERT_TRUE(rewind
                   .AddLog(SetRecord(11, "a", "1") + SetRecord(12, "a", "2") +
                           DeleteRecord(13, "b") + SetRecord(14, "c", "3") +
@@ -295,13 +273,12 @@ TEST(Rewind, OfEachKeyTheLastEffectIsLeft) {
   rewind.ForEach([&](const RecordView& effect, bool of_tail) {
     left.push_back(absl::StrCat(
         std::string(effect.key), of_tail ? " of the tail " : " ",
-        effect.type == RecordType::kSet ? std::string(effect.value) : "gone",
-        "@", effect.index));
+        effect.type == RecordType::kSet ? std::string(effect.value) : "gone", "@", effect.index));
   });
   std::sort(left.begin(), left.end());
-  EXPECT_EQ(left, (std::vector<std::string>{
-                      "a of the tail 2@12", "b of the tail gone@13",
-                      "c of the tail 3@14", "d of the tail gone@0", "e 5@16"}));
+  EXPECT_EQ(left,
+            (std::vector<std::string>{"a of the tail 2@12", "b of the tail gone@13",
+                                      "c of the tail 3@14", "d of the tail gone@0", "e 5@16"}));
 }
 
 // Regression test: the keys came in the order of a hash table, which differs
@@ -309,8 +286,7 @@ TEST(Rewind, OfEachKeyTheLastEffectIsLeft) {
 TEST(Rewind, AsksInTheOrderOfTheKeys) {
   Rewind rewind(LogRing(0), kPlenty, kPlenty);
   std::string tail;
-  for (uint64_t i = 1; i <= 100; ++i)
-    tail += SetRecord(i, "k" + std::to_string(1000 - i * 7), "v");
+  for (uint64_t i = 1; i <= 100; ++i) tail += SetRecord(i, "k" + std::to_string(1000 - i * 7), "v");
   ASSERT_TRUE(rewind.AddTail(tail).ok());
   std::vector<std::string> keys;
   for (const std::string& piece : rewind.Keys(200)) {
@@ -325,8 +301,7 @@ TEST(Rewind, AsksInTheOrderOfTheKeys) {
 TEST(Rewind, AsksForEachKeyOnceInPieces) {
   Rewind rewind(LogRing(10), kPlenty, kPlenty);
   std::string tail;
-  for (uint64_t i = 0; i < 100; ++i)
-    tail += SetRecord(11 + i, "k" + std::to_string(i % 20), "v");
+  for (uint64_t i = 0; i < 100; ++i) tail += SetRecord(11 + i, "k" + std::to_string(i % 20), "v");
   ASSERT_TRUE(rewind.AddTail(tail).ok());
   const std::vector<std::string> pieces = rewind.Keys(60);
   EXPECT_GT(pieces.size(), 3u);

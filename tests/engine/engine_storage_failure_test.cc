@@ -24,10 +24,8 @@ class EngineStorageFailure : public EngineTest {
     EXPECT_EQ(engine_->health().code(), absl::StatusCode::kInternal);
     EXPECT_THAT(engine_->health().message(), HasSubstr("EIO"));
     EXPECT_EQ(engine_->status().health, engine_->health());
-    EXPECT_EQ(SetKey(*engine_, "k", "v", {}, kForever).status(),
-              engine_->health());
-    EXPECT_EQ(DeleteKey(*engine_, "before", kForever).status(),
-              engine_->health());
+    EXPECT_EQ(SetKey(*engine_, "k", "v", {}, kForever).status(), engine_->health());
+    EXPECT_EQ(DeleteKey(*engine_, "before", kForever).status(), engine_->health());
     EXPECT_EQ(Get("before"), "v");
   }
 };
@@ -50,8 +48,7 @@ TEST_F(EngineStorageFailure, FailedSyncIsFinal) {
   EXPECT_EQ(engine_->durable_index(), index - 1);
   disk_->FailSyncs(absl::OkStatus());
   ExpectFailed();
-  EXPECT_EQ(engine_->Sync(), engine_->health())
-      << "a failed fsync is not retried";
+  EXPECT_EQ(engine_->Sync(), engine_->health()) << "a failed fsync is not retried";
   EXPECT_EQ(engine_->durable_index(), index - 1);
 }
 
@@ -70,8 +67,7 @@ TEST_F(EngineStorageFailure, WritersUnderBackPressureAreWoken) {
   disk_->Hang(true);
   FillLog(1000);
   absl::Status refused;
-  std::thread writer(
-      [&] { refused = SetKey(*engine_, "k", "v", {}, kForever).status(); });
+  std::thread writer([&] { refused = SetKey(*engine_, "k", "v", {}, kForever).status(); });
   disk_->FailWrites(absl::InternalError("EIO"));
   disk_->Hang(false);
   writer.join();
@@ -81,8 +77,7 @@ TEST_F(EngineStorageFailure, WritersUnderBackPressureAreWoken) {
 TEST_F(EngineStorageFailure, MetaThatIsNotWrittenIsNotRead) {
   ASSERT_TRUE(engine_->WriteMeta("vote", "1").ok());
   disk_->FailWrites(absl::InternalError("EIO"));
-  EXPECT_EQ(engine_->WriteMeta("vote", "2").code(),
-            absl::StatusCode::kInternal);
+  EXPECT_EQ(engine_->WriteMeta("vote", "2").code(), absl::StatusCode::kInternal);
   EXPECT_EQ(engine_->ReadMeta("vote"), "1");
   ExpectFailed();
 }
@@ -101,8 +96,7 @@ TEST_F(EngineStorageFailure, FailedCheckpointIsReported) {
 TEST_F(EngineStorageFailure, AReplicaAppliesNothingThatItsDiskDidNotTake) {
   engine_->CloseGate();
   disk_->FailWrites(absl::InternalError("EIO"));
-  EXPECT_EQ(engine_->Apply(SetRecords(2, 3)).code(),
-            absl::StatusCode::kInternal);
+  EXPECT_EQ(engine_->Apply(SetRecords(2, 3)).code(), absl::StatusCode::kInternal);
   EXPECT_EQ(engine_->last_index(), 1u);
   EXPECT_FALSE(engine_->Exists("k2"));
   EXPECT_FALSE(engine_->health().ok());
@@ -113,8 +107,7 @@ TEST_F(EngineStorageFailure, AFailedCommitOfAFullSyncKeepsTheOldDataSet) {
   ASSERT_TRUE(engine_->BeginStaging(20).ok());
   ASSERT_TRUE(engine_->StageEntries(SetRecord(7, "a", "1")).ok());
   disk_->FailWrites(absl::InternalError("EIO"));
-  EXPECT_EQ(engine_->CommitStaging({{"lineage", "l"}}).code(),
-            absl::StatusCode::kInternal);
+  EXPECT_EQ(engine_->CommitStaging({{"lineage", "l"}}).code(), absl::StatusCode::kInternal);
   EXPECT_EQ(Get("before"), "v");
   EXPECT_EQ(engine_->last_index(), 1u);
   EXPECT_EQ(engine_->ReadMeta("lineage"), "");
@@ -125,8 +118,7 @@ TEST_F(EngineStorageFailure, AFailedStagingWriteIsReported) {
   engine_->CloseGate();
   ASSERT_TRUE(engine_->BeginStaging(20).ok());
   disk_->FailWrites(absl::InternalError("EIO"));
-  EXPECT_EQ(engine_->StageEntries(SetRecord(7, "a", "1")).code(),
-            absl::StatusCode::kInternal);
+  EXPECT_EQ(engine_->StageEntries(SetRecord(7, "a", "1")).code(), absl::StatusCode::kInternal);
   EXPECT_FALSE(engine_->health().ok());
 }
 
@@ -162,8 +154,7 @@ TEST_F(EngineGoesOnInMemory, WritesAreTakenAndTheFailureIsSeen) {
 // If the log waited for the disk, it would fill up.
 TEST_F(EngineGoesOnInMemory, MemoryIsBoundedAndNobodyWaits) {
   for (int i = 0; i < 1000; ++i)
-    ASSERT_TRUE(
-        SetKey(*engine_, "k", std::string(1000, 'v'), {}, kAtOnce).ok());
+    ASSERT_TRUE(SetKey(*engine_, "k", std::string(1000, 'v'), {}, kAtOnce).ok());
   EXPECT_LT(engine_->status().memory.log_bytes, size_t{2} << 20);
   Set("short", "v", {clock_.Wall().ms + 10});
   clock_.Advance(absl::Milliseconds(10));

@@ -25,8 +25,7 @@ class Swapper {
             EXPECT_TRUE(SwapDatabases(engine, 0, kLast, kForever).ok());
             ++swaps_;
             const uint64_t last = engine.last_index();
-            while (!stop_ && engine.last_index() == last)
-              std::this_thread::yield();
+            while (!stop_ && engine.last_index() == last) std::this_thread::yield();
           }
         }) {}
   ~Swapper() {
@@ -52,8 +51,7 @@ class EngineSwap : public EngineTest {
   // mutations in between for a swap to happen meanwhile.
   void SetInBoth(const std::string& key) {
     std::vector<Mutation> batch = {{.key = key, .value = "v"}};
-    for (int i = 0; i < 100; ++i)
-      batch.push_back({.kind = Mutation::Kind::kCheck, .key = "c"});
+    for (int i = 0; i < 100; ++i) batch.push_back({.kind = Mutation::Kind::kCheck, .key = "c"});
     batch.push_back({.database = kLast, .key = key, .value = "v"});
     ASSERT_TRUE(MutateMany(*engine_, batch, kForever).ok());
   }

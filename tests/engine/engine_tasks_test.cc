@@ -27,11 +27,10 @@ class EngineTasks : public EngineTest {
   ~EngineTasks() override { engine_.reset(); }  // its threads report to this
 
   void Open() {
-    engine_ = *Engine::Open(options_, nullptr, clock_, nullptr,
-                            [this](const TaskStatus& task) {
-                              MutexLock lock(mu_);
-                              reported_.push_back(task);
-                            });
+    engine_ = *Engine::Open(options_, nullptr, clock_, nullptr, [this](const TaskStatus& task) {
+      MutexLock lock(mu_);
+      reported_.push_back(task);
+    });
   }
   std::vector<TaskStatus> reported() {
     MutexLock lock(mu_);
@@ -42,8 +41,7 @@ class EngineTasks : public EngineTest {
     std::vector<std::string> tasks;
     for (const TaskStatus& task : engine_->tasks()) {
       tasks.push_back(task.what + " " + std::to_string(task.keys) + "/" +
-                      std::to_string(task.total) + " " +
-                      std::to_string(task.bytes));
+                      std::to_string(task.total) + " " + std::to_string(task.bytes));
     }
     return tasks;
   }
@@ -64,8 +62,7 @@ TEST_F(EngineTasks, AFullSyncReportsKeysAndBytes) {
   const std::string log = SetRecord(21, "c", "3");
   ASSERT_TRUE(engine_->StageLog(log).ok());
   EXPECT_THAT(Running(),
-              ElementsAre("full_sync 2/3 " +
-                          std::to_string(entries.size() + log.size())));
+              ElementsAre("full_sync 2/3 " + std::to_string(entries.size() + log.size())));
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   EXPECT_THAT(Running(), IsEmpty());
   ASSERT_EQ(reported().size(), 1u);
@@ -79,8 +76,7 @@ TEST_F(EngineTasks, ARewindReportsKeysAndBytes) {
   EXPECT_THAT(Running(), ElementsAre("rewind 0/3 0"));
   const std::string entry = SetRecord(13, "k13", "theirs");
   ASSERT_TRUE(engine_->StageEntries(entry).ok());
-  EXPECT_THAT(Running(),
-              ElementsAre("rewind 1/3 " + std::to_string(entry.size())));
+  EXPECT_THAT(Running(), ElementsAre("rewind 1/3 " + std::to_string(entry.size())));
   ASSERT_TRUE(engine_->StageLog(entry).ok());
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   EXPECT_THAT(Running(), IsEmpty());
@@ -112,17 +108,13 @@ TEST(FlushTask, ReportsTheInitialTotalAndWhatIsErasedSince) {
   flush.Update();
   EXPECT_THAT(tasks.list(), IsEmpty());
   const std::string key = FlushKey(0);
-  data.Apply({.type = RecordType::kSet,
-              .index = kKeys + 1,
-              .key = key,
-              .database = kOwnDatabase});
+  data.Apply({.type = RecordType::kSet, .index = kKeys + 1, .key = key, .database = kOwnDatabase});
   flush.Update();
   ASSERT_EQ(tasks.list().size(), 1u);
   EXPECT_EQ(tasks.list()[0].what, "flush");
   EXPECT_EQ(tasks.list()[0].keys, 0u);
   EXPECT_EQ(tasks.list()[0].total, kKeys);
-  for (size_t shard_id = 0; data.flushed_cells() > 0;
-       shard_id = (shard_id + 1) % 4) {
+  for (size_t shard_id = 0; data.flushed_cells() > 0; shard_id = (shard_id + 1) % 4) {
     data.Write(shard_id, [](Shard& shard) { shard.EraseSomeFlushed(); });
     flush.Update();
     const std::vector<TaskStatus> left = tasks.list();
@@ -166,9 +158,7 @@ class EngineWritePressure : public EngineTest {
     OpenMasterOnDisk();
   }
   void TearDown() override { disk_->Hang(false); }
-  BackPressureStatus pressure() const {
-    return engine_->status().back_pressure;
-  }
+  BackPressureStatus pressure() const { return engine_->status().back_pressure; }
 };
 
 TEST_F(EngineWritePressure, TheBacklogOfTheDiskIsReported) {
@@ -201,11 +191,10 @@ TEST_F(EngineWritePressure, WritesThatWaitAreCountedAndHowLong) {
 TEST_F(EngineWritePressure, WritesRefusedForMemoryAreCounted) {
   options_.max_memory = 1 << 20;
   OpenMasterInMemory();
-  EXPECT_FALSE(
-      SetKey(*engine_, "k", std::string(1 << 21, 'v'), {}, kForever).ok());
-  while (SetKey(*engine_, std::to_string(engine_->last_index()),
-                std::string(1000, 'v'), {}, kForever)
-             .ok()) {
+  EXPECT_FALSE(SetKey(*engine_, "k", std::string(1 << 21, 'v'), {}, kForever).ok());
+  while (
+      SetKey(*engine_, std::to_string(engine_->last_index()), std::string(1000, 'v'), {}, kForever)
+          .ok()) {
   }
   EXPECT_EQ(pressure().refused.memory, 2u);
 }

@@ -43,17 +43,14 @@ TEST_F(EngineTest, NamesTheLimitThatAKeyOrValueBreaks) {
   options_.max_value_bytes = 20;
   OpenMasterInMemory();
   const std::string long_key(11, 'k');
-  for (const absl::Status& s :
-       {SetKey(*engine_, long_key, "v", {}, kForever).status(),
-        SetKey(*engine_, "k", std::string(21, 'v'), {}, kForever).status(),
-        DeleteKey(*engine_, long_key, kForever).status()}) {
+  for (const absl::Status& s : {SetKey(*engine_, long_key, "v", {}, kForever).status(),
+                                SetKey(*engine_, "k", std::string(21, 'v'), {}, kForever).status(),
+                                DeleteKey(*engine_, long_key, kForever).status()}) {
     EXPECT_EQ(s.code(), absl::StatusCode::kInvalidArgument);
   }
   EXPECT_THAT(SetKey(*engine_, long_key, "v", {}, kForever).status().message(),
               HasSubstr("11 bytes; max_key_bytes is 10"));
-  EXPECT_THAT(SetKey(*engine_, "k", std::string(21, 'v'), {}, kForever)
-                  .status()
-                  .message(),
+  EXPECT_THAT(SetKey(*engine_, "k", std::string(21, 'v'), {}, kForever).status().message(),
               HasSubstr("21 bytes; max_value_bytes is 20"));
   EXPECT_EQ(engine_->last_index(), 0u);
   EXPECT_EQ(Set(std::string(10, 'k'), std::string(20, 'v')), 1u);
@@ -102,8 +99,7 @@ TEST_F(EngineTest, ReadsItsLogAndSaysWhereItEnds) {
   EXPECT_EQ((*run)[0].record.value, "e");
   EXPECT_EQ((*run)[1].record.key, "a");
   EXPECT_EQ(engine_->ReadLog(3, 100)->first, 0u) << "not written yet";
-  EXPECT_EQ(engine_->ReadLog(0, 100).status().code(),
-            absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(engine_->ReadLog(0, 100).status().code(), absl::StatusCode::kOutOfRange);
 }
 
 TEST_F(EngineTest, InMemoryTheLogIsBoundedAndItsBeginningGoes) {
@@ -113,8 +109,7 @@ TEST_F(EngineTest, InMemoryTheLogIsBoundedAndItsBeginningGoes) {
   const EngineStatus status = engine_->status();
   EXPECT_LE(status.memory.log_bytes, options_.log_memory_bytes);
   EXPECT_GT(status.log_first_index, 1u);
-  EXPECT_EQ(engine_->ReadLog(1, 100).status().code(),
-            absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(engine_->ReadLog(1, 100).status().code(), absl::StatusCode::kOutOfRange);
   EXPECT_TRUE(engine_->ReadLog(status.log_first_index, 100).ok());
 }
 
@@ -149,8 +144,7 @@ TEST_F(EngineTest, ComesBackWithItsDataLogAndMeta) {
   EXPECT_EQ(engine_->status().checkpoint_index, 3u);
   EXPECT_EQ(engine_->ReadMeta("identity"), "me");
   EXPECT_EQ(engine_->ReadMeta("other"), "");
-  EXPECT_EQ(engine_->status().log_first_index, 4u)
-      << "what was replayed is in memory";
+  EXPECT_EQ(engine_->status().log_first_index, 4u) << "what was replayed is in memory";
   EXPECT_TRUE(engine_->ReadLog(1, 100).ok()) << "and the rest on disk";
   clock_.Advance(absl::Seconds(1));
   EXPECT_FALSE(engine_->Exists("b")) << "its expiry came back, too";
@@ -175,8 +169,7 @@ TEST_F(EngineTest, ACheckpointWritesAHotKeyOnce) {
   ASSERT_TRUE(engine_->Checkpoint().ok());
   DeleteKey(*engine_, "deleted", kForever).IgnoreError();
   ASSERT_TRUE(engine_->Checkpoint().ok());
-  EXPECT_EQ(disk_->Read().present.blobs,
-            std::vector{SetRecord(1000, "hot", "999")});
+  EXPECT_EQ(disk_->Read().present.blobs, std::vector{SetRecord(1000, "hot", "999")});
 }
 
 TEST_F(EngineTest, SyncMakesEverythingDurable) {
@@ -193,8 +186,7 @@ TEST_F(EngineTest, ARequestedSyncMovesDurable) {
   OpenMasterOnDisk();
   const uint64_t index = Set("a", "1");
   engine_->RequestSync(index);
-  Await(engine_->persisted(),
-        [&] { return engine_->durable_index() >= index; });
+  Await(engine_->persisted(), [&] { return engine_->durable_index() >= index; });
   PowerCut();
   EXPECT_EQ(Get("a"), "1");
 }

@@ -21,8 +21,8 @@ inline std::string Encoded(const RecordView& record) {
   return bytes;
 }
 
-inline std::string SetRecord(uint64_t index, std::string_view key,
-                             std::string_view value, WallTime expires_at = {}) {
+inline std::string SetRecord(uint64_t index, std::string_view key, std::string_view value,
+                             WallTime expires_at = {}) {
   return Encoded({.type = RecordType::kSet,
                   .index = index,
                   .expires_at = expires_at,
@@ -36,10 +36,8 @@ inline std::string DeleteRecord(uint64_t index, std::string_view key) {
 
 // The record with which the housekeeper deletes an expired key.
 inline std::string ExpiryRecord(uint64_t index, std::string_view key) {
-  return Encoded({.type = RecordType::kDelete,
-                  .index = index,
-                  .key = key,
-                  .cause = Cause::kExpired});
+  return Encoded(
+      {.type = RecordType::kDelete, .index = index, .key = key, .cause = Cause::kExpired});
 }
 
 // Records that set k<index> to v<index>.
@@ -64,8 +62,7 @@ inline Content ContentOf(const Engine& engine, int database = 0) {
   Content content;
   engine.ForEach(
       [&](std::string_view key, const Entry& entry) {
-        content[std::string(key)] =
-            entry.value + "@" + std::to_string(entry.version);
+        content[std::string(key)] = entry.value + "@" + std::to_string(entry.version);
       },
       database);
   return content;

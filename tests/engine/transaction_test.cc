@@ -30,22 +30,17 @@ class EngineTransaction : public EngineTest {
   using Kind = Mutation::Kind;
 
   // Without keys: all of them.
-  absl::StatusOr<uint64_t> Run(const Keys& keys,
-                               const std::function<void(Transaction&)>& body,
+  absl::StatusOr<uint64_t> Run(const Keys& keys, const std::function<void(Transaction&)>& body,
                                Mode mode = Mode::kWrite) {
     return engine_->Transact(
-        {.keys = keys,
-         .all_keys = keys.empty(),
-         .mode = mode,
-         .busy_after = absl::Seconds(5)},
+        {.keys = keys, .all_keys = keys.empty(), .mode = mode, .busy_after = absl::Seconds(5)},
         [&](Transaction* t) {
           body(*t);
           return absl::OkStatus();
         },
         kAtOnce);
   }
-  static void Put(Transaction& t, std::string_view key,
-                  std::string_view value) {
+  static void Put(Transaction& t, std::string_view key, std::string_view value) {
     EXPECT_TRUE(Mutate(t, {.key = key, .value = value}).ok());
   }
   static void Erase(Transaction& t, std::string_view key) {
@@ -57,9 +52,7 @@ class EngineTransaction : public EngineTest {
     KeyWatch watch;
     bool changed = false;
     const auto begin = [&](Transaction& t) { watch = t.Watch("k", 0); };
-    const auto ask = [&](Transaction& t) {
-      changed = t.Changed("k", 0, watch);
-    };
+    const auto ask = [&](Transaction& t) { changed = t.Changed("k", 0, watch); };
     EXPECT_TRUE(Run({{"k"}}, begin, Mode::kRead).ok());
     between();
     EXPECT_TRUE(Run({{"k"}}, ask, Mode::kRead).ok());
@@ -87,24 +80,18 @@ class TransactionModel {
       ASSERT_TRUE(SwapDatabases(t, number, 0).ok());
       keys.swap(data[0]);
     } else if (kind < 15) {
-      const auto deleted = Mutate(
-          t,
-          {.kind = Mutation::Kind::kDelete, .database = database, .key = key});
+      const auto deleted =
+          Mutate(t, {.kind = Mutation::Kind::kDelete, .database = database, .key = key});
       ASSERT_EQ(deleted->applied, keys.erase(key) == 1);
     } else if (kind < 22) {
-      const auto renamed = Mutate(t, {.kind = Mutation::Kind::kRename,
-                                      .database = database,
-                                      .key = key,
-                                      .value = other});
+      const auto renamed = Mutate(
+          t, {.kind = Mutation::Kind::kRename, .database = database, .key = key, .value = other});
       ASSERT_EQ(renamed.ok(), keys.contains(key));
       if (auto moved = keys.extract(key)) keys[other] = moved.mapped();
     } else {
-      const Mutation append{.kind = Mutation::Kind::kAppend,
-                            .database = database,
-                            .key = key,
-                            .value = other};
-      ASSERT_TRUE(kind % 2 ? Mutate(t, append).ok()
-                           : MutateMany(t, {append}).ok());
+      const Mutation append{
+          .kind = Mutation::Kind::kAppend, .database = database, .key = key, .value = other};
+      ASSERT_TRUE(kind % 2 ? Mutate(t, append).ok() : MutateMany(t, {append}).ok());
       keys[key] += other;
     }
     ExpectSame(t, number);
@@ -117,8 +104,7 @@ class TransactionModel {
     do {
       const ScanPage page = t.Scan(scan);
       for (const std::string& key : page.keys)
-        ASSERT_TRUE(
-            found.emplace(key, t.Get(key, number).value().value).second);
+        ASSERT_TRUE(found.emplace(key, t.Get(key, number).value().value).second);
       scan.cursor = page.cursor;
     } while (scan.cursor != 0);
     ASSERT_EQ(found, keys);
@@ -191,8 +177,7 @@ TEST_F(EngineTransaction, DoesWhatMapsDoInsideAfterwardsOnAReplicaAndOnDisk) {
   OpenMasterOnDisk();
   TransactionModel model;
   const auto compare = [&](Transaction& t) {
-    for (int i = 0; i < TransactionModel::kDatabases; ++i)
-      model.ExpectSame(t, i);
+    for (int i = 0; i < TransactionModel::kDatabases; ++i) model.ExpectSame(t, i);
   };
   for (int round = 0; round < 120 && !HasFailure(); ++round) {
     const uint64_t last = engine_->last_index();
@@ -239,16 +224,14 @@ TEST_F(EngineTransaction, AWriteWhoseResultIsTooLargeHasNoEffect) {
   Set("k", large);
   options_.max_value_bytes = 64 << 10;
   OpenMasterOnDisk();
-  internal::Request set =
-      RequestOf({.key = "k", .value = "new", .want_previous = true});
+  internal::Request set = RequestOf({.key = "k", .value = "new", .want_previous = true});
   internal::Request take({.rule = "string.get_and_delete", .key = "k"});
   internal::Request expire({.rule = "string.get_and_expire", .key = "k"},
                            std::optional(absl::Hours(1)));
   for (internal::Request* write : {&set, &take, &expire}) {
     const auto index = Run({{"k"}, {"other"}}, [&](Transaction& t) {
       internal::Outcome outcome;
-      EXPECT_EQ(ReasonIn(t.Execute(write->command(), outcome)),
-                Reason::kTooLarge);
+      EXPECT_EQ(ReasonIn(t.Execute(write->command(), outcome)), Reason::kTooLarge);
       Put(t, "other", "committed");
     });
     EXPECT_EQ(index.value(), engine_->last_index());
@@ -314,8 +297,7 @@ TEST_F(EngineTransaction, GoingBeyondItsKeysFailsItEvenInALockedShard) {
 
 TEST_F(EngineTransaction, OnlyOneThatWritesNeedsTheGate) {
   OpenInMemory();
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      Run({{"k"}}, [](Transaction&) { FAIL(); }).status()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(Run({{"k"}}, [](Transaction&) { FAIL(); }).status()));
   const auto writes = [](Transaction& t) {
     EXPECT_EQ(ReasonIn(Mutate(t, {.key = "k"}).status()), Reason::kReadOnly);
   };
@@ -347,9 +329,7 @@ TEST_F(EngineTransaction, OneThatIsTooLargeIsRefusedBeforeItFillsTheMemory) {
     int taken = 0;
     const auto ran = Run({}, [&](Transaction& t) {
       for (int i = 0; i < values; ++i)
-        taken +=
-            Mutate(t, {.key = absl::StrCat(i), .value = std::string(100, 'v')})
-                .ok();
+        taken += Mutate(t, {.key = absl::StrCat(i), .value = std::string(100, 'v')}).ok();
     });
     EXPECT_EQ(ReasonIn(ran.status()), Reason::kTooLarge);
     EXPECT_LT(taken, 35);
@@ -369,9 +349,8 @@ class EngineTransactionMemory : public EngineTransaction {
   }
   // Each step holds `bytes` or more. Expects the transaction to fail before they
   // add up to more than max_memory.
-  void ExpectRefused(
-      size_t bytes, Mode mode,
-      const std::function<void(Transaction&, std::string)>& step) {
+  void ExpectRefused(size_t bytes, Mode mode,
+                     const std::function<void(Transaction&, std::string)>& step) {
     size_t steps = 0;
     const auto body = [&](Transaction& t) {
       for (; t.status().ok() && steps * bytes <= 2 * kMaxMemory; ++steps)
@@ -382,10 +361,7 @@ class EngineTransactionMemory : public EngineTransaction {
     EXPECT_EQ(engine_->last_index(), 0u);
   }
   static void WriteReadAndDelete(Transaction& t, const std::string& key) {
-    Mutate(
-        t,
-        {.kind = Kind::kSetRange, .key = key, .value = "x", .offset = 90'000})
-        .IgnoreError();
+    Mutate(t, {.kind = Kind::kSetRange, .key = key, .value = "x", .offset = 90'000}).IgnoreError();
     t.Get(key, 0);
     Mutate(t, {.kind = Kind::kDelete, .key = key}).IgnoreError();
   }
@@ -402,18 +378,14 @@ TEST_F(EngineTransactionMemory, CopiesOfItsOwnWritesCountUntilTheyAreReleased) {
 }
 
 TEST_F(EngineTransactionMemory, ShortKeysCountWithTheirOverhead) {
-  ExpectRefused(sizeof(Draft::Change), Mode::kWrite,
-                [](Transaction& t, const std::string& key) {
-                  Mutate(t, {.key = key}).IgnoreError();
-                });
+  ExpectRefused(sizeof(Draft::Change), Mode::kWrite, [](Transaction& t, const std::string& key) {
+    Mutate(t, {.key = key}).IgnoreError();
+  });
 }
 
 TEST_F(EngineTransactionMemory, MessagesCount) {
   ExpectRefused(1000, Mode::kWrite, [](Transaction& t, const std::string& key) {
-    Mutate(
-        t,
-        {.kind = Kind::kPublish, .key = key, .value = std::string(1000, 'm')})
-        .IgnoreError();
+    Mutate(t, {.kind = Kind::kPublish, .key = key, .value = std::string(1000, 'm')}).IgnoreError();
   });
 }
 
@@ -456,8 +428,7 @@ TEST_F(EngineTransaction, EvictsOtherKeysAndRunsAgainOrSaysOutOfMemory) {
     ASSERT_EQ(Get(copy), value);
   }
   EXPECT_GT(engine_->status().evicted_keys, 20u);
-  const auto huge = Run(
-      {{"k"}}, [](Transaction& t) { Put(t, "k", std::string(2 << 20, 'v')); });
+  const auto huge = Run({{"k"}}, [](Transaction& t) { Put(t, "k", std::string(2 << 20, 'v')); });
   EXPECT_EQ(ReasonIn(huge.status()), Reason::kOutOfMemory);
 }
 
@@ -491,17 +462,11 @@ TEST_F(EngineTransaction, TransfersOfManyThreadsKeepTheSum) {
 
 TEST_F(EngineTransaction, MessagesFollowItsChangesAndChangeNoKey) {
   OpenMasterOnDisk();
-  ASSERT_TRUE(
-      Run({{"k"}}, [](Transaction& t) {
-        EXPECT_TRUE(
-            Mutate(t, {.kind = Kind::kPublish, .key = "news", .value = "1"})
-                .ok());
-        Put(t, "k", "v");
-      }).ok());
-  ASSERT_TRUE(Mutate(*engine_,
-                     {.kind = Kind::kPublish, .key = "k", .value = "2"},
-                     kAtOnce)
-                  .ok());
+  ASSERT_TRUE(Run({{"k"}}, [](Transaction& t) {
+                EXPECT_TRUE(Mutate(t, {.kind = Kind::kPublish, .key = "news", .value = "1"}).ok());
+                Put(t, "k", "v");
+              }).ok());
+  ASSERT_TRUE(Mutate(*engine_, {.kind = Kind::kPublish, .key = "k", .value = "2"}, kAtOnce).ok());
   const auto slice = engine_->ReadLog(1, 1 << 20);
   const auto filtered = [&](uint32_t kinds) {
     DatabaseNumbers numbers;
@@ -524,29 +489,25 @@ TEST_F(EngineTransaction, AProposalChecksWhatItReadAndAppliesNothing) {
   const auto body = [&](Transaction& t) {
     EXPECT_FALSE(t.Get("absent", 0));
     EXPECT_FALSE(t.Get(std::string(options_.max_key_bytes + 1, 'k'), 0));
-    EXPECT_TRUE(
-        Mutate(t, {.kind = Kind::kIncrement, .key = "n", .delta = 1}).ok());
+    EXPECT_TRUE(Mutate(t, {.kind = Kind::kIncrement, .key = "n", .delta = 1}).ok());
     Put(t, "blind", "v");
     proposed = t.EncodeProposal();
   };
   EXPECT_EQ(Run({}, body, Mode::kPropose).value(), 0u);
-  EXPECT_EQ(proposed,
-            CommandsOf({{.kind = Kind::kCheck, .key = "absent", .version = 0},
-                        {.kind = Kind::kCheck, .key = "n", .version = 1},
-                        {.kind = Kind::kIncrement, .key = "n", .delta = 1},
-                        {.key = "blind", .value = "v"}}));
+  EXPECT_EQ(proposed, CommandsOf({{.kind = Kind::kCheck, .key = "absent", .version = 0},
+                                  {.kind = Kind::kCheck, .key = "n", .version = 1},
+                                  {.kind = Kind::kIncrement, .key = "n", .delta = 1},
+                                  {.key = "blind", .value = "v"}}));
   EXPECT_EQ(Get("n"), "1");
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      Run(
-          {}, [](Transaction& t) { t.KeyCount(0); }, Mode::kPropose)
-          .status()));
+  EXPECT_TRUE(
+      absl::IsFailedPrecondition(Run(
+                                     {}, [](Transaction& t) { t.KeyCount(0); }, Mode::kPropose)
+                                     .status()));
 }
 
 TEST_F(EngineTransaction, AWatchNoticesWhatChangesItsKeyAndNothingElse) {
   OpenMasterInMemory();
-  const auto erase = [&] {
-    ASSERT_TRUE(DeleteKey(*engine_, "k", kAtOnce).ok());
-  };
+  const auto erase = [&] { ASSERT_TRUE(DeleteKey(*engine_, "k", kAtOnce).ok()); };
   const auto flush = [&] { ASSERT_TRUE(Flush(*engine_, {0}, kAtOnce).ok()); };
   EXPECT_FALSE(Notices([&] { Set("other", "v"); }));
   EXPECT_FALSE(Notices(erase)) << "there was nothing to delete";
@@ -556,25 +517,20 @@ TEST_F(EngineTransaction, AWatchNoticesWhatChangesItsKeyAndNothingElse) {
     Set("k", "v"), erase();
     EXPECT_FALSE(Notices([] {})) << "a later watcher";
   }));
-  EXPECT_TRUE(Notices([&] {
-    ASSERT_TRUE(
-        Run({}, [](Transaction& t) { Put(t, "k", "v"), Erase(t, "k"); }).ok());
-  }));
+  EXPECT_TRUE(Notices(
+      [&] { ASSERT_TRUE(Run({}, [](Transaction& t) { Put(t, "k", "v"), Erase(t, "k"); }).ok()); }));
   Set("k", "v");
   EXPECT_TRUE(Notices(flush));
   Set("k", "v", {clock_.Wall().ms + 1});
   EXPECT_TRUE(Notices([&] { clock_.Advance(absl::Seconds(1)); }));
   EXPECT_FALSE(Notices([&] { EXPECT_EQ(engine_->DeleteExpired(), 1u); }));
-  EXPECT_TRUE(Notices(
-      [&] { ASSERT_TRUE(SwapDatabases(*engine_, 0, 1, kAtOnce).ok()); }));
+  EXPECT_TRUE(Notices([&] { ASSERT_TRUE(SwapDatabases(*engine_, 0, 1, kAtOnce).ok()); }));
 }
 
 TEST_F(EngineTransaction, AWatchOnAReplicaNoticesRecordsAndAFullSync) {
   OpenInMemory();
-  EXPECT_TRUE(Notices([&] {
-    ASSERT_TRUE(
-        engine_->Apply(SetRecord(1, "k", "v") + DeleteRecord(2, "k")).ok());
-  }));
+  EXPECT_TRUE(Notices(
+      [&] { ASSERT_TRUE(engine_->Apply(SetRecord(1, "k", "v") + DeleteRecord(2, "k")).ok()); }));
   EXPECT_TRUE(Notices([&] {
     ASSERT_TRUE(engine_->BeginStaging(9).ok());
     ASSERT_TRUE(engine_->CommitStaging({}).ok());

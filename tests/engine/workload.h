@@ -38,15 +38,7 @@ class Workload {
   explicit Workload(uint64_t seed) : random_(seed) {}
 
   struct Step {
-    enum Kind {
-      kSet,
-      kDelete,
-      kAppend,
-      kPublish,
-      kFlush,
-      kSwap,
-      kCache
-    } kind = kSet;
+    enum Kind { kSet, kDelete, kAppend, kPublish, kFlush, kSwap, kCache } kind = kSet;
     uint8_t database = 0;
     std::string key;
     std::string value;
@@ -72,8 +64,7 @@ class Workload {
     }
     // Neighbouring keys, so that a transaction meets its own writes.
     const uint64_t first_key = random_.Uniform(100);
-    for (uint64_t n = write.is_transaction ? 1 + random_.Uniform(5) : 1; n > 0;
-         --n) {
+    for (uint64_t n = write.is_transaction ? 1 + random_.Uniform(5) : 1; n > 0; --n) {
       write.steps.push_back(NextStep(first_key, write.is_transaction));
       Apply(write.steps.back());
     }
@@ -89,8 +80,8 @@ class Workload {
   static Databases ContentIn(const Engine& engine) {
     const Forest forest(CellsOf(engine));
     EXPECT_EQ(forest.defect, "");
-    return With(forest.values, {ContentOf(engine, 0), ContentOf(engine, 1),
-                                CacheWorkload::ContentIn(engine)});
+    return With(forest.values,
+                {ContentOf(engine, 0), ContentOf(engine, 1), CacheWorkload::ContentIn(engine)});
   }
 
   // Applies a write to `engine`, and checks its index. Returns false if the
@@ -103,11 +94,9 @@ class Workload {
     }
     // First it is given up, which must leave nothing behind.
     absl::StatusOr<uint64_t> index;
-    for (const absl::Status& verdict :
-         {absl::AbortedError("given up"), absl::OkStatus()}) {
+    for (const absl::Status& verdict : {absl::AbortedError("given up"), absl::OkStatus()}) {
       const auto body = [&](Transaction* t) {
-        Mutate(*t, write.call.mutation())
-            .IgnoreError();  // its key may have another type
+        Mutate(*t, write.call.mutation()).IgnoreError();  // its key may have another type
         for (const Step& step : write.steps) EXPECT_TRUE(Do(step, *t).ok());
         return verdict;
       };
@@ -124,8 +113,7 @@ class Workload {
 
   static Databases With(const PlainValues& values, Databases strings) {
     for (const auto& [key, value] : values) {
-      if (value.type != ValueType::kString)
-        strings[key.first][key.second] = value.Text();
+      if (value.type != ValueType::kString) strings[key.first][key.second] = value.Text();
     }
     return strings;
   }
@@ -146,8 +134,7 @@ class Workload {
       step.of_cache = cache_.Next(random_, index_);
     }
     // Most values are small, and some are larger than a block of any file.
-    const size_t bytes =
-        random_.Uniform(50) == 0 ? 70'000 : random_.Uniform(200);
+    const size_t bytes = random_.Uniform(50) == 0 ? 70'000 : random_.Uniform(200);
     step.value = std::to_string(index_) + std::string(bytes, 'v');
     return step;
   }
@@ -186,21 +173,16 @@ class Workload {
   // REQUIRES: it is a step on one key or channel of the application.
   static Mutation MutationOf(const Step& step) {
     using Kind = Mutation::Kind;
-    constexpr Kind kKinds[] = {Kind::kSet, Kind::kDelete, Kind::kAppend,
-                               Kind::kPublish};
-    return {.kind = kKinds[step.kind],
-            .database = step.database,
-            .key = step.key,
-            .value = step.value};
+    constexpr Kind kKinds[] = {Kind::kSet, Kind::kDelete, Kind::kAppend, Kind::kPublish};
+    return {
+        .kind = kKinds[step.kind], .database = step.database, .key = step.key, .value = step.value};
   }
 
   static absl::StatusOr<uint64_t> DoAlone(const Step& step, Engine& engine) {
     internal::Outcome outcome;
     if (step.kind == Step::kCache)
-      return engine.Execute(step.of_cache.command(), outcome, kPlainWrite,
-                            kNoDeadline);
-    return engine.Execute(RequestOf(MutationOf(step)).command(), outcome,
-                          kPlainWrite, kNoDeadline);
+      return engine.Execute(step.of_cache.command(), outcome, kPlainWrite, kNoDeadline);
+    return engine.Execute(RequestOf(MutationOf(step)).command(), outcome, kPlainWrite, kNoDeadline);
   }
 
   static absl::Status Do(const Step& step, Transaction& t) {

@@ -12,15 +12,12 @@ namespace vigil::fuzz::admin_wire_fuzz {
 void TryOne(std::string_view bytes) {
   static const std::vector<admin::Request> all = admin::AllRequests();
   if (bytes.empty()) return;
-  const admin::Request& like =
-      all[static_cast<unsigned char>(bytes[0]) % all.size()];
+  const admin::Request& like = all[static_cast<unsigned char>(bytes[0]) % all.size()];
   bytes.remove_prefix(1);
   if (const auto request = DecodeRequest(like, bytes); request.ok())
-    Require(DecodeRequest(like, EncodeRequest(*request)).ok(),
-            "what we ask is a request");
+    Require(DecodeRequest(like, EncodeRequest(*request)).ok(), "what we ask is a request");
   if (const auto reply = DecodeReply(like, bytes); reply.ok())
-    Require(DecodeReply(like, EncodeReply(like, *reply)).ok(),
-            "what we answer is a reply");
+    Require(DecodeReply(like, EncodeReply(like, *reply)).ok(), "what we answer is a reply");
   Require(!admin::Reflect(bytes).empty(), "reflection answers");
 }
 
@@ -31,8 +28,7 @@ std::vector<std::string> Seeds() {
     seeds.push_back(method + EncodeRequest(like));
     seeds.push_back(method + EncodeReply(like, *DecodeReply(like, "")));
   }
-  const admin::Request step =
-      admin::DryRunRequest{.step = std::make_shared<internal::Command>()};
+  const admin::Request step = admin::DryRunRequest{.step = std::make_shared<internal::Command>()};
   seeds.push_back(static_cast<char>(step.index()) + EncodeRequest(step));
   return seeds;
 }

@@ -15,19 +15,18 @@ using engine::RecordView;
 
 // Keys that mean something, and others.
 std::string_view KeyOf(Input& input) {
-  static constexpr std::string_view kKeys[] = {
-      "a", "b", "map", {"flush/\0", 7}, "flush/\x01", "flush/\xff", "flush/"};
+  static constexpr std::string_view kKeys[] = {"a",          "b",          "map",   {"flush/\0", 7},
+                                               "flush/\x01", "flush/\xff", "flush/"};
   const uint8_t which = input.Take<uint8_t>();
   return which < std::size(kKeys) ? kKeys[which] : input.String();
 }
 
 RecordView Next(Input& input, uint64_t index) {
   const uint8_t kind = input.Take<uint8_t>();
-  RecordView record{
-      .type = kind % 4 == 0 ? RecordType::kDelete : RecordType::kSet,
-      .index = index,
-      .key = KeyOf(input),
-      .database = static_cast<uint8_t>((kind & 64) != 0 ? 255 : kind >> 4 & 3)};
+  RecordView record{.type = kind % 4 == 0 ? RecordType::kDelete : RecordType::kSet,
+                    .index = index,
+                    .key = KeyOf(input),
+                    .database = static_cast<uint8_t>((kind & 64) != 0 ? 255 : kind >> 4 & 3)};
   if ((kind & 8) != 0) record.expires_at = {input.Take<int64_t>()};
   if (record.type == RecordType::kSet) record.value = input.String();
   return record;
@@ -67,8 +66,7 @@ std::string SnapshotOf(const Engine& engine) {
     const std::string piece = snapshot->Next(1);
     const auto decoded = engine::DecodeRecords(piece);
     Require(decoded.ok(), "a snapshot returns records");
-    for (const engine::EncodedRecord& each : *decoded)
-      records.emplace_back(each.bytes);
+    for (const engine::EncodedRecord& each : *decoded) records.emplace_back(each.bytes);
   }
   std::sort(records.begin(), records.end());
   std::string all;
@@ -116,8 +114,7 @@ void TryOne(std::string_view bytes) {
 }
 
 std::vector<std::string> Seeds() {
-  return {std::string("\1\0\3abc\2\1\3def\4\0", 14),
-          std::string("\101\2\2\1\0\1\0\1x\2\1\1y", 14),
+  return {std::string("\1\0\3abc\2\1\3def\4\0", 14), std::string("\101\2\2\1\0\1\0\1x\2\1\1y", 14),
           std::string("\1\0\1x\102\3\1\1\0\1z\101\5\0", 15)};
 }
 

@@ -13,17 +13,15 @@ namespace {
 // `lines` with the last line that they need, so that more than a checksum is tried.
 std::string Sealed(std::string_view lines) {
   char end[32];
-  std::snprintf(
-      end, sizeof end, "end %016llx\n",
-      static_cast<unsigned long long>(XXH3_64bits(lines.data(), lines.size())));
+  std::snprintf(end, sizeof end, "end %016llx\n",
+                static_cast<unsigned long long>(XXH3_64bits(lines.data(), lines.size())));
   return std::string(lines) + end;
 }
 
 void DecodeAndCompare(std::string_view text) {
   const auto manifest = engine::DecodeBackupManifest(text);
   if (!manifest.ok()) return;
-  Require(engine::EncodeBackupManifest(*manifest) == text,
-          "there is one text for each manifest");
+  Require(engine::EncodeBackupManifest(*manifest) == text, "there is one text for each manifest");
 }
 
 }  // namespace
@@ -41,8 +39,7 @@ std::vector<std::string> Seeds() {
       .files = {{"000012.sst", 40961, 0x9c3a3f5e01b2c4d7}, {"CURRENT", 16, 1}}};
   const std::string text = engine::EncodeBackupManifest(full);
   // The second one without its last line, for Sealed.
-  return {text, text.substr(0, text.rfind("end ")),
-          engine::EncodeBackupManifest({})};
+  return {text, text.substr(0, text.rfind("end ")), engine::EncodeBackupManifest({})};
 }
 
 const bool kAdded = Add({"backup_manifest", TryOne, Seeds});

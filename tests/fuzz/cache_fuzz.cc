@@ -13,8 +13,7 @@ using engine::CacheScope;
 
 void TryEntry(std::string_view bytes) {
   engine::CacheEntry entry;
-  const auto value =
-      entry.DecodeHeader({.value = bytes, .version = engine::kOwnIndex});
+  const auto value = entry.DecodeHeader({.value = bytes, .version = engine::kOwnIndex});
   if (!value) return;
   entry.value = *value;
   Require(entry.Encode() == bytes && entry.encoded_bytes() == bytes.size(),
@@ -31,12 +30,10 @@ void TryBucket(std::string_view bytes) {
   const std::string written = engine::WithMark(before, mark);
   const engine::KeyState after{.value = written, .version = 101};
   Require(written.size() <= 8 + 16 * 16, "a bucket is bounded");
-  Require(engine::FindMark(after, mark.hash) >= after.version,
-          "the new mark is there");
+  Require(engine::FindMark(after, mark.hash) >= after.version, "the new mark is there");
   for (size_t at = 0; at + 8 <= bytes.size(); at += 8) {
     const uint64_t hash = engine::LoadLittleEndian<8>(bytes.data() + at);
-    Require(hash == mark.hash ||
-                engine::FindMark(after, hash) >= engine::FindMark(before, hash),
+    Require(hash == mark.hash || engine::FindMark(after, hash) >= engine::FindMark(before, hash),
             "no mark falls");
   }
 }
@@ -46,8 +43,7 @@ void TryQueries(std::string_view bytes) {
   if (!queries.ok()) return;
   const std::string written = EncodeQueries(*queries);
   const auto again = DecodeQueries(written);
-  Require(again.ok() && EncodeQueries(*again) == written,
-          "queries come back as they were");
+  Require(again.ok() && EncodeQueries(*again) == written, "queries come back as they were");
 }
 
 std::string Encoded(const std::vector<Observation>& observations) {
@@ -61,8 +57,7 @@ void TryObservations(std::string_view bytes) {
   if (!observations.ok()) return;
   const std::string written = Encoded(*observations);
   const auto again = DecodeObservations(written);
-  Require(again.ok() && Encoded(*again) == written,
-          "observations come back as they were");
+  Require(again.ok() && Encoded(*again) == written, "observations come back as they were");
 }
 
 }  // namespace
@@ -75,18 +70,13 @@ void TryOne(std::string_view bytes) {
 }
 
 std::vector<std::string> Seeds() {
-  const engine::CacheEntry entry{.position = 7,
-                                 .fresh_until = {8},
-                                 .expires_at = {9},
-                                 .tags = {1, 2},
-                                 .value = "v"};
+  const engine::CacheEntry entry{
+      .position = 7, .fresh_until = {8}, .expires_at = {9}, .tags = {1, 2}, .value = "v"};
   std::string bucket;
   for (uint64_t i = 0; i < 4; ++i)
-    bucket = engine::WithMark({.value = bucket, .version = i},
-                              {CacheScope::kEntry, i});
+    bucket = engine::WithMark({.value = bucket, .version = i}, {CacheScope::kEntry, i});
   return {entry.Encode(), bucket, engine::CacheKeyOf("c", CacheScope::kCache),
-          EncodeQueries({{"k", {5, 6}}, {"l"}}),
-          Encoded({{{{1}, {2, {3}}, 4}, 5, 6, entry}, {}})};
+          EncodeQueries({{"k", {5, 6}}, {"l"}}), Encoded({{{{1}, {2, {3}}, 4}, 5, 6, entry}, {}})};
 }
 
 const bool kAdded = Add({"cache", TryOne, Seeds});

@@ -23,15 +23,13 @@ void RequireHolds(const Cell& cell, const Cell::Content& content) {
 
 // Sizes around those where the form changes, without bytes for all of them.
 std::string Stretched(std::string_view text, uint16_t by) {
-  return std::string(by % 4 == 0 ? 65'530u + by % 16 : by % 300u, 'x') +
-         std::string(text);
+  return std::string(by % 4 == 0 ? 65'530u + by % 16 : by % 300u, 'x') + std::string(text);
 }
 
 Cell::Content Next(Input& input) {
   return {.database = input.Take<uint8_t>(),
           .version = input.Take<uint64_t>() & Cell::kVersionMax,
-          .expires_at = {
-              input.Take<uint8_t>() % 2 == 0 ? 0 : input.Take<int64_t>()}};
+          .expires_at = {input.Take<uint8_t>() % 2 == 0 ? 0 : input.Take<int64_t>()}};
 }
 
 }  // namespace
@@ -39,8 +37,7 @@ Cell::Content Next(Input& input) {
 void TryOne(std::string_view bytes) {
   Input input(bytes);
   Cell::Content content = Next(input);
-  const std::string key =
-      Stretched(input.String(), input.Take<uint16_t>() % 260 | 1);
+  const std::string key = Stretched(input.String(), input.Take<uint16_t>() % 260 | 1);
   const std::string value = Stretched(input.String(), input.Take<uint16_t>());
   content.key = key;
   content.value = value;
@@ -73,8 +70,7 @@ void TryOne(std::string_view bytes) {
 
 std::vector<std::string> Seeds() {
   const std::string fields("\x03\x01\x02\x03\x04\x05\x06\x07\x08\x01", 10);
-  return {fields, fields + std::string(40, 'k'), std::string(80, '\1'),
-          std::string(300, '\0')};
+  return {fields, fields + std::string(40, 'k'), std::string(80, '\1'), std::string(300, '\0')};
 }
 
 const bool kAdded = Add({"cell", TryOne, Seeds});

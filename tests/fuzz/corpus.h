@@ -15,12 +15,10 @@ namespace vigil::fuzz {
 // Ends the process if the target has no such file, or if a line is not base64.
 inline std::vector<std::string> Corpus(const Target& target) {
   std::vector<std::string> inputs;
-  std::ifstream file(VIGIL_SOURCE_DIR "/tests/fuzz/corpus/" + target.name +
-                     ".txt");
+  std::ifstream file(VIGIL_SOURCE_DIR "/tests/fuzz/corpus/" + target.name + ".txt");
   Require(file.is_open(), "there is a corpus of the target");
   for (std::string line; std::getline(file, line);) {
-    Require(absl::Base64Unescape(line, &inputs.emplace_back()),
-            "each line is base64");
+    Require(absl::Base64Unescape(line, &inputs.emplace_back()), "each line is base64");
   }
   return inputs;
 }

@@ -11,9 +11,8 @@ namespace {
 
 bool IsPermutation(std::string_view map) {
   std::string sorted(map);
-  std::sort(sorted.begin(), sorted.end(), [](char a, char b) {
-    return static_cast<uint8_t>(a) < static_cast<uint8_t>(b);
-  });
+  std::sort(sorted.begin(), sorted.end(),
+            [](char a, char b) { return static_cast<uint8_t>(a) < static_cast<uint8_t>(b); });
   for (size_t i = 0; i < sorted.size(); ++i)
     if (static_cast<uint8_t>(sorted[i]) != i) return false;
   return true;
@@ -35,8 +34,8 @@ void TryOne(std::string_view bytes) {
 }
 
 std::vector<std::string> Seeds() {
-  return {std::string("\0\2\1\3", 4), engine::FlushKey(0),
-          engine::FlushKey(200), std::string(300, '\7')};
+  return {std::string("\0\2\1\3", 4), engine::FlushKey(0), engine::FlushKey(200),
+          std::string(300, '\7')};
 }
 
 const bool kAdded = Add({"databases", TryOne, Seeds});

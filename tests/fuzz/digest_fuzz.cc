@@ -15,27 +15,24 @@ void TryOne(std::string_view bytes) {
   const engine::Digest digest = engine::DecodeDigest(bytes);
   Require(engine::DecodeDigest(EncodeDigest(digest)).sum() == digest.sum(),
           "a digest comes back as it was");
-  Require(
-      engine::DecodeDigest(EncodeDigest(digest)).algorithm == digest.algorithm,
-      "a digest keeps its algorithm");
+  Require(engine::DecodeDigest(EncodeDigest(digest)).algorithm == digest.algorithm,
+          "a digest keeps its algorithm");
   replication::DifferingBuckets({{{1}, digest}, {{2}, {}}});
 
   const CheckReport report = replication::DecodeVerdict(bytes);
-  Require(ToString(replication::DecodeVerdict(
-              replication::EncodeVerdict(report))) == ToString(report),
-          "a verdict comes back as it was");
+  Require(
+      ToString(replication::DecodeVerdict(replication::EncodeVerdict(report))) == ToString(report),
+      "a verdict comes back as it was");
 }
 
 std::vector<std::string> Seeds() {
-  return {engine::EncodeDigestRequest(
-              {.round = 3, .depth = 16, .bits = 8, .prefixes = {1, 200}}),
+  return {engine::EncodeDigestRequest({.round = 3, .depth = 16, .bits = 8, .prefixes = {1, 200}}),
           engine::EncodeDigest({{{1, 2, 3, 4, "key"}, {5, UINT64_MAX, 0}}}),
           engine::EncodeDigest({{{1, 2, 3}}, engine::DigestAlgorithm{1}}),
-          replication::EncodeVerdict(
-              {.index = 9,
-               .copies = {{"a", true, false, 1, 2}, {"b", true, true, 1, 3}},
-               .majority = 2,
-               .keys = {{1, "key"}}})};
+          replication::EncodeVerdict({.index = 9,
+                                      .copies = {{"a", true, false, 1, 2}, {"b", true, true, 1, 3}},
+                                      .majority = 2,
+                                      .keys = {{1, "key"}}})};
 }
 
 const bool kAdded = Add({"digest", TryOne, Seeds});

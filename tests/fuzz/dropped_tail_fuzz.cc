@@ -21,8 +21,7 @@ void Try(std::string_view bytes) {
   const std::string head = replication::EncodeDroppedTail(*tail);
   std::string_view view = head;
   const auto again = replication::TakeDroppedTail(view);
-  Require(again.ok() && view.empty() && *again == *tail,
-          "a head comes back as it was");
+  Require(again.ok() && view.empty() && *again == *tail, "a head comes back as it was");
 
   replication::DroppedReader reader(
       {.path = {}, .bytes = std::make_shared<const std::string>(bytes)});
@@ -40,10 +39,9 @@ void Try(std::string_view bytes) {
 // The text of a head behind what seals a record: type, flags, index, key size.
 std::string Head(std::string_view text, uint64_t first) {
   std::string head;
-  engine::EncodeRecord({.type = engine::RecordType::kConfiguration,
-                        .index = first == 0 ? 1 : first,
-                        .value = text},
-                       head);
+  engine::EncodeRecord(
+      {.type = engine::RecordType::kConfiguration, .index = first == 0 ? 1 : first, .value = text},
+      head);
   return head;
 }
 
@@ -56,14 +54,13 @@ void TryOne(std::string_view bytes) {
 }
 
 std::vector<std::string> Seeds() {
-  const DroppedTail tail{
-      .first = 15,
-      .last = 17,
-      .records = 2,
-      .unread = 1,
-      .durable = 16,
-      .databases = std::string("\0\2\1", 3),
-      .history = History({{{1, {0xa1}}, 1}, {{2, {0xa1}}, 15}})};
+  const DroppedTail tail{.first = 15,
+                         .last = 17,
+                         .records = 2,
+                         .unread = 1,
+                         .durable = 16,
+                         .databases = std::string("\0\2\1", 3),
+                         .history = History({{{1, {0xa1}}, 1}, {{2, {0xa1}}, 15}})};
   std::string file = replication::EncodeDroppedTail(tail);
   const std::string head = file;
   for (uint64_t index = 16; index <= 17; ++index)

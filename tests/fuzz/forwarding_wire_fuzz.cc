@@ -10,8 +10,7 @@ namespace {
 template <typename Proto>
 void Try(std::string_view bytes) {
   Proto proto;
-  if (!proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return;
+  if (!proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
   const auto message = FromProto(std::move(proto));
   if (!message.ok()) return;
   Proto sent;
@@ -26,25 +25,21 @@ void Try(std::string_view bytes) {
 
 void TryBatch(std::string_view bytes) {
   v1::ForwardRequest proto;
-  if (!proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return;
+  if (!proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
   const auto received = BatchFromProto(std::move(proto));
   if (!received.ok()) return;
   const ForwardBatch& batch = received->batch;
   v1::ForwardRequest sent;
   ToProto(batch, &sent);
-  Require(BatchFromProto(std::move(sent)).value().batch.requests.size() ==
-              batch.requests.size(),
+  Require(BatchFromProto(std::move(sent)).value().batch.requests.size() == batch.requests.size(),
           "all writes of a batch come back");
 }
 
 void TryAnswer(std::string_view bytes) {
   const auto answer = DecodeAnswer(bytes);
   if (!answer) return;
-  const auto again =
-      DecodeAttachment({1, 2}, EncodeAttachment({1, 2}, *answer));
-  Require(again && EncodeAnswer(*again) == EncodeAnswer(*answer),
-          "it comes back as it was");
+  const auto again = DecodeAttachment({1, 2}, EncodeAttachment({1, 2}, *answer));
+  Require(again && EncodeAnswer(*again) == EncodeAnswer(*answer), "it comes back as it was");
 }
 
 template <typename Proto, typename Message>
@@ -64,20 +59,16 @@ void TryOne(std::string_view bytes) {
 
 std::vector<std::string> Seeds() {
   const WriteOptions quorum{.ack = Ack::kQuorum, .database = 3};
-  const SetOptions set{
-      .ttl = absl::Seconds(1), .if_version = 4, .return_previous = true};
+  const SetOptions set{.ttl = absl::Seconds(1), .if_version = 4, .return_previous = true};
   const std::string batch =
-      EncodeCommand(
-          internal::SetRequest("a", "1", {.ack = Ack::kMemory}).command()) +
+      EncodeCommand(internal::SetRequest("a", "1", {.ack = Ack::kMemory}).command()) +
       EncodeCommand(internal::CheckRequest("b", When::kIfAbsent, {}).command());
   internal::Request requests[] = {
       internal::SetRequest("k", "v", set),
-      internal::IncrementRequest(
-          "n", -1, {.ttl = absl::Hours(1), .max = 7, .ack = Ack::kMemory}),
+      internal::IncrementRequest("n", -1, {.ttl = absl::Hours(1), .max = 7, .ack = Ack::kMemory}),
       internal::RenameRequest("k", "l", {.only_if_absent = true}),
       internal::DeleteManyRequest({"a", "b"}, {}),
-      internal::Request(
-          internal::CommandOf(internal::kBatchRule, quorum, {}, batch)),
+      internal::Request(internal::CommandOf(internal::kBatchRule, quorum, {}, batch)),
       internal::SwapRequest(1, 2, {.ack = Ack::Replicas(2)}),
       internal::WaitRequest({1, 9, 2}, Ack::kDisk, absl::Seconds(1))};
   std::vector<std::string> seeds;

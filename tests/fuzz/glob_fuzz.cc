@@ -34,8 +34,7 @@ bool InClass(std::string_view pattern, size_t& at, char c) {
 bool Matches(std::string_view pattern, std::string_view text) {
   if (pattern.empty()) return text.empty();
   if (pattern[0] == '*') {
-    return Matches(pattern.substr(1), text) ||
-           (!text.empty() && Matches(pattern, text.substr(1)));
+    return Matches(pattern.substr(1), text) || (!text.empty() && Matches(pattern, text.substr(1)));
   }
   if (text.empty()) return false;
   size_t at = 1;
@@ -58,8 +57,7 @@ void TryOne(std::string_view bytes) {
   const std::string_view pattern = bytes.substr(0, end);
   const std::string_view text = bytes.substr(std::min(end + 1, bytes.size()));
   const bool matches = engine::Glob(pattern, text.size()).Matches(text);
-  if (std::count(pattern.begin(), pattern.end(), '*') > 3 || text.size() > 30)
-    return;
+  if (std::count(pattern.begin(), pattern.end(), '*') > 3 || text.size() > 30) return;
   Require(matches == Matches(pattern, text), "the same as the recursion");
 }
 

@@ -65,14 +65,12 @@ std::vector<std::string> Seeds() {
     engine::AppendEffect({.key = "k", .value = "v", .database = 2}, effects);
     std::string record;
     const bool batch = index % 2 == 0;
-    engine::EncodeRecord(
-        {.type =
-             batch ? engine::RecordType::kBatch : engine::RecordType::kDelete,
-         .index = index,
-         .key = batch ? "" : "key",
-         .value = batch ? std::string_view(effects) : "",
-         .database = static_cast<uint8_t>(index % 3 == 0 ? 255 : 0)},
-        record);
+    engine::EncodeRecord({.type = batch ? engine::RecordType::kBatch : engine::RecordType::kDelete,
+                          .index = index,
+                          .key = batch ? "" : "key",
+                          .value = batch ? std::string_view(effects) : "",
+                          .database = static_cast<uint8_t>(index % 3 == 0 ? 255 : 0)},
+                         record);
     const std::string body = record.substr(8);
     bytes.push_back(static_cast<char>(body.size() + 1));
     bytes.push_back(index == 6 ? 2 : 0);

@@ -11,8 +11,7 @@ namespace {
 using engine::StoredPages;
 using engine::TreeOrder;
 
-constexpr TreeOrder kOrders[] = {TreeOrder::kRank, TreeOrder::kKey,
-                                 TreeOrder::kHash};
+constexpr TreeOrder kOrders[] = {TreeOrder::kRank, TreeOrder::kKey, TreeOrder::kHash};
 
 void Grow(engine::Tree& tree, TreeOrder order, size_t elements) {
   for (size_t i = 0; i < elements; ++i) {
@@ -38,10 +37,8 @@ void TryOne(std::string_view bytes) {
   head.Orphan();
   engine::SmallBuffer<64> rewritten;
   head.EncodeTo(rewritten);
-  Require(!head.known || engine::Head::Decode(rewritten.view()).known,
-          "a known head stays known");
-  const absl::Status status = stored.With([&](engine::Pages& pages,
-                                              engine::RuleRun& run) {
+  Require(!head.known || engine::Head::Decode(rewritten.view()).known, "a known head stays known");
+  const absl::Status status = stored.With([&](engine::Pages& pages, engine::RuleRun& run) {
     engine::Tree tree(pages, 0, order);
     std::string read;
     const auto copy = [&](const engine::Element& each) {

@@ -11,22 +11,19 @@ namespace {
 
 using namespace redis::rdb;
 
-constexpr SizeLimits kRdbLimits{
-    .databases = 4, .max_key_bytes = 20, .max_value_bytes = 100};
+constexpr SizeLimits kRdbLimits{.databases = 4, .max_key_bytes = 20, .max_value_bytes = 100};
 
 class PieceChecker final : public Visitor {
   absl::Status OnPiece(const Key& key, const Piece& piece) override {
     Require(key.database >= 0 && key.database < kRdbLimits.databases &&
                 key.name.size() <= kRdbLimits.max_key_bytes,
             "the key is within the limits");
-    Require((key.type == ValueType::kString) ==
-                std::holds_alternative<std::string>(piece),
+    Require((key.type == ValueType::kString) == std::holds_alternative<std::string>(piece),
             "the piece fits the type");
     if (const auto* elements = std::get_if<Elements>(&piece)) {
       for (const PieceElement& each : *elements) {
         Require(each.name.size() + each.value.size() <=
-                        kRdbLimits.max_value_bytes +
-                            2 * kRdbLimits.max_key_bytes + 64 &&
+                        kRdbLimits.max_value_bytes + 2 * kRdbLimits.max_key_bytes + 64 &&
                     !std::isnan(each.score),
                 "the element is valid");
       }
@@ -39,8 +36,8 @@ class PieceChecker final : public Visitor {
 
 // The input is a file without its magic, and a payload of FUNCTION DUMP without its end.
 void TryOne(std::string_view bytes) {
-  const auto sources = ReadLibraries(
-      Output{std::string(bytes)}.EndPayload(RdbVersion::kRedis70).bytes);
+  const auto sources =
+      ReadLibraries(Output{std::string(bytes)}.EndPayload(RdbVersion::kRedis70).bytes);
   for (const std::string& source : sources.value_or(std::vector<std::string>()))
     Require(LibraryName(source).size() <= source.size(), "a name is a part");
   for (std::string file : {"REDIS0014", "VALKEY080"}) {
@@ -54,12 +51,9 @@ void TryOne(std::string_view bytes) {
 }
 
 std::vector<std::string> Seeds() {
-  const auto key = [](Encoding encoding) {
-    return Output().Byte(encoding).String("k");
-  };
+  const auto key = [](Encoding encoding) { return Output().Byte(encoding).String("k"); };
   ListpackBuilder node(/*for_redis_7=*/true);
-  for (const uint64_t item : {1, 0, 1, 70'000, 0, 2, 0, 0, 9, 4})
-    node.Add(item);
+  for (const uint64_t item : {1, 0, 1, 70'000, 0, 2, 0, 0, 9, 4}) node.Add(item);
   const StreamId id{1, 2};
   Output stream = key(Encoding::kStream);
   stream.Length(1).String(Output().FixedId(id).bytes).String(node.Finish());

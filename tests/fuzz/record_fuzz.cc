@@ -13,9 +13,8 @@ using engine::RecordType;
 using engine::RecordView;
 
 bool Same(const RecordView& a, const RecordView& b) {
-  return a.type == b.type && a.index == b.index &&
-         a.expires_at == b.expires_at && a.key == b.key && a.value == b.value &&
-         a.database == b.database && a.cause == b.cause;
+  return a.type == b.type && a.index == b.index && a.expires_at == b.expires_at && a.key == b.key &&
+         a.value == b.value && a.database == b.database && a.cause == b.cause;
 }
 
 // The effects of a batch, encoded once more.
@@ -32,8 +31,7 @@ void TryEffects(const RecordView& record) {
   again.value = encoded;
   size_t next = 0;
   engine::ForEachEffect(again, [&](const RecordView& effect) {
-    Require(next < effects.size() && Same(effect, effects[next]),
-            "an effect comes back as it was");
+    Require(next < effects.size() && Same(effect, effects[next]), "an effect comes back as it was");
     ++next;
   });
   Require(next == effects.size(), "as many effects as before");
@@ -70,13 +68,11 @@ void TryRecords(std::string_view bytes) {
     std::string encoded;
     const size_t size = engine::EncodeRecord(*record, encoded);
     Require(size == encoded.size(), "EncodeRecord says what it added");
-    Require(size <= engine::EncodedSizeMax(record->key.size(),
-                                           record->value.size()),
+    Require(size <= engine::EncodedSizeMax(record->key.size(), record->value.size()),
             "EncodedSizeMax is enough");
     std::string_view view = encoded;
     const auto again = engine::DecodeRecord(view);
-    Require(again.ok() && view.empty() && Same(*again, *record),
-            "a record comes back as it was");
+    Require(again.ok() && view.empty() && Same(*again, *record), "a record comes back as it was");
   }
   Require(all.ok() == rest.empty(), "DecodeRecords takes all or nothing");
   if (all.ok()) Require(all->size() == taken, "as many records either way");

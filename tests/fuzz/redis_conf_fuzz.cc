@@ -13,12 +13,9 @@ namespace vigil::fuzz::redis_conf_fuzz {
 void TryOne(std::string_view bytes) {
   using namespace redis;
   const ConfigFile file{"file", std::string(bytes)};
-  if (const auto placement_state = PlacementState::Decode(file);
-      placement_state.ok()) {
-    const auto again =
-        PlacementState::Decode({"again", placement_state->Encode()});
-    Require(again.ok() && *again == *placement_state,
-            "a placement state comes back as it was");
+  if (const auto placement_state = PlacementState::Decode(file); placement_state.ok()) {
+    const auto again = PlacementState::Decode({"again", placement_state->Encode()});
+    Require(again.ok() && *again == *placement_state, "a placement state comes back as it was");
   }
   NotedServers(file.text);
   ServerFacts::FromNote({.note = file.text});
@@ -28,22 +25,18 @@ void TryOne(std::string_view bytes) {
   if (const auto sentinel = SentinelConfig::Read(*lines); sentinel.ok()) {
     for (const MonitorConfig& monitor : sentinel->monitors) {
       const OptionChanges given = TimesOf(monitor);
-      Require(given.down_after <= given.failover_timeout,
-              "a sentinel's options are in range");
+      Require(given.down_after <= given.failover_timeout, "a sentinel's options are in range");
     }
   }
   const auto config = Config::Read(*lines, /*sentinel=*/true);
   if (!config.ok()) return;
   config->replicaof();
   for (const auto& [name, user] : config->users) {
-    const auto saved = ReadUsers(SplitAclFile({"acl", user->Line()}), "",
-                                 {.all_channels = true});
+    const auto saved = ReadUsers(SplitAclFile({"acl", user->Line()}), "", {.all_channels = true});
     Require(saved.ok() && saved->at(name)->Line() == user->Line(),
             "ACL LOAD reads what ACL SAVE wrote");
-    const acl::AccessRequest get{
-        "get", acl::CategoryNamed("read"), name, {{name, acl::kRead}}};
-    Require(!user->Check(get) == !saved->at(name)->Check(get),
-            "and it means the same");
+    const acl::AccessRequest get{"get", acl::CategoryNamed("read"), name, {{name, acl::kRead}}};
+    Require(!user->Check(get) == !saved->at(name)->Check(get), "and it means the same");
   }
   Config adopted;
   adopted.Adopt(config->NodeOptions(), config->PortOptions());

@@ -24,13 +24,11 @@ auto AsReplica(std::string_view bytes, size_t piece) {
     all.request += step.request;
     all.snapshot += step.snapshot;
     if (step.start) all.start = step.start;
-    for (const redis::Unit& unit : step.units)
-      offset += all.units.emplace_back(unit).bytes;
+    for (const redis::Unit& unit : step.units) offset += all.units.emplace_back(unit).bytes;
   }
   Require(all.start || all.units.empty(), "no command comes before the start");
   Require(offset + all.snapshot.size() <= bytes.size(), "no byte counts twice");
-  return std::tuple(all.units, all.status, all.request, all.snapshot,
-                    all.start);
+  return std::tuple(all.units, all.status, all.request, all.snapshot, all.start);
 }
 
 std::vector<redis::Response> AsClient(std::string_view bytes, size_t piece) {
@@ -50,8 +48,7 @@ std::vector<redis::Response> AsClient(std::string_view bytes, size_t piece) {
 void TryOne(std::string_view bytes) {
   const auto whole = AsReplica(bytes, bytes.size());
   Require(whole == AsReplica(bytes, 1 + bytes.size() % 7), "the same stream");
-  Require(AsClient(bytes, bytes.size()) == AsClient(bytes, 3),
-          "the same replies");
+  Require(AsClient(bytes, bytes.size()) == AsClient(bytes, 3), "the same replies");
   for (const redis::Unit& unit : std::get<0>(whole)) {
     for (const redis::CommandWords& sent : unit.commands) {
       redis::IsAmbiguous(sent, /*from_redis_6=*/true,
@@ -73,20 +70,14 @@ std::vector<std::string> Seeds() {
   const std::string resumed = greeted + "+CONTINUE " + id + "\r\n";
   return {
       full + "$3\r\nrdb" + EncodeRequest({"multi"}) + "#TS:1\r\n" +
-          EncodeRequest({"set", "k", "v", "ifeq", "u"}) +
-          EncodeRequest({"exec"}),
-      full + "$EOF:" + id + "\r\nrdb" + id +
-          EncodeRequest({"hgetdel", "h", "fields", "1", "f"}),
+          EncodeRequest({"set", "k", "v", "ifeq", "u"}) + EncodeRequest({"exec"}),
+      full + "$EOF:" + id + "\r\nrdb" + id + EncodeRequest({"hgetdel", "h", "fields", "1", "f"}),
       resumed + EncodeRequest({"msetex", "1", "k", "v", "nx", "keepttl"}),
-      resumed +
-          EncodeRequest({"hsetex", "h", "pxat", "5", "fields", "1", "f", "v"}),
-      resumed + EncodeRequest({"xtrim", "s", "maxlen", "=", "1", "limit", "1",
-                               "keepref"}),
+      resumed + EncodeRequest({"hsetex", "h", "pxat", "5", "fields", "1", "f", "v"}),
+      resumed + EncodeRequest({"xtrim", "s", "maxlen", "=", "1", "limit", "1", "keepref"}),
       resumed + EncodeRequest({"xadd", "s", "idmp", "p", "i", "*", "f", "v"}),
-      resumed +
-          EncodeRequest({"sort", "l", "by", "*", "alpha", "limit", "1", "2"}),
-      resumed + EncodeRequest({"geosearchstore", "a", "b", "frommember", "m",
-                               "count", "1"}),
+      resumed + EncodeRequest({"sort", "l", "by", "*", "alpha", "limit", "1", "2"}),
+      resumed + EncodeRequest({"geosearchstore", "a", "b", "frommember", "m", "count", "1"}),
       "*2\r\n:1\r\n*2\r\n$1\r\na\r\n$-1\r\n",
       "file b seq 1 type b\nfile \"i 1\" seq 1 type i startoffset 0\n"};
 }

@@ -13,9 +13,8 @@ void TryOne(std::string_view bytes) {
   static redis::Service& service = []() -> redis::Service& {
     Options options;
     options.max_value_bytes = 64 << 10;
-    auto* const made =
-        new redis::Service(Node::Open(options).value().release(),
-                           {.script_time_limit = absl::Milliseconds(50)});
+    auto* const made = new redis::Service(Node::Open(options).value().release(),
+                                          {.script_time_limit = absl::Milliseconds(50)});
     redis::AddAllCommands(made->commands());
     return *made;
   }();
@@ -31,16 +30,14 @@ void TryOne(std::string_view bytes) {
 
 std::vector<std::string> Seeds() {
   const std::vector<std::tuple<std::string, int, int>> watched = {{"k", 0, 0}};
-  const std::vector<std::vector<std::string>> commands = {
-      {"rpush", "k", "a", "b"},
-      {"select", "1"},
-      {"blpop", "k", "0"},
-      {"ping"},
-      {"eval", "return 1", "0"}};
+  const std::vector<std::vector<std::string>> commands = {{"rpush", "k", "a", "b"},
+                                                          {"select", "1"},
+                                                          {"blpop", "k", "0"},
+                                                          {"ping"},
+                                                          {"eval", "return 1", "0"}};
   std::string seed;
   internal::TupleWriter(seed).Add(
-      std::tuple(0, true, 1000, watched, commands,
-                 std::string("~k +@all (%R~[a]* +get)")));
+      std::tuple(0, true, 1000, watched, commands, std::string("~k +@all (%R~[a]* +get)")));
   return {seed};
 }
 

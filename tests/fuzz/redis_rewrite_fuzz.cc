@@ -34,8 +34,7 @@ void TryDirectives(std::string_view old, const ConfigLines& said) {
     Require(after.Text(each.name) == (set ? *present : before).Text(each.name),
             "what was set is saved, and nothing else changes");
   }
-  Require(RewriteConfig(*present, SourceOf(*text)) == text,
-          "a second rewrite changes nothing");
+  Require(RewriteConfig(*present, SourceOf(*text)) == text, "a second rewrite changes nothing");
 }
 
 void TryMonitors(std::string_view old, const ConfigLines& said) {
@@ -46,8 +45,7 @@ void TryMonitors(std::string_view old, const ConfigLines& said) {
   for (const MonitorConfig& each : present->monitors)
     Require(CheckMonitorSaved(*present, each.name, true, SourceOf(*text)).ok(),
             "each monitor is saved");
-  Require(RewriteMonitors(*present, SourceOf(*text)) == text,
-          "a second rewrite changes nothing");
+  Require(RewriteMonitors(*present, SourceOf(*text)) == text, "a second rewrite changes nothing");
 }
 
 }  // namespace

@@ -9,8 +9,7 @@ namespace {
 template <typename Proto>
 void Try(std::string_view bytes) {
   Proto proto;
-  if (!proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return;
+  if (!proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return;
   const auto message = replication::FromProto(std::move(proto));
   if (!message.ok()) return;
   Proto sent;
@@ -26,8 +25,7 @@ void Try(std::string_view bytes) {
 template <typename Proto>
 void Add(const replication::Message& message, std::vector<std::string>& to) {
   Proto proto;
-  if (replication::ToProto(message, &proto))
-    to.push_back(proto.SerializeAsString());
+  if (replication::ToProto(message, &proto)) to.push_back(proto.SerializeAsString());
 }
 
 }  // namespace
@@ -40,17 +38,12 @@ void TryOne(std::string_view bytes) {
 std::vector<std::string> Seeds() {
   const History history({{{1, {0xa1}}, 1}, {{3, {0xa1}}, 20}});
   const std::vector<replication::Message> messages = {
-      replication::Hello{.group = "g",
-                         .name = "a",
-                         .id = {1},
-                         .epoch = {3, {2}},
-                         .history = history,
-                         .nonce = 9},
+      replication::Hello{
+          .group = "g", .name = "a", .id = {1}, .epoch = {3, {2}}, .history = history, .nonce = 9},
       replication::ReplicaAck{{3, {2}}, 10, 9, true},
       replication::RewindKeys{"keys", true},
       replication::Welcome{.epoch = {3, {2}}, .history = history, .from = 5},
-      replication::Welcome{
-          .epoch = {3, {2}}, .history = history, .rewind = true, .from = 5},
+      replication::Welcome{.epoch = {3, {2}}, .history = history, .rewind = true, .from = 5},
       replication::Records{.epoch = {3, {2}},
                            .first = 6,
                            .last = 7,

@@ -39,8 +39,7 @@ void Finish(engine::Rewind& rewind, const std::set<Key>& asked) {
   rewind.ForEach([&](const engine::RecordView& effect, bool of_tail) {
     Require(visited.emplace(effect.database, effect.key).second, "each once");
     if (of_tail) of_the_tail.emplace(effect.database, effect.key);
-    Require(engine::ChangesKey(effect) &&
-                !(of_tail && effect.type == RecordType::kPatch),
+    Require(engine::ChangesKey(effect) && !(of_tail && effect.type == RecordType::kPatch),
             "an entry, or none; a patch only of what this node has right");
     bytes += effect.key.size() + effect.value.size();
   });
@@ -48,8 +47,7 @@ void Finish(engine::Rewind& rewind, const std::set<Key>& asked) {
   Require(bytes <= kBytesMax, "not more than its bound");
   const uint64_t last = rewind.last_index();
   if (last == kCommon) return;
-  const engine::LogSlice log =
-      rewind.TakeRing().Read(kCommon + 1, kLogBytes).Slice();
+  const engine::LogSlice log = rewind.TakeRing().Read(kCommon + 1, kLogBytes).Slice();
   const auto run = engine::DecodeRun(log.records, kCommon + 1);
   Require(run.ok() && run->back().record.index == last, "a run, to its end");
 }

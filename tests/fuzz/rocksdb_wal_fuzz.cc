@@ -12,21 +12,18 @@ namespace {
 
 // A part of a record, with its head.
 std::string Part(char type, const std::string& bytes) {
-  return std::string("crc!") + static_cast<char>(bytes.size()) + '\0' + type +
-         bytes;
+  return std::string("crc!") + static_cast<char>(bytes.size()) + '\0' + type + bytes;
 }
 
 // So many changes from `first` on.
 std::string Batch(char first, char count) {
-  return first + std::string(7, '\0') + count + std::string(3, '\0') +
-         "changes";
+  return first + std::string(7, '\0') + count + std::string(3, '\0') + "changes";
 }
 
 size_t EndOf(std::string_view log, engine::WalSequence& sequence) {
   sequence.BeginLog();
-  return engine::RecordsEnd(log, [&](uint8_t type, std::string_view part) {
-    return sequence.Add(type, part);
-  });
+  return engine::RecordsEnd(
+      log, [&](uint8_t type, std::string_view part) { return sequence.Add(type, part); });
 }
 
 }  // namespace
@@ -47,8 +44,7 @@ void TryOne(std::string_view bytes) {
 
 std::vector<std::string> Seeds() {
   const std::string one = Part(1, Batch(1, 3));
-  return {one + Part(1, Batch(4, 1)), one + Part(1, Batch(9, 1)),
-          one + std::string(20, '\0'),
+  return {one + Part(1, Batch(4, 1)), one + Part(1, Batch(9, 1)), one + std::string(20, '\0'),
           Part(2, Batch(1, 1).substr(0, 5)) + Part(4, Batch(1, 1).substr(5))};
 }
 

@@ -43,18 +43,16 @@ class Data {
     bench_.With([&](engine::Workspace& workspace) {
       internal::Outcome outcome;
       const absl::Status status = bench_.Execute(command, workspace, outcome);
-      Require(status.ok() || absl::IsInvalidArgument(status) ||
-                  absl::IsOutOfRange(status) || absl::IsNotFound(status) ||
-                  absl::IsAlreadyExists(status) || absl::IsAborted(status) ||
-                  absl::IsUnimplemented(status),
+      Require(status.ok() || absl::IsInvalidArgument(status) || absl::IsOutOfRange(status) ||
+                  absl::IsNotFound(status) || absl::IsAlreadyExists(status) ||
+                  absl::IsAborted(status) || absl::IsUnimplemented(status),
               "an error speaks of the call, not of the node");
       if (!workspace.status().ok()) return false;  // nothing is committed
       engine::Draft& draft = workspace.draft();
       draft.Encode();
       effects = draft.record();
       Require(effects.empty() ||
-                  (status.ok() &&
-                   engine::FindRule(command.rule)->has(engine::Rule::kWrites)),
+                  (status.ok() && engine::FindRule(command.rule)->has(engine::Rule::kWrites)),
               "only a write that succeeds changes anything");
       if (commits) Commit(effects, mirror);
       return commits;
@@ -63,9 +61,8 @@ class Data {
     return effects;
   }
   void Commit(std::string_view effects, LogMirror& to) const {
-    to.Apply({.type = engine::RecordType::kBatch,
-              .index = bench_.last_index() + 1,
-              .value = effects});
+    to.Apply(
+        {.type = engine::RecordType::kBatch, .index = bench_.last_index() + 1, .value = effects});
   }
 
   LogMirror mirror;
@@ -81,8 +78,7 @@ engine::Mutation MutationOf(std::string_view bytes) {
   const std::string_view key = in.String();
   const bool is_of_cache = key.starts_with(engine::kCacheName);
   return {.kind = engine::Mutation::Kind::kRule,
-          .database =
-              static_cast<uint8_t>(is_of_cache ? engine::kCacheDatabase : 0),
+          .database = static_cast<uint8_t>(is_of_cache ? engine::kCacheDatabase : 0),
           .key = key,
           .value = in.rest()};
 }
@@ -91,29 +87,24 @@ engine::Mutation MutationOf(std::string_view bytes) {
 std::vector<std::string> CacheInputs() {
   using engine::EntryKey, engine::TupleOf;
   const auto keys = [](const auto&... names) {
-    return std::vector<std::pair<std::string, int>>{
-        {names, engine::kCacheDatabase}...};
+    return std::vector<std::pair<std::string, int>>{{names, engine::kCacheDatabase}...};
   };
   const std::string claim = engine::ClaimKey("a");
   const std::string entry =
       engine::CacheEntry{.position = 1000, .tags = {1}, .value = "v"}.Encode();
-  return {TupleOf(EntryKey("a"), "cache.invalidate",
-                  keys(engine::TagKey("t"), engine::ClearKey())),
+  return {TupleOf(EntryKey("a"), "cache.invalidate", keys(engine::TagKey("t"), engine::ClearKey())),
           TupleOf(EntryKey("b"), "cache.set", keys(), 0) + entry,
           TupleOf(EntryKey("a"), "cache.fill", keys(claim), 0) + entry,
-          TupleOf(EntryKey("c"), "cache.update", keys(engine::ClearKey()), 0,
-                  5000) +
-              "1",
+          TupleOf(EntryKey("c"), "cache.update", keys(engine::ClearKey()), 0, 5000) + "1",
           TupleOf(claim, "cache.claim", keys(EntryKey("a")), 1, 1000, 5000)};
 }
 
 // Only calls that add, each to a key of its own type.
 Data* Filled() {
   const std::map<std::string_view, char> fills = {
-      {"hash.set", 'h'},        {"list.push", 'l'},  {"set.add", 's'},
-      {"zset.add", 'z'},        {"geo.add", 'p'},    {"stream.add", 'x'},
-      {"group.create", 'x'},    {"group.read", 'x'}, {"bitmap.set", 'b'},
-      {"hyperloglog.add", 'y'}, {"queue.push", 'Q'}, {"queue.pop", 'Q'},
+      {"hash.set", 'h'},    {"list.push", 'l'},       {"set.add", 's'},      {"zset.add", 'z'},
+      {"geo.add", 'p'},     {"stream.add", 'x'},      {"group.create", 'x'}, {"group.read", 'x'},
+      {"bitmap.set", 'b'},  {"hyperloglog.add", 'y'}, {"queue.push", 'Q'},   {"queue.pop", 'Q'},
       {"lock.acquire", 'L'}};
   Random random(1);
   engine::CallMaker maker(random, 0, 0);
@@ -123,8 +114,7 @@ Data* Filled() {
     engine::MadeCall call;
     do {
       call = maker.NextRule();
-    } while (!fills.contains(call.rule()) ||
-             fills.at(call.rule()) != call.key[0]);
+    } while (!fills.contains(call.rule()) || fills.at(call.rule()) != call.key[0]);
     // One key of each type stays small.
     int& calls = made[call.key + std::string(call.rule())];
     if (calls == (call.key[1] == '0' ? 5 : 1)) continue;
@@ -148,11 +138,9 @@ void TryOne(std::string_view bytes) {
   filled->Commit(effects, data);
   const engine::Forest forest = data.Read();
   Require(forest.defect.empty(), forest.defect.c_str());
-  static const engine::PlainValues* const before =
-      new auto(filled->mirror.Read().values);
-  Require(
-      mutation.database != engine::kCacheDatabase || forest.values == *before,
-      "a call on a cache changes no key of the application");
+  static const engine::PlainValues* const before = new auto(filled->mirror.Read().values);
+  Require(mutation.database != engine::kCacheDatabase || forest.values == *before,
+          "a call on a cache changes no key of the application");
 }
 
 // The shortest call of each rule that CallMaker has. Other rules get a key of their family.
@@ -173,8 +161,7 @@ std::vector<std::string> Seeds() {
       out.Add(call->second.key);
       seed += call->second.value;
     } else {
-      const auto relative =
-          calls.lower_bound(rule.name.substr(0, rule.name.find('.')));
+      const auto relative = calls.lower_bound(rule.name.substr(0, rule.name.find('.')));
       out.Add(relative->second.key, rule.name, false, 1, 1, 1, 1);
     }
   }

@@ -17,8 +17,7 @@ namespace vigil::fuzz {
 inline std::string Sealed(std::string_view body) {
   std::string record;
   const auto store = [&record](uint64_t number) {
-    for (int i = 0; i < 4; ++i)
-      record.push_back(static_cast<char>(number >> (8 * i)));
+    for (int i = 0; i < 4; ++i) record.push_back(static_cast<char>(number >> (8 * i)));
   };
   store(body.size());
   store(XXH3_64bits(body.data(), body.size()) & 0xffffffff);

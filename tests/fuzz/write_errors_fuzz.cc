@@ -11,8 +11,7 @@ void TryOne(std::string_view bytes) {
   status.SetPayload("vigil/receipt", absl::Cord(std::string(bytes)));
   status.SetPayload("vigil/master", absl::Cord(std::string(bytes)));
   if (const auto receipt = ReceiptOf(status)) {
-    const auto again =
-        ReceiptOf(WithReceipt(absl::UnavailableError(""), *receipt));
+    const auto again = ReceiptOf(WithReceipt(absl::UnavailableError(""), *receipt));
     Require(again == receipt, "a receipt comes back as it was");
   }
   if (const auto parsed = LogPosition::Parse(bytes))
@@ -23,15 +22,13 @@ void TryOne(std::string_view bytes) {
     view.master = master->name;
     view.master_address = master->address;
     const auto again = MasterOf(NotMasterError(view));
-    Require(again && again->name == master->name &&
-                again->address == master->address,
+    Require(again && again->name == master->name && again->address == master->address,
             "a master comes back as it was");
   }
 }
 
 std::vector<std::string> Seeds() {
-  return {"3 17 4 0", "1 2 2 2", "3-17", "0-18446744073709551615",
-          "a 127.0.0.1:7001"};
+  return {"3 17 4 0", "1 2 2 2", "3-17", "0-18446744073709551615", "a 127.0.0.1:7001"};
 }
 
 const bool kAdded = Add({"write_errors", TryOne, Seeds});

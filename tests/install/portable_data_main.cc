@@ -35,18 +35,14 @@ std::unique_ptr<vigil::Node> Open(const std::string& data_dir) {
   return *std::move(node);
 }
 
-std::string ValueOf(int key) {
-  return std::string(1000, static_cast<char>('a' + key % 26));
-}
+std::string ValueOf(int key) { return std::string(1000, static_cast<char>('a' + key % 26)); }
 
 void Write(const std::string& folder) {
   for (int round = 0, key = 0; round < kRounds; ++round) {
     const auto node = Open(folder + "/data");
     for (int i = 0; i < kKeysPerRound; ++i, ++key) {
       if (i == kKeysPerRound / 2) Require(node->admin().Checkpoint());
-      Require(node->Set(std::to_string(key), ValueOf(key),
-                        {.ack = vigil::Ack::kDisk})
-                  .status());
+      Require(node->Set(std::to_string(key), ValueOf(key), {.ack = vigil::Ack::kDisk}).status());
     }
     if (round == kRounds - 1) Require(node->admin().Backup(folder + "/backup"));
   }
@@ -57,8 +53,7 @@ void Read(const std::string& data_dir) {
   for (int key = 0; key < kRounds * kKeysPerRound; ++key) {
     const auto value = node->Get(std::to_string(key));
     Require(value.status());
-    if (value->data != ValueOf(key))
-      Require(absl::DataLossError("a wrong value"));
+    if (value->data != ValueOf(key)) Require(absl::DataLossError("a wrong value"));
   }
   Require(node->admin().Checkpoint());
 }
@@ -74,12 +69,9 @@ int main(int argc, char** argv) {
   }
   if (verb != "read") return 2;
   const vigil::TempDir folder;
-  if (std::system(
-          ("'" + argument + "' write '" + folder.path() + "'").c_str()) != 0)
-    return 1;
+  if (std::system(("'" + argument + "' write '" + folder.path() + "'").c_str()) != 0) return 1;
   Read(folder.path() + "/data");
   const std::string restored = folder.path() + "/restored";
-  Require(vigil::RestoreBackup(folder.path() + "/backup", OptionsOf(restored))
-              .status());
+  Require(vigil::RestoreBackup(folder.path() + "/backup", OptionsOf(restored)).status());
   Read(restored);
 }

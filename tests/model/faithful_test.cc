@@ -54,15 +54,12 @@ TEST(Faithful, TheCommonIndexIsThatOfTheHandshake) {
     // `b` may branch off in the middle of an epoch of `a`.
     const Log a = Grown(shared, 2, random);
     const Log b = Grown(a.Prefix(Below(random, a.size() + 1)), 3, random);
-    EXPECT_EQ(
-        static_cast<uint64_t>(CommonIndex(a, b)),
-        vigil::CommonIndex(HistoryOf(a), a.size(), HistoryOf(b), b.size()));
+    EXPECT_EQ(static_cast<uint64_t>(CommonIndex(a, b)),
+              vigil::CommonIndex(HistoryOf(a), a.size(), HistoryOf(b), b.size()));
   }
 }
 
-std::string Name(int member) {
-  return std::string(1, static_cast<char>('a' + member));
-}
+std::string Name(int member) { return std::string(1, static_cast<char>('a' + member)); }
 
 NodeId IdOf(int member) { return {static_cast<uint64_t>(member) + 1}; }
 
@@ -93,11 +90,11 @@ void CompareSelection(int size, std::mt19937& random) {
   std::vector<replication::MemberView> views;
   for (int i = 0; i < size; ++i) {
     if (Below(random, 4) == 0) continue;
-    answers[i] = {.given = true,
-                  .formed = Below(random, 3) != 0,
-                  .exact = Below(random, 4) != 0,
-                  .position = Position(static_cast<Epoch>(1 + Below(random, 2)),
-                                       1 + Below(random, 2))};
+    answers[i] = {
+        .given = true,
+        .formed = Below(random, 3) != 0,
+        .exact = Below(random, 4) != 0,
+        .position = Position(static_cast<Epoch>(1 + Below(random, 2)), 1 + Below(random, 2))};
     views.push_back(ViewOf(i, answers[i]));
   }
   const Selection ours = Select(model, State{}, answers);
@@ -110,8 +107,7 @@ void CompareSelection(int size, std::mt19937& random) {
     EXPECT_EQ(ours.eligible, 0);
     return;
   }
-  const sentinel::Selection theirs =
-      sentinel::SelectReplica(*plan.rule, configuration, views);
+  const sentinel::Selection theirs = sentinel::SelectReplica(*plan.rule, configuration, views);
   ASSERT_EQ(ours.eligible != 0, theirs.chosen.has_value()) << theirs.why;
   if (theirs.chosen.has_value()) {
     const auto chosen = static_cast<int>(theirs.chosen->id.value) - 1;

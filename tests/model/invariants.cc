@@ -50,14 +50,11 @@ bool LeaderCanPromote(const Model& model, const State& state) {
     if (member.gone) continue;
     present |= 1 << i;
     const bool formed =
-        member.formed &&
-        !(member.fuzzy && model.variant.full_sync_gives_up_old_log);
-    answers[i] = {true, formed, !member.fuzzy, member.position(),
-                  member.new_identity != 0};
+        member.formed && !(member.fuzzy && model.variant.full_sync_gives_up_old_log);
+    answers[i] = {true, formed, !member.fuzzy, member.position(), member.new_identity != 0};
   }
   const Selection selection = Select(model, state, answers);
-  return selection.eligible != 0 &&
-         model.CommitQuorum(selection.configuration, present);
+  return selection.eligible != 0 && model.CommitQuorum(selection.configuration, present);
 }
 
 }  // namespace
@@ -83,8 +80,8 @@ Violation Check(const Model& model, const State& state) {
   // data."
   for (Epoch older = 1; older < model.scope.epochs; ++older) {
     // With unclean elections, only kQuorumDurable is promised.
-    const Log acknowledged = state.streams[older].Prefix(
-        model.scope.unclean ? 0 : state.Acknowledged(older));
+    const Log acknowledged =
+        state.streams[older].Prefix(model.scope.unclean ? 0 : state.Acknowledged(older));
     const Log durably = state.streams[older].Prefix(state.durably[older]);
     for (Epoch later = older + 1; later <= model.scope.epochs; ++later) {
       const Log& stream = state.streams[later];

@@ -8,8 +8,7 @@ namespace vigil::model {
 namespace {
 
 uint64_t Mask(int records) {
-  return records >= kRecords ? ~uint64_t{0}
-                             : (uint64_t{1} << (8 * records)) - 1;
+  return records >= kRecords ? ~uint64_t{0} : (uint64_t{1} << (8 * records)) - 1;
 }
 
 int LastIndexOf(const Log& log, Epoch epoch) {
@@ -39,9 +38,7 @@ Log Log::Prefix(int size) const {
   return prefix;
 }
 
-bool Log::StartsWith(const Log& prefix) const {
-  return Prefix(prefix.size()) == prefix;
-}
+bool Log::StartsWith(const Log& prefix) const { return Prefix(prefix.size()) == prefix; }
 
 int Log::FirstIndexOf(Epoch epoch) const {
   for (int i = 1; i <= size(); ++i) {
@@ -60,8 +57,7 @@ uint8_t Log::NewIdentities() const {
 
 void Log::Append(const Record& record) {
   assert(size() < kRecords);
-  const uint64_t byte =
-      record.epoch << 5 | static_cast<int>(record.kind) << 3 | record.target;
+  const uint64_t byte = record.epoch << 5 | static_cast<int>(record.kind) << 3 | record.target;
   bytes_ |= byte << (8 * size());
 }
 
@@ -89,8 +85,7 @@ bool HistoryBegins(const Log& a, const Log& b) {
   // The list of `b` must have no entry between two entries of that of `a`.
   for (int i = 1; i <= b.size(); ++i) {
     const Epoch epoch = b.At(i).epoch;
-    if (!a.empty() && epoch < a.LastPosition().epoch() &&
-        a.FirstIndexOf(epoch) == 0) {
+    if (!a.empty() && epoch < a.LastPosition().epoch() && a.FirstIndexOf(epoch) == 0) {
       return false;
     }
   }

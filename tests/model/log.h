@@ -32,8 +32,7 @@ struct Record {
 struct Position {
   uint8_t value = 0;
   Position() = default;
-  Position(Epoch epoch, int index)
-      : value(static_cast<uint8_t>(epoch << 4 | index)) {}
+  Position(Epoch epoch, int index) : value(static_cast<uint8_t>(epoch << 4 | index)) {}
   Epoch epoch() const { return value >> 4; }
   int index() const { return value & 15; }
   friend auto operator<=>(const Position&, const Position&) = default;

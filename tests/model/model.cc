@@ -50,8 +50,7 @@ Configuration Model::ConfigurationOf(const Log& log) const {
   return found;
 }
 
-bool Model::CommitQuorum(const Configuration& configuration,
-                         Members set) const {
+bool Model::CommitQuorum(const Configuration& configuration, Members set) const {
   for (const Members of : {configuration.of_old, configuration.of_new}) {
     if (std::popcount<Members>(of & set) < CommitCount(std::popcount(of))) {
       return false;

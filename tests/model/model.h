@@ -25,9 +25,7 @@ struct Model {
   State Initial() const;
 
   // "An epoch is the pair (number, leader id), ordered and compared whole."
-  int Rank(Epoch epoch) const {
-    return variant.epochs_by_number ? scope.NumberOf(epoch) : epoch;
-  }
+  int Rank(Epoch epoch) const { return variant.epochs_by_number ? scope.NumberOf(epoch) : epoch; }
 
   // "The one in force is the last such record in the log."
   Configuration ConfigurationOf(const Log& log) const;

@@ -42,12 +42,10 @@ Arguments Parse(int argc, char** argv) {
     const std::string value = argv[++i];
     if (name == "--scope") {
       arguments.scope = value;
-      if (!FindScope(value) && !branches::FindScope(value))
-        Refuse("no scope " + value);
+      if (!FindScope(value) && !branches::FindScope(value)) Refuse("no scope " + value);
     } else if (name == "--variant") {
       arguments.variant = value;
-      if (!FindVariant(value) && !branches::FindVariant(value))
-        Refuse("no variant " + value);
+      if (!FindVariant(value) && !branches::FindVariant(value)) Refuse("no variant " + value);
     } else if (name == "--states") {
       if (!absl::SimpleAtoi(value, &arguments.states_max)) {
         Refuse("--states needs a number");
@@ -61,24 +59,21 @@ Arguments Parse(int argc, char** argv) {
 
 void List(std::string_view title, const auto& all) {
   std::cout << title << ":\n";
-  for (const auto& each : all)
-    std::cout << "  " << each.name << ": " << each.what << "\n";
+  for (const auto& each : all) std::cout << "  " << each.name << ": " << each.what << "\n";
 }
 
 // Searches either model, and prints a line about the result.
 auto Summarize(const auto& model, std::string_view variant, size_t states_max) {
   const auto start = std::chrono::steady_clock::now();
   auto result = Search(model, states_max);
-  const std::chrono::duration<double> took =
-      std::chrono::steady_clock::now() - start;
-  std::cout << model.scope.name << " / "
-            << (variant.empty() ? "the design" : variant) << ": "
+  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - start;
+  std::cout << model.scope.name << " / " << (variant.empty() ? "the design" : variant) << ": "
             << ToString(result.violation) << ", "
             << (!result.trace.empty() ? "after "
                 : result.exhausted    ? "exhaustive, deepest "
                                       : "cut at ")
-            << result.depth << " steps, " << result.states << " states, "
-            << took.count() << " s" << std::endl;
+            << result.depth << " steps, " << result.states << " states, " << took.count() << " s"
+            << std::endl;
   return result;
 }
 
@@ -88,8 +83,7 @@ void Run(std::string_view scope, std::string_view variant, size_t states_max) {
   if (!variant.empty() && (splits == nullptr) != (flawed == nullptr))
     Refuse("the scope and the variant are of different models");
   if (splits != nullptr) {
-    const branches::Model model{*splits,
-                                flawed ? flawed->flaw : branches::Flaw::kNone};
+    const branches::Model model{*splits, flawed ? flawed->flaw : branches::Flaw::kNone};
     std::cout << Summarize(model, variant, states_max).trace;
   } else {
     const Model model = ModelOf(scope, variant);
@@ -111,10 +105,8 @@ int Main(int argc, char** argv) {
     return EXIT_SUCCESS;
   }
   std::vector<Case> cases = Cases();
-  for (const auto& scope : branches::Scopes())
-    cases.push_back({scope.name, ""});
-  for (const auto& variant : branches::Variants())
-    cases.push_back({variant.scope, variant.name});
+  for (const auto& scope : branches::Scopes()) cases.push_back({scope.name, ""});
+  for (const auto& variant : branches::Variants()) cases.push_back({variant.scope, variant.name});
   for (const Case& each : cases) {
     if (arguments.variant.empty() || each.variant == arguments.variant) {
       Run(each.scope, each.variant, arguments.states_max);

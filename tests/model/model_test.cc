@@ -27,11 +27,9 @@ TEST_P(ModelCase, FindsWhatTheTableSays) {
   const Case& param = GetParam();
   const Model model = ModelOf(param.scope, param.variant);
   const Result result = Search(model, kStatesMax);
-  std::cout << absl::StrCat("    ", std::string(ToString(result.violation)),
-                            ", ", result.depth, " steps, ", result.states,
-                            " states\n");
-  EXPECT_EQ(ToString(result.violation), ToString(param.finds))
-      << TraceOf(model.scope, result);
+  std::cout << absl::StrCat("    ", std::string(ToString(result.violation)), ", ", result.depth,
+                            " steps, ", result.states, " states\n");
+  EXPECT_EQ(ToString(result.violation), ToString(param.finds)) << TraceOf(model.scope, result);
   if (param.finds == Violation::kNone) {
     EXPECT_TRUE(result.exhausted) << "not all states were seen";
   } else {
@@ -45,10 +43,8 @@ INSTANTIATE_TEST_SUITE_P(Table, ModelCase, testing::ValuesIn(Cases()),
                          [](const testing::TestParamInfo<Case>& each) {
                            const Case& param = each.param;
                            return param.variant.empty()
-                                      ? absl::StrCat("design_in_",
-                                                     std::string(param.scope))
-                                      : absl::StrCat(std::string(param.variant),
-                                                     "_in_",
+                                      ? absl::StrCat("design_in_", std::string(param.scope))
+                                      : absl::StrCat(std::string(param.variant), "_in_",
                                                      std::string(param.scope));
                          });
 

@@ -25,17 +25,15 @@ constexpr Step kChangeWithoutB[] = {
     {.action = Action::kWipe, .member = 0}};
 
 // That change is half done, and C is wiped. A leader has begun to fence.
-constexpr Step kJointWithoutB[] = {
-    kChangeWithoutB[0],
-    kChangeWithoutB[1],
-    kChangeWithoutB[2],
-    {.action = Action::kWipe, .member = 2},
-    {.action = Action::kFence, .member = 2, .epoch = 2}};
+constexpr Step kJointWithoutB[] = {kChangeWithoutB[0],
+                                   kChangeWithoutB[1],
+                                   kChangeWithoutB[2],
+                                   {.action = Action::kWipe, .member = 2},
+                                   {.action = Action::kFence, .member = 2, .epoch = 2}};
 
 // A is unformed, and has the greatest position.
-constexpr Step kPowerCutOfMaster[] = {
-    {.action = Action::kWrite, .member = 0, .epoch = 1},
-    {.action = Action::kPowerCut, .member = 0, .number = 2}};
+constexpr Step kPowerCutOfMaster[] = {{.action = Action::kWrite, .member = 0, .epoch = 1},
+                                      {.action = Action::kPowerCut, .member = 0, .number = 2}};
 
 // B and C commit in epoch 2. C is wiped, and is formed again by A, which still
 // takes itself for master. B loses power, and is promoted by the all-members rule.
@@ -67,9 +65,7 @@ constexpr Scope kScopes[] = {
     {.name = "three",
      .what = "three members, two writes, no fault but lost messages",
      .budget = {.writes = 2}},
-    {.name = "three_kill",
-     .what = "three members, a kill",
-     .budget = {.writes = 1, .kills = 1}},
+    {.name = "three_kill", .what = "three members, a kill", .budget = {.writes = 1, .kills = 1}},
     {.name = "three_power",
      .what = "three members, a power cut",
      .progress = true,
@@ -197,9 +193,7 @@ constexpr Scope kScopes[] = {
      .epochs = 2,
      .progress = true,
      .budget = {.writes = 1, .wipes = 1}},
-    {.name = "reads",
-     .what = "three members, one read",
-     .budget = {.writes = 1, .reads = 1}},
+    {.name = "reads", .what = "three members, one read", .budget = {.writes = 1, .reads = 1}},
     {.name = "handover",
      .what = "three members whose masters may hand over",
      .handovers = true,
@@ -311,17 +305,14 @@ constexpr Scope kScopes[] = {
      .budget = {.writes = 1, .reads = 1}},
 };
 
-bool BothOrNeither(Members set, int a, int b) {
-  return (set >> a & 1) == (set >> b & 1);
-}
+bool BothOrNeither(Members set, int a, int b) { return (set >> a & 1) == (set >> b & 1); }
 
 }  // namespace
 
 bool Scope::Alike(int a, int b) const {
   return BothOrNeither(members, a, b) &&
-         std::all_of(targets.begin(), targets.end(), [&](Members target) {
-           return BothOrNeither(target, a, b);
-         });
+         std::all_of(targets.begin(), targets.end(),
+                     [&](Members target) { return BothOrNeither(target, a, b); });
 }
 
 std::span<const Scope> Scopes() { return kScopes; }

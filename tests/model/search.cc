@@ -13,8 +13,7 @@ namespace {
 
 class Searcher {
  public:
-  Searcher(const Model& model, size_t states_max)
-      : model_(model), states_max_(states_max) {}
+  Searcher(const Model& model, size_t states_max) : model_(model), states_max_(states_max) {}
 
   Result Run() {
     State start = model_.Initial();
@@ -63,9 +62,8 @@ class Searcher {
     for (const Step& step : model_.scope.prefix) {
       Moves moves;
       AddMoves(model_, at, moves);
-      const auto move = std::find_if(
-          moves.all().begin(), moves.all().end(),
-          [&](const Moves::Move& each) { return each.first == step; });
+      const auto move = std::find_if(moves.all().begin(), moves.all().end(),
+                                     [&](const Moves::Move& each) { return each.first == step; });
       assert(move != moves.all().end());  // else the scope's prefix is wrong
       done.push_back(*move);
       at = move->second;
@@ -83,8 +81,7 @@ class Searcher {
       result_.violation = Evaluate(move.second);
       if (result_.violation == Violation::kNone) continue;
       ++result_.depth;
-      result_.trace =
-          Replay(states_.PathTo(static_cast<Index>(states_.size() - 1)));
+      result_.trace = Replay(states_.PathTo(static_cast<Index>(states_.size() - 1)));
       return true;
     }
     return false;
@@ -98,10 +95,9 @@ class Searcher {
     for (size_t i = 1; i < path.size(); ++i) {
       Moves moves;
       AddMoves(model_, at, moves);
-      const auto move = std::find_if(moves.all().begin(), moves.all().end(),
-                                     [&](const Moves::Move& each) {
-                                       return Normal(each.second) == path[i];
-                                     });
+      const auto move =
+          std::find_if(moves.all().begin(), moves.all().end(),
+                       [&](const Moves::Move& each) { return Normal(each.second) == path[i]; });
       trace.push_back(*move);
       at = move->second;
     }
@@ -125,8 +121,6 @@ class Searcher {
 
 }  // namespace
 
-Result Search(const Model& model, size_t states_max) {
-  return Searcher(model, states_max).Run();
-}
+Result Search(const Model& model, size_t states_max) { return Searcher(model, states_max).Run(); }
 
 }  // namespace vigil::model

@@ -126,16 +126,13 @@ struct State {
   Violation violation = Violation::kNone;
 
   // How far anyone has acknowledged the stream of `epoch` at kQuorum.
-  int Acknowledged(Epoch epoch) const {
-    return std::max(committed[epoch], concluded[epoch]);
-  }
+  int Acknowledged(Epoch epoch) const { return std::max(committed[epoch], concluded[epoch]); }
 
   // Sorts members `from` to `to` - 1: symmetric states become equal.
   void Sort(int from, int to) {
-    std::sort(members.begin() + from, members.begin() + to,
-              [](const Member& a, const Member& b) {
-                return std::memcmp(&a, &b, sizeof(Member)) < 0;
-              });
+    std::sort(members.begin() + from, members.begin() + to, [](const Member& a, const Member& b) {
+      return std::memcmp(&a, &b, sizeof(Member)) < 0;
+    });
   }
 
   friend bool operator==(const State& a, const State& b) {
@@ -143,8 +140,8 @@ struct State {
   }
   template <typename H>
   friend H AbslHashValue(H h, const State& s) {
-    return H::combine_contiguous(
-        std::move(h), reinterpret_cast<const unsigned char*>(&s), sizeof(s));
+    return H::combine_contiguous(std::move(h), reinterpret_cast<const unsigned char*>(&s),
+                                 sizeof(s));
   }
 };
 

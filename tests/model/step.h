@@ -46,9 +46,7 @@ class Moves {
  public:
   using Move = std::pair<Step, State>;
 
-  void Add(const Step& step, const State& next) {
-    moves_.emplace_back(step, next);
-  }
+  void Add(const Step& step, const State& next) { moves_.emplace_back(step, next); }
   void clear() { moves_.clear(); }
   const std::vector<Move>& all() const { return moves_; }
 

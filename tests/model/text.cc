@@ -9,9 +9,7 @@
 namespace vigil::model {
 namespace {
 
-std::string Node(int member) {
-  return std::string(1, static_cast<char>('A' + member));
-}
+std::string Node(int member) { return std::string(1, static_cast<char>('A' + member)); }
 
 // "2", and with rivals "2a" and "2b".
 std::string Name(const Scope& scope, Epoch epoch) {
@@ -63,11 +61,10 @@ std::string ToString(const Scope& scope, const Step& step) {
     case Action::kFence:
       return absl::StrCat("Fence(", epoch, ") reaches ", node, ", it answers");
     case Action::kSendPromote:
-      return absl::StrCat("leader of ", epoch, ", with the answers of ",
-                          Name(step.number), ", sends Promote to ", node);
+      return absl::StrCat("leader of ", epoch, ", with the answers of ", Name(step.number),
+                          ", sends Promote to ", node);
     case Action::kPromote:
-      return absl::StrCat("Promote(", epoch, ") reaches ", node,
-                          ": it is master");
+      return absl::StrCat("Promote(", epoch, ") reaches ", node, ": it is master");
     case Action::kWrite:
       return absl::StrCat(node, " writes in epoch ", epoch);
     case Action::kHold:
@@ -77,32 +74,25 @@ std::string ToString(const Scope& scope, const Step& step) {
     case Action::kHello:
       return absl::StrCat("master of ", epoch, " reads ", node, "'s nonce");
     case Action::kReceive:
-      return absl::StrCat(node, " receives the stream of ", epoch, " up to ",
-                          number);
+      return absl::StrCat(node, " receives the stream of ", epoch, " up to ", number);
     case Action::kReceiveUnheard:
-      return absl::StrCat(node, " receives the stream of ", epoch, " up to ",
-                          number, ", its acknowledgement is lost");
+      return absl::StrCat(node, " receives the stream of ", epoch, " up to ", number,
+                          ", its acknowledgement is lost");
     case Action::kBeginFullSync:
       return absl::StrCat(node, " begins a full sync from ", epoch);
     case Action::kAppendJoint:
-      return absl::StrCat(node, " appends joint to ",
-                          Name(scope.targets[step.number]));
+      return absl::StrCat(node, " appends joint to ", Name(scope.targets[step.number]));
     case Action::kAppendFinal:
-      return absl::StrCat(node, " appends final ",
-                          Name(scope.targets[step.number]));
+      return absl::StrCat(node, " appends final ", Name(scope.targets[step.number]));
     case Action::kKill:
-      return absl::StrCat(node, " is killed, restarts with ", number,
-                          " records");
+      return absl::StrCat(node, " is killed, restarts with ", number, " records");
     case Action::kPowerCut:
-      return absl::StrCat(node, " loses power, restarts with ", number,
-                          " records");
+      return absl::StrCat(node, " loses power, restarts with ", number, " records");
     case Action::kWipe:
       if (number == 0) return absl::StrCat(node, " is wiped");
-      return absl::StrCat(node, " restarts from an old copy with ", number,
-                          " records");
+      return absl::StrCat(node, " restarts from an old copy with ", number, " records");
     case Action::kHandOver:
-      return absl::StrCat(node, " has drained epoch ", epoch,
-                          ", and hands over");
+      return absl::StrCat(node, " has drained epoch ", epoch, ", and hands over");
     case Action::kBeginRound:
       return absl::StrCat(node, " begins a round");
     case Action::kReadArrives:
@@ -110,8 +100,7 @@ std::string ToString(const Scope& scope, const Step& step) {
     case Action::kConfirm:
       return absl::StrCat(node, " confirms epoch ", epoch);
     case Action::kAnswerRead:
-      return absl::StrCat(node, " answers the read from its log up to ",
-                          number);
+      return absl::StrCat(node, " answers the read from its log up to ", number);
   }
   return "unknown";
 }
@@ -120,8 +109,8 @@ std::string ToString(const Scope& scope, const State& state) {
   std::string text;
   for (int i = 0; i < scope.nodes; ++i) {
     const Member& member = state.members[i];
-    absl::StrAppend(&text, "     ", Node(i), "  ", Name(scope, member.log),
-                    " | promise ", Name(scope, member.promise));
+    absl::StrAppend(&text, "     ", Node(i), "  ", Name(scope, member.log), " | promise ",
+                    Name(scope, member.promise));
     if (member.new_identity != 0) text += " | new identity";
     if (member.master != 0) {
       absl::StrAppend(&text, " | master of ", Name(scope, member.master));
@@ -149,8 +138,8 @@ std::string TraceOf(const Scope& scope, const Result& result) {
     absl::StrAppendFormat(&text, "%4d %s\n", ++number, ToString(scope, step));
   }
   if (!result.trace.empty()) {
-    absl::StrAppend(&text, "  => ", std::string(ToString(result.violation)),
-                    "\n", ToString(scope, result.trace.back().second));
+    absl::StrAppend(&text, "  => ", std::string(ToString(result.violation)), "\n",
+                    ToString(scope, result.trace.back().second));
   }
   return text;
 }

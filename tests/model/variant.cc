@@ -4,14 +4,12 @@ namespace vigil::model {
 namespace {
 
 constexpr NamedVariant kVariants[] = {
-    {"promise_not_durable", &Variant::promise_not_durable,
-     "a restart forgets the promise"},
+    {"promise_not_durable", &Variant::promise_not_durable, "a restart forgets the promise"},
     {"position_by_index_only", &Variant::position_by_index_only,
      "the leader compares indexes without their epochs"},
     {"fence_quorum_too_small", &Variant::fence_quorum_too_small,
      "F - 1 members are enough to promote"},
-    {"unformed_counts", &Variant::unformed_counts,
-     "members that lost their tail count towards F"},
+    {"unformed_counts", &Variant::unformed_counts, "members that lost their tail count towards F"},
     {"fuzzy_promoted", &Variant::fuzzy_promoted,
      "a member in the middle of a full sync may be promoted"},
     {"leader_promotes_twice", &Variant::leader_promotes_twice,
@@ -24,8 +22,7 @@ constexpr NamedVariant kVariants[] = {
      "Promote is accepted with the promise given to a rival of equal number"},
     {"epochs_by_number", &Variant::epochs_by_number,
      "epochs are compared by number, not as (number, leader)"},
-    {"all_members_rule_for_unformed_only",
-     &Variant::all_members_rule_for_unformed_only,
+    {"all_members_rule_for_unformed_only", &Variant::all_members_rule_for_unformed_only,
      "the all-members rule serves only when nobody at all is formed"},
     {"formed_before_greatest", &Variant::formed_before_greatest,
      "by the all-members rule only a formed member is promoted if there is "

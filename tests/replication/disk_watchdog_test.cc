@@ -15,8 +15,7 @@ class WatchedDisk {
     constexpr absl::Duration kTick = absl::Milliseconds(50);
     bool hangs = false;
     for (int i = 0; i < times; ++i, ++held_) {
-      for (absl::Duration left = each; left > absl::ZeroDuration();
-           left -= kTick) {
+      for (absl::Duration left = each; left > absl::ZeroDuration(); left -= kTick) {
         now_ = now_ + kTick;
         hangs = watchdog_.Hangs(now_, held_, awaited, kDiskPatience);
       }

@@ -28,8 +28,7 @@ Reply Await(std::future<Reply> reply) {
   return reply.get();
 }
 
-std::map<std::string, std::pair<std::string, uint64_t>> DataOf(
-    const engine::Engine& engine) {
+std::map<std::string, std::pair<std::string, uint64_t>> DataOf(const engine::Engine& engine) {
   std::map<std::string, std::pair<std::string, uint64_t>> data;
   engine.ForEach([&](std::string_view key, const engine::Entry& entry) {
     data[std::string(key)] = {entry.value, entry.version};
@@ -39,8 +38,7 @@ std::map<std::string, std::pair<std::string, uint64_t>> DataOf(
 
 class HookedStorage final : public engine::MemoryStorage {
  public:
-  explicit HookedStorage(EngineGroup::Node& node)
-      : MemoryStorage(node.disk), node_(node) {}
+  explicit HookedStorage(EngineGroup::Node& node) : MemoryStorage(node.disk), node_(node) {}
 
   absl::Status CommitTail(const engine::MetaMap& meta) override {
     node_.in_switch();
@@ -68,8 +66,7 @@ GroupOptions Patient() {
   return options;
 }
 
-uint64_t EngineGroup::Node::Set(const std::string& key,
-                                const std::string& value) {
+uint64_t EngineGroup::Node::Set(const std::string& key, const std::string& value) {
   const auto index = engine::SetKey(*engine, key, value, {}, In(kPatience));
   return index.ok() ? *index : 0;
 }
@@ -109,13 +106,11 @@ EngineGroup::~EngineGroup() {
 void EngineGroup::Open(Node& node) {
   std::unique_ptr<engine::Storage> storage;
   if (!options_.without_disk) storage = std::make_unique<HookedStorage>(node);
-  auto engine =
-      engine::Engine::Open(options_.engine, std::move(storage), clock_, {});
+  auto engine = engine::Engine::Open(options_.engine, std::move(storage), clock_, {});
   ASSERT_TRUE(engine.ok()) << engine.status();
   node.engine = *std::move(engine);
   auto state = OpenMemberState(
-      *node.engine,
-      {.group = "g", .name = node.name, .members = members_, .boot = "boot"});
+      *node.engine, {.group = "g", .name = node.name, .members = members_, .boot = "boot"});
   ASSERT_TRUE(state.ok()) << state.status();
   for (Member& member : members_.members) {
     if (member.name == node.name) member.id = state->id;
@@ -130,16 +125,13 @@ void EngineGroup::Open(Node& node) {
         changed_.Notify();
       },
       [&node] { node.on_log(); },
-      DroppedOptions{.dir = options_.folder.empty()
-                                ? ""
-                                : options_.folder + "/" + node.name,
+      DroppedOptions{.dir = options_.folder.empty() ? "" : options_.folder + "/" + node.name,
                      .listener =
                          [&node](const DroppedReport& report) {
                            if (node.on_dropped) node.on_dropped(report);
                          }},
       [&node](std::string_view attachment) { node.on_attachment(attachment); });
-  node.replicator->Start([&node] { node.on_tick(); },
-                         [this] { return options_.watched; });
+  node.replicator->Start([&node] { node.on_tick(); }, [this] { return options_.watched; });
   network_.Listen(node.address, *node.replicator);
 }
 
@@ -153,13 +145,12 @@ void EngineGroup::Close(Node& node) {
 
 FenceReply EngineGroup::Fence(Node& node, const Epoch& epoch) {
   auto reply = std::make_shared<std::promise<FenceReply>>();
-  node.replicator->Fence({epoch},
-                         [reply](FenceReply r) { reply->set_value(r); });
+  node.replicator->Fence({epoch}, [reply](FenceReply r) { reply->set_value(r); });
   return Await(reply->get_future());
 }
 
-bool EngineGroup::Promote(Node& node, const Epoch& epoch,
-                          const FenceReply& fenced, bool all_members) {
+bool EngineGroup::Promote(Node& node, const Epoch& epoch, const FenceReply& fenced,
+                          bool all_members) {
   auto reply = std::make_shared<std::promise<PromoteReply>>();
   node.replicator->Promote({.epoch = epoch,
                             .position = fenced.view.position,
@@ -172,12 +163,11 @@ bool EngineGroup::Promote(Node& node, const Epoch& epoch,
 
 void EngineGroup::Follow(Node& node, Node& master, const Epoch& epoch) {
   auto reply = std::make_shared<std::promise<ReplicaOfReply>>();
-  node.replicator->ReplicaOf(
-      {.epoch = epoch,
-       .master_name = master.name,
-       .master_address = master.address,
-       .master_id = master.replicator->view().id},
-      [reply](ReplicaOfReply r) { reply->set_value(r); });
+  node.replicator->ReplicaOf({.epoch = epoch,
+                              .master_name = master.name,
+                              .master_address = master.address,
+                              .master_id = master.replicator->view().id},
+                             [reply](ReplicaOfReply r) { reply->set_value(r); });
   EXPECT_TRUE(Await(reply->get_future()).accepted);
 }
 
@@ -192,8 +182,7 @@ void EngineGroup::Bootstrap() {
   ASSERT_TRUE(Eventually([&] { return nodes_[0]->status().settled_master; }));
 }
 
-size_t EngineGroup::FailOver(const Epoch& epoch,
-                             const std::vector<size_t>& alive) {
+size_t EngineGroup::FailOver(const Epoch& epoch, const std::vector<size_t>& alive) {
   size_t best = alive[0];
   FenceReply fenced;
   for (const size_t i : alive) {
@@ -217,8 +206,7 @@ void EngineGroup::Separate() {
 }
 
 void EngineGroup::Join() {
-  for (const char* replica : {"b:1", "c:1"})
-    network_.Refuse("a:1", replica, false);
+  for (const char* replica : {"b:1", "c:1"}) network_.Refuse("a:1", replica, false);
 }
 
 bool EngineGroup::Eventually(const std::function<bool()>& condition) {

@@ -96,15 +96,13 @@ class EngineGroup {
 
   // Does what the leader of a failover would do. Fails the test if there is no answer.
   FenceReply Fence(Node& node, const Epoch& epoch);
-  bool Promote(Node& node, const Epoch& epoch, const FenceReply& fenced,
-               bool all_members = false);
+  bool Promote(Node& node, const Epoch& epoch, const FenceReply& fenced, bool all_members = false);
   void Follow(Node& node, Node& master, const Epoch& epoch);
   // Fences all members, promotes the first, and makes the others its replicas.
   void Bootstrap();
   // Fences the nodes `alive`, promotes the one with the greatest position, and
   // makes the others its replicas. Returns the index of the new master.
-  size_t FailOver(const Epoch& epoch,
-                  const std::vector<size_t>& alive = {1, 2});
+  size_t FailOver(const Epoch& epoch, const std::vector<size_t>& alive = {1, 2});
 
   // Cuts the first of three nodes off from the others, and reconnects it.
   void Separate();

@@ -20,22 +20,14 @@ Configuration FullConfiguration() {
           .readers = {{"d", "host:4", {0xd4}}},
           .recovery = {4, {0xe5}},
           .protocol = 7,
-          .policy = Policy{Mode::kAvailable,
-                           {11, 12},
-                           {13, 14},
-                           15,
-                           GroupLimits{16, 1700, 18000}},
+          .policy = Policy{Mode::kAvailable, {11, 12}, {13, 14}, 15, GroupLimits{16, 1700, 18000}},
           .taken_over = true};
 }
 
 // The first members of a private store have neither an address nor an identity.
-Configuration FirstConfiguration() {
-  return {.members = {{.name = kUnnamed}}, .protocol = 7};
-}
+Configuration FirstConfiguration() { return {.members = {{.name = kUnnamed}}, .protocol = 7}; }
 
-History TwoEpochs(bool leap) {
-  return History({{{5, {0xa1}}, 21}, {{6, {0xb2}}, 22, leap}});
-}
+History TwoEpochs(bool leap) { return History({{{5, {0xa1}}, 21}, {{6, {0xb2}}, 22, leap}}); }
 
 TEST(GoldenBytes, OfAConfigurationRecord) {
   const std::string text =
@@ -66,10 +58,9 @@ TEST(GoldenBytes, OfAMemberState) {
       .promise = {9, {0xc3}},
       .history = TwoEpochs(/*leap=*/true),
       .configurations = FirstConfiguration(),
-      .appending = MemberState::Appending{24,
-                                          {.version = 2,
-                                           .members = {{"b", "host:2", {0xb2}}},
-                                           .protocol = 7}},
+      .appending =
+          MemberState::Appending{
+              24, {.version = 2, .members = {{"b", "host:2", {0xb2}}}, .protocol = 7}},
       .formed = true,
       .old_copy = true,
       .expelled = true,
@@ -77,8 +68,8 @@ TEST(GoldenBytes, OfAMemberState) {
       .boot = "boot-id",
       .build_protocol = 7,
       .build_since = {25}};
-  state.configurations.Append(
-      23, {.version = 1, .members = {{"a", "host:1", {0xa1}}}, .protocol = 7});
+  state.configurations.Append(23,
+                              {.version = 1, .members = {{"a", "host:1", {0xa1}}}, .protocol = 7});
   const std::string text =
       "vigil-member 1\n"
       "group shop\n"
@@ -110,11 +101,9 @@ TEST(GoldenBytes, OfAMemberState) {
   EXPECT_EQ(DecodeMemberState(text).value(), state);
 
   // The names under which a directory and a backup have it.
-  EXPECT_EQ(RestoredMeta(state),
-            (engine::MetaMap{{"member", text}, {"from_backup", "yes"}}));
+  EXPECT_EQ(RestoredMeta(state), (engine::MetaMap{{"member", text}, {"from_backup", "yes"}}));
   EXPECT_EQ(FromBackupLabels({{"member_state", text}}).value(), state);
-  EXPECT_EQ(IdentityMeta(),
-            (std::vector<std::string>{"member", "dropped", "from_backup"}));
+  EXPECT_EQ(IdentityMeta(), (std::vector<std::string>{"member", "dropped", "from_backup"}));
 }
 
 TEST(GoldenBytes, OfTheHeadOfDroppedWrites) {

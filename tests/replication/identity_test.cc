@@ -45,8 +45,7 @@ class MemberIdentity : public testing::Test {
     state.formed = true;
     ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
   }
-  void ExpectRefusal(const Identity& identity, const std::string& mine,
-                     const std::string& given) {
+  void ExpectRefusal(const Identity& identity, const std::string& mine, const std::string& given) {
     const absl::Status status = Open(identity).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
     EXPECT_THAT(status.ToString(), HasSubstr("'/data/a'"));
@@ -101,8 +100,7 @@ TEST_F(MemberIdentity, AnOldProtocolIsRefusedUnlessThisVersionHasReplayedIt) {
   state.build_protocol = kOldestProtocol;
   const absl::Status refused = CheckStoredProtocol(MemberMeta(state));
   EXPECT_TRUE(absl::IsFailedPrecondition(refused));
-  EXPECT_THAT(refused.ToString(),
-              HasSubstr("Finish the upgrade with 0.4 first"));
+  EXPECT_THAT(refused.ToString(), HasSubstr("Finish the upgrade with 0.4 first"));
   ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
   EXPECT_EQ(Open(Mine()).status(), refused);
 }
@@ -149,8 +147,8 @@ class MemberOnFailingDisk : public MemberIdentity {
     engine_.reset();
     engine::EngineOptions options;
     options.background = false;
-    engine_ = *engine::Engine::Open(
-        options, std::make_unique<MarkedStorage>(disk_, mark_), clock_, {});
+    engine_ =
+        *engine::Engine::Open(options, std::make_unique<MarkedStorage>(disk_, mark_), clock_, {});
   }
   void FailOneSync() {
     disk_->FailSyncs(absl::InternalError("EIO"));
@@ -158,8 +156,7 @@ class MemberOnFailingDisk : public MemberIdentity {
     disk_->FailSyncs(absl::OkStatus());
   }
 
-  const std::shared_ptr<engine::MemoryDisk> disk_ =
-      std::make_shared<engine::MemoryDisk>();
+  const std::shared_ptr<engine::MemoryDisk> disk_ = std::make_shared<engine::MemoryDisk>();
   FailureMark mark_;
 };
 
@@ -246,8 +243,7 @@ TEST_F(MemberIdentity, OnceTheMembersWereChangedTheOptionsHaveNoSay) {
 }
 
 // The process ends while it appends a configuration.
-TEST_F(MemberIdentity,
-       AConfigurationThatWasBeingAppendedIsInForceIfTheLogHasIt) {
+TEST_F(MemberIdentity, AConfigurationThatWasBeingAppendedIsInForceIfTheLogHasIt) {
   RecordMembers();
   Configuration next = (*Open(Mine())).configurations.newest();
   next.version = 2;
@@ -257,17 +253,15 @@ TEST_F(MemberIdentity,
     state.appending = {engine_->last_index(), next};
     ASSERT_TRUE(SaveMemberState(*engine_, state).ok());
     if (appended) {
-      engine_->OpenGate(
-          {{engine::RecordType::kEpoch, "1"},
-           {engine::RecordType::kConfiguration, EncodeConfiguration(next)}});
+      engine_->OpenGate({{engine::RecordType::kEpoch, "1"},
+                         {engine::RecordType::kConfiguration, EncodeConfiguration(next)}});
       engine_->CloseGate();
     }
     const auto again = Open(Mine());
     ASSERT_TRUE(again.ok()) << again.status();
     EXPECT_FALSE(again->appending.has_value());
     EXPECT_EQ(again->configurations.newest().version, appended ? 2u : 1u);
-    EXPECT_EQ(again->configurations.newest_index(),
-              appended ? engine_->last_index() : 0u);
+    EXPECT_EQ(again->configurations.newest_index(), appended ? engine_->last_index() : 0u);
   }
 }
 

@@ -64,9 +64,7 @@ TEST(Inbox, ClosedItTakesNothingAndHoldsNobody) {
   Signal wakeup;
   Inbox inbox(0, wakeup);
   inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 1);
-  std::thread waits([&] {
-    inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 1);
-  });
+  std::thread waits([&] { inbox.PutData(MessageReceived{.link = 1, .message = ReplicaAck{}}, 1); });
   inbox.Close();
   waits.join();
   EXPECT_FALSE(inbox.Take().has_value());

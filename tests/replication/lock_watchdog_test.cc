@@ -12,13 +12,11 @@ using testing::IsEmpty;
 class LockWatchdogTest : public testing::Test {
  protected:
   // Looks every second, with a patience of two. Returns all that it has found.
-  std::vector<uint64_t> Watch(int seconds,
-                              const std::vector<LockHolder>& holders) {
+  std::vector<uint64_t> Watch(int seconds, const std::vector<LockHolder>& holders) {
     std::vector<uint64_t> found;
     for (int i = 0; i < seconds; ++i) {
       now_ = now_ + absl::Seconds(1);
-      for (const uint64_t id : locks_.Look(now_, holders, absl::Seconds(2)))
-        found.push_back(id);
+      for (const uint64_t id : locks_.Look(now_, holders, absl::Seconds(2))) found.push_back(id);
     }
     return found;
   }
@@ -39,13 +37,11 @@ TEST_F(LockWatchdogTest, AHolderHangsAfterItsOwnTimeAndThePatienceUntilItEnds) {
 }
 
 TEST_F(LockWatchdogTest, HoldersThatFollowEachOtherDoNotAddUp) {
-  for (uint64_t id = 1; id < 100; ++id)
-    EXPECT_THAT(Watch(6, {{id, kBusyAfter}}), IsEmpty());
+  for (uint64_t id = 1; id < 100; ++id) EXPECT_THAT(Watch(6, {{id, kBusyAfter}}), IsEmpty());
 }
 
 TEST_F(LockWatchdogTest, OneThatMayTakeLongCoversForNoOther) {
-  EXPECT_THAT(Watch(1000, {{1, absl::InfiniteDuration()}, {2, kBusyAfter}}),
-              ElementsAre(2u));
+  EXPECT_THAT(Watch(1000, {{1, absl::InfiniteDuration()}, {2, kBusyAfter}}), ElementsAre(2u));
 }
 
 TEST_F(LockWatchdogTest, APauseOfTheWholeProcessIsNotTheHoldersFault) {

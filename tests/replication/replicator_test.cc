@@ -25,8 +25,8 @@ constexpr Epoch kSecond{2, NodeId{9}};
 // Writes `keys` values, and goes on until the log no longer has the first of them.
 // A number of writes does not ensure that: the log is cut later, and only between
 // blobs.
-bool WriteMoreThanTheLogKeeps(EngineGroup& group, EngineGroup::Node& master,
-                              int keys = 3000, size_t value_bytes = 100) {
+bool WriteMoreThanTheLogKeeps(EngineGroup& group, EngineGroup::Node& master, int keys = 3000,
+                              size_t value_bytes = 100) {
   const uint64_t first = master.engine->last_index() + 1;
   const std::string value(value_bytes, 'v');
   for (int i = 0; i < keys; ++i) master.Set("key" + std::to_string(i), value);
@@ -39,8 +39,7 @@ bool WriteMoreThanTheLogKeeps(EngineGroup& group, EngineGroup::Node& master,
 
 // Forms the group, and closes c while the master writes more than its log
 // keeps. So c needs a full sync when it returns.
-bool LeaveCBehind(EngineGroup& group, int keys = 3000,
-                  size_t value_bytes = 100) {
+bool LeaveCBehind(EngineGroup& group, int keys = 3000, size_t value_bytes = 100) {
   group.Bootstrap();
   if (!group.AreLevel(group[0], group[2])) return false;
   group.Close(group[2]);
@@ -68,8 +67,7 @@ bool ReopenAndHangInSync(EngineGroup& group, EngineGroup::Node& node) {
 // Stops all messages to a node as soon as its sync has begun.
 void FreezeInSync(EngineGroup& group, EngineGroup::Node& node) {
   node.on_role = [&group, &node] {
-    if (node.replicator->status().syncing)
-      group.network().Freeze(node.address, true);
+    if (node.replicator->status().syncing) group.network().Freeze(node.address, true);
   };
 }
 
@@ -95,8 +93,7 @@ TEST(Replicator, WritesReachReplicasAndAreCommitted) {
   EXPECT_TRUE(group[0].AwaitCommit(last, absl::Seconds(30)));
   for (size_t replica : {1, 2}) {
     EXPECT_TRUE(group.AreLevel(group[0], group[replica]));
-    EXPECT_TRUE(group.Eventually(
-        [&] { return group[replica].replicator->view().formed; }));
+    EXPECT_TRUE(group.Eventually([&] { return group[replica].replicator->view().formed; }));
     EXPECT_EQ(group[replica].Set("key", "value"), 0u) << "its gate is closed";
   }
 }
@@ -114,12 +111,10 @@ TEST(Replicator, WhoHearsOfAPromotionFindsAMaster) {
        .position = member.position,
        .nonce = member.nonce,
        .all_members = true,
-       .configuration = {.members = {{member.name, member.address,
-                                      member.id}}}},
+       .configuration = {.members = {{member.name, member.address, member.id}}}},
       [&](const PromoteReply& reply) {
         EXPECT_TRUE(reply.promoted) << reply.refusal;
-        found.set_value(
-            {replicator.status().view.role, replicator.commit_point().epoch});
+        found.set_value({replicator.status().view.role, replicator.commit_point().epoch});
       });
   EXPECT_EQ(found.get_future().get(), std::pair(Role::kMaster, kFirst));
 }
@@ -130,8 +125,7 @@ TEST(Replicator, WithoutADiskItFollowsTheLog) {
   GroupOptions options;
   options.members = 1;
   options.without_disk = true;
-  options.replication.heartbeat = options.replication.tick_max =
-      absl::Minutes(10);
+  options.replication.heartbeat = options.replication.tick_max = absl::Minutes(10);
   EngineGroup group(options);
   group.Bootstrap();
   for (int i = 0; i < 4; ++i) {
@@ -146,8 +140,7 @@ TEST(Replicator, WithoutADiskItFollowsTheLog) {
 TEST(Replicator, ReplicasGetRecordsAndTheirCommitWithoutATick) {
   GroupOptions options = Patient();
   options.watched = false;
-  options.replication.heartbeat = options.replication.tick_max =
-      absl::Minutes(10);
+  options.replication.heartbeat = options.replication.tick_max = absl::Minutes(10);
   EngineGroup group(options);
   group.Bootstrap();
   for (int i = 0; i < 20; ++i) {
@@ -168,8 +161,7 @@ TEST(Replicator, AnOnlyVoterThatNobodyWatchesCommitsWhenItIsAsked) {
     options.members = 1;
     options.without_disk = without_disk;
     options.watched = false;
-    options.replication.heartbeat = options.replication.tick_max =
-        absl::Minutes(10);
+    options.replication.heartbeat = options.replication.tick_max = absl::Minutes(10);
     EngineGroup group(options);
     group.Bootstrap();
     for (int i = 0; i < 100; ++i) {
@@ -210,16 +202,14 @@ TEST(Replicator, AReplicaNeitherExpiresNorEvictsByItself) {
   EngineGroup group(options);
   group.Bootstrap();
   for (int i = 0; i < 3000; ++i) {
-    ASSERT_NE(group[0].Set("key" + std::to_string(i), std::string(999, 'v')),
-              0u);
+    ASSERT_NE(group[0].Set("key" + std::to_string(i), std::string(999, 'v')), 0u);
   }
   EXPECT_TRUE(group.AreLevel(group[0], group[1]));
   EXPECT_GT(group[0].engine->status().evicted_keys, 1000u);
   EXPECT_EQ(group[1].engine->status().evicted_keys, 0u);
 
   const WallTime soon{SystemClock().Wall().ms + 1};
-  ASSERT_TRUE(
-      engine::SetKey(*group[0].engine, "brief", "v", soon, {INT64_MAX}).ok());
+  ASSERT_TRUE(engine::SetKey(*group[0].engine, "brief", "v", soon, {INT64_MAX}).ok());
   EXPECT_TRUE(group.Eventually([&] {
     return group[1].engine->last_index() == group[0].engine->last_index() &&
            SystemClock().Wall() > soon;
@@ -229,8 +219,7 @@ TEST(Replicator, AReplicaNeitherExpiresNorEvictsByItself) {
   EXPECT_EQ(group[1].engine->DeleteExpired(), 0u);
   EXPECT_EQ(group[1].engine->KeyCount(), keys) << "but there";
   EXPECT_EQ(group[0].engine->DeleteExpired(), 1u);
-  EXPECT_TRUE(group.Eventually(
-      [&] { return group[1].engine->KeyCount() == keys - 1; }));
+  EXPECT_TRUE(group.Eventually([&] { return group[1].engine->KeyCount() == keys - 1; }));
 }
 
 TEST(Replicator, AFullSyncWhileWritingIsExact) {
@@ -287,10 +276,8 @@ TEST(Replicator, AFullSyncGoesOnAfterABrokenStream) {
     const uint64_t before = c.status().counters.resumed_full_syncs;
     EXPECT_TRUE(group.Eventually([&] { return c.status().syncing; }));
     group.network().Cut("a:1", "c:1");
-    EXPECT_TRUE(group.Eventually([&] {
-      return c.status().counters.resumed_full_syncs > before ||
-             c.status().view.linked;
-    }));
+    EXPECT_TRUE(group.Eventually(
+        [&] { return c.status().counters.resumed_full_syncs > before || c.status().view.linked; }));
   }
   stop = true;
   writer.join();
@@ -311,8 +298,7 @@ TEST(Replicator, WhoReadsTheLogLearnsOfASwitchAfterAResumedSync) {
   group.network().Refuse("a:1", "c:1", true);
   group.network().Cut("a:1", "c:1");
   c.disk->Hang(false);
-  ASSERT_TRUE(
-      group.Eventually([&] { return !c.replicator->log_facts().replacing; }));
+  ASSERT_TRUE(group.Eventually([&] { return !c.replicator->log_facts().replacing; }));
   const uint64_t generation = c.replicator->log_facts().generation;
   group.network().Refuse("a:1", "c:1", false);
   EXPECT_TRUE(group.AreLevel(group[0], c));
@@ -331,8 +317,7 @@ TEST(Replicator, TwoFullSyncsAtOnceShareTheSnapshot) {
   // there.
   for (size_t i : {1, 2}) EXPECT_TRUE(ReopenAndHangInSync(group, group[i]));
   group[1].disk->Hang(false);
-  EXPECT_TRUE(group.Eventually(
-      [&] { return group[0].engine->shared_snapshot_chunks() > 0; }));
+  EXPECT_TRUE(group.Eventually([&] { return group[0].engine->shared_snapshot_chunks() > 0; }));
   group[2].disk->Hang(false);
   for (size_t i : {1, 2}) {
     EXPECT_TRUE(group.AreLevel(group[0], group[i]));
@@ -403,15 +388,13 @@ TEST(Replicator, AReplicaThatItsDiskHoldsUpInAFullSyncIsNotGivenUp) {
   ASSERT_TRUE(LeaveCBehind(group));
   EngineGroup::Node& c = group[2];
   ASSERT_TRUE(ReopenAndHangInSync(group, c));
-  const MonoTime until =
-      SystemClock().Mono() + 3 * options.replication.link_timeout;
+  const MonoTime until = SystemClock().Mono() + 3 * options.replication.link_timeout;
   ASSERT_TRUE(group.Eventually([&] { return SystemClock().Mono() > until; }));
   EXPECT_TRUE(c.status().syncing);
   c.disk->Hang(false);
   EXPECT_TRUE(group.AreLevel(group[0], c));
   EXPECT_EQ(c.status().counters.full_syncs, 1u);
-  EXPECT_EQ(c.status().counters.resumed_full_syncs, 0u)
-      << "the link was given up";
+  EXPECT_EQ(c.status().counters.resumed_full_syncs, 0u) << "the link was given up";
 }
 
 // Regression test: the master closed their streams, and counted as isolated.
@@ -427,11 +410,9 @@ TEST(Replicator, ReplicasThatApplyALargeRecordAreNotSilent) {
     group[replica].disk->Hang(true);
   }
   group[0].Set("large", std::string(8 << 20, 'v'));
-  const MonoTime until =
-      SystemClock().Mono() + 2 * options.replication.link_timeout;
+  const MonoTime until = SystemClock().Mono() + 2 * options.replication.link_timeout;
   ASSERT_TRUE(group.Eventually([&] { return SystemClock().Mono() > until; }));
-  EXPECT_TRUE(
-      group.Eventually([&] { return !group[0].replicator->isolated(); }));
+  EXPECT_TRUE(group.Eventually([&] { return !group[0].replicator->isolated(); }));
   for (size_t replica : {1, 2}) {
     group[replica].disk->Hang(false);
     EXPECT_TRUE(group.AreLevel(group[0], group[replica]));
@@ -446,15 +427,13 @@ TEST(Replicator, AReplicaThatHangsHoldsNoReadUp) {
   EngineGroup group(options);
   group.Bootstrap();
   group[0].Set("key", "value");
-  for (size_t replica : {1, 2})
-    EXPECT_TRUE(group.AreLevel(group[0], group[replica]));
+  for (size_t replica : {1, 2}) EXPECT_TRUE(group.AreLevel(group[0], group[replica]));
   group.network().Freeze("c:1", true);
   std::atomic<int> confirmed{0};
   for (int i = 1; i <= 100; ++i) {
-    group[0].replicator->AskRead(
-        MonoTime::InfiniteFuture(), [&](const ReadAnswer& answer) {
-          if (answer.outcome == ReadOutcome::kConfirmed) ++confirmed;
-        });
+    group[0].replicator->AskRead(MonoTime::InfiniteFuture(), [&](const ReadAnswer& answer) {
+      if (answer.outcome == ReadOutcome::kConfirmed) ++confirmed;
+    });
     ASSERT_TRUE(group.Eventually([&] { return confirmed == i; })) << i;
   }
   group.network().Freeze("c:1", false);
@@ -469,8 +448,7 @@ TEST(Replicator, AReplicaThatGoesOnInMemoryIsOutWhenItsDiskFails) {
   group.Bootstrap();
   group[1].disk->FailWrites(absl::InternalError("no space"));
   group[0].Set("key", "value");
-  EXPECT_TRUE(
-      group.Eventually([&] { return !group[1].replicator->view().healthy; }));
+  EXPECT_TRUE(group.Eventually([&] { return !group[1].replicator->view().healthy; }));
   EXPECT_TRUE(group.AreLevel(group[0], group[2]));
 }
 
@@ -503,20 +481,17 @@ TEST(Replicator, AMasterWhoseThreadHangsCountsOnNobody) {
   EngineGroup group(options);
   group.Bootstrap();
   Replicator& master = *group[0].replicator;
-  ASSERT_TRUE(group.Eventually([&] {
-    return master.write_terms().good_replicas == 2 && !master.isolated();
-  }));
+  ASSERT_TRUE(group.Eventually(
+      [&] { return master.write_terms().good_replicas == 2 && !master.isolated(); }));
   group[0].disk->Hang(true);
   master.ChangeMembers({.kind = ChangeRequest::Kind::kRemove, .name = "c"},
                        MonoTime::InfiniteFuture(), [](const absl::Status&) {});
-  EXPECT_TRUE(group.Eventually([&] {
-    return master.write_terms().lacks_replicas && master.isolated();
-  }));
+  EXPECT_TRUE(
+      group.Eventually([&] { return master.write_terms().lacks_replicas && master.isolated(); }));
   EXPECT_TRUE(master.master_epoch()) << "it still believes to be the master";
   group[0].disk->Hang(false);
-  EXPECT_TRUE(group.Eventually([&] {
-    return !master.write_terms().lacks_replicas && !master.isolated();
-  }));
+  EXPECT_TRUE(
+      group.Eventually([&] { return !master.write_terms().lacks_replicas && !master.isolated(); }));
 }
 
 TEST(Replicator, AReaderIsToldWhenItsStepFailsOnABrokenDisk) {
@@ -524,8 +499,8 @@ TEST(Replicator, AReaderIsToldWhenItsStepFailsOnABrokenDisk) {
   group.Bootstrap();
   Replicator& master = *group[0].replicator;
   std::atomic<int> answers{0};
-  master.AskCommit(master.master_epoch(), /*index=*/1'000'000,
-                   MonoTime::InfiniteFuture(), [&](const ReadAnswer& answer) {
+  master.AskCommit(master.master_epoch(), /*index=*/1'000'000, MonoTime::InfiniteFuture(),
+                   [&](const ReadAnswer& answer) {
                      EXPECT_NE(answer.outcome, ReadOutcome::kConfirmed);
                      ++answers;
                    });
@@ -544,8 +519,7 @@ class OldMaster : public testing::Test {
           return options;
         }()) {
     group_.Bootstrap();
-    for (int i = 0; i < 300; ++i)
-      last_ = group_[0].Set("key" + std::to_string(i), "value");
+    for (int i = 0; i < 300; ++i) last_ = group_[0].Set("key" + std::to_string(i), "value");
     EXPECT_TRUE(group_[0].AwaitCommit(last_, absl::Seconds(30)));
     group_.Separate();
     group_[0].on_dropped = [this](const DroppedReport& report) {
@@ -594,12 +568,10 @@ class OldMaster : public testing::Test {
     DroppedReader reader(source);
     const auto tail = reader.ReadHead();
     EXPECT_TRUE(tail.ok()) << tail.status();
-    for (auto next = reader.Next(); next.ok() && next->has_value();
-         next = reader.Next()) {
+    for (auto next = reader.Next(); next.ok() && next->has_value(); next = reader.Next()) {
       ForEachEffect((*next)->record, [&](const engine::RecordView& effect) {
         const Position at = tail->history.PositionAt(effect.index);
-        writes.push_back(absl::StrCat(std::string(effect.key), "=",
-                                      std::string(effect.value), "@",
+        writes.push_back(absl::StrCat(std::string(effect.key), "=", std::string(effect.value), "@",
                                       ToString(at)));
       });
     }
@@ -623,8 +595,7 @@ TEST_F(OldMaster, RewindsAndHandsItsWritesBack) {
   const ReplicatorStatus status = group_[0].status();
   EXPECT_EQ(status.counters.rewinds, 1u);
   EXPECT_EQ(status.counters.full_syncs, 0u);
-  EXPECT_TRUE(group_.Eventually(
-      [&] { return group_[0].status().dropped.dropped_writes == 100; }));
+  EXPECT_TRUE(group_.Eventually([&] { return group_[0].status().dropped.dropped_writes == 100; }));
   EXPECT_TRUE(group_[0].replicator->view().formed);
 
   // After a restart it works like any other replica.
@@ -688,8 +659,8 @@ TEST_F(OldMaster, AFenceInTheMiddleOfTheRewindFallsBack) {
 TEST_F(OldMaster, WhatCannotBeRewoundIsHandedBackByAFullSync) {
   WriteAlone(10);
   const int all[] = {0};
-  const auto flushed = engine::Flush(*group_[0].engine, all,
-                                     SystemClock().Mono() + absl::Seconds(30));
+  const auto flushed =
+      engine::Flush(*group_[0].engine, all, SystemClock().Mono() + absl::Seconds(30));
   ASSERT_TRUE(flushed.ok());
   EngineGroup::Node& master = FailOverAndWrite();
   group_.Follow(group_[0], master, kSecond);
@@ -720,8 +691,7 @@ TEST(Replicator, ASlowReplicaCostsTheMasterNoMemory) {
     most = std::max(most, group[0].engine->status().memory.log_bytes);
   }
   EXPECT_LE(most, 1u << 20) << "of 10 MB";
-  EXPECT_TRUE(group[0].AwaitCommit(last, absl::Seconds(30)))
-      << "the other replica is enough";
+  EXPECT_TRUE(group[0].AwaitCommit(last, absl::Seconds(30))) << "the other replica is enough";
   group.network().Freeze("c:1", false);
   EXPECT_TRUE(group.AreLevel(group[0], group[2]));
 }
@@ -749,8 +719,7 @@ TEST(Replicator, ALinkIsEndedWhileItsDataWaits) {
   EXPECT_TRUE(group.AreLevel(group[0], group[2]));
 }
 
-TEST(Replicator,
-     ReadersAreRefusedWhileTooManyWaitForAThreadThatHangsOnItsDisk) {
+TEST(Replicator, ReadersAreRefusedWhileTooManyWaitForAThreadThatHangsOnItsDisk) {
   EngineGroup group;
   group.Bootstrap();
   EngineGroup::Node& node = group[0];
@@ -759,10 +728,9 @@ TEST(Replicator,
   node.replicator->Fence({.epoch = kSecond}, [](const FenceReply&) {});
   std::atomic<size_t> refused{0};
   const auto ask = [&] {
-    return node.replicator->AskRead(
-        MonoTime::InfiniteFuture(), [&](const ReadAnswer& answer) {
-          refused += answer.outcome == ReadOutcome::kBusy;
-        });
+    return node.replicator->AskRead(MonoTime::InfiniteFuture(), [&](const ReadAnswer& answer) {
+      refused += answer.outcome == ReadOutcome::kBusy;
+    });
   };
   for (size_t i = 0; i < Inbox::kEventsMax; ++i) ask();
   const size_t before = refused;
@@ -776,9 +744,8 @@ TEST(Replicator, AStoppedNodeTellsWhoAsksThatNobodyIsThere) {
   EngineGroup group;
   group[0].replicator->Stop();
   std::optional<ReadOutcome> told;
-  group[0].replicator->AskRead(
-      MonoTime::InfiniteFuture(),
-      [&](const ReadAnswer& answer) { told = answer.outcome; });
+  group[0].replicator->AskRead(MonoTime::InfiniteFuture(),
+                               [&](const ReadAnswer& answer) { told = answer.outcome; });
   EXPECT_EQ(told, ReadOutcome::kNoMaster);
 }
 
@@ -795,8 +762,7 @@ TEST(Replicator, StopsInTheMiddleOfEverything) {
     std::thread trouble([&] {
       while (!stop) group.network().Cut("a:1", "b:1");
     });
-    ASSERT_TRUE(
-        group.Eventually([&] { return group[0].engine->last_index() > 500; }));
+    ASSERT_TRUE(group.Eventually([&] { return group[0].engine->last_index() > 500; }));
     for (size_t i : {1, 0, 2}) group[i].replicator->Stop();
     stop = true;
     writer.join();

@@ -13,14 +13,11 @@ namespace {
 // Never answers, like a member whose disk has failed.
 struct SilentMember final : MemberPort {
   MemberView view() const override { return {}; }
-  void Fence(const FenceRequest& request,
-             std::function<void(FenceReply)>) override {
+  void Fence(const FenceRequest& request, std::function<void(FenceReply)>) override {
     fenced.push_back(request.epoch.number);
   }
-  void Promote(const PromoteRequest&,
-               std::function<void(PromoteReply)>) override {}
-  void ReplicaOf(const ReplicaOfRequest&,
-                 std::function<void(ReplicaOfReply)>) override {}
+  void Promote(const PromoteRequest&, std::function<void(PromoteReply)>) override {}
+  void ReplicaOf(const ReplicaOfRequest&, std::function<void(ReplicaOfReply)>) override {}
   void Drain(const DrainRequest&) override {}
 
   std::vector<uint64_t> fenced;

@@ -7,14 +7,11 @@ namespace {
 
 constexpr absl::Duration kPatience = absl::Seconds(4);
 
-MonoTime AtSecond(int64_t seconds) {
-  return MonoTime{} + absl::Seconds(seconds);
-}
+MonoTime AtSecond(int64_t seconds) { return MonoTime{} + absl::Seconds(seconds); }
 
 TEST(Watchdog, IsMissingWhenTheThreadHasNotBeatenForLong) {
   Watchdog watchdog;
-  for (int i = 10; i <= 14; ++i)
-    EXPECT_FALSE(watchdog.Missing(AtSecond(i), kPatience)) << i;
+  for (int i = 10; i <= 14; ++i) EXPECT_FALSE(watchdog.Missing(AtSecond(i), kPatience)) << i;
   EXPECT_TRUE(watchdog.Missing(AtSecond(15), kPatience));
   watchdog.Beat(AtSecond(16));
   EXPECT_FALSE(watchdog.Missing(AtSecond(16), kPatience));
@@ -24,8 +21,7 @@ TEST(Watchdog, IsMissingWhenTheThreadHasNotBeatenForLong) {
 TEST(Watchdog, AThreadThatHasAnnouncedLongWorkGetsItsTime) {
   Watchdog watchdog;
   watchdog.Beat(AtSecond(30));
-  for (int i = 10; i <= 33; ++i)
-    EXPECT_FALSE(watchdog.Missing(AtSecond(i), kPatience)) << i;
+  for (int i = 10; i <= 33; ++i) EXPECT_FALSE(watchdog.Missing(AtSecond(i), kPatience)) << i;
   EXPECT_TRUE(watchdog.Missing(AtSecond(34), kPatience));
 }
 

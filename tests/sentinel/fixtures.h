@@ -21,9 +21,7 @@ inline constexpr Epoch kTwo{2, {11}};
 inline MonoTime At(int64_t ms) { return MonoTime{} + absl::Milliseconds(ms); }
 
 // The members a, b, ... have the ids 10, 11, ... and the ports 7001, 7002, ...
-inline NodeId IdOf(const std::string& name) {
-  return {static_cast<uint64_t>(name[0] - 'a') + 10};
-}
+inline NodeId IdOf(const std::string& name) { return {static_cast<uint64_t>(name[0] - 'a') + 10}; }
 inline std::string AddressOf(const std::string& name) {
   return "127.0.0.1:700" + std::to_string(name[0] - 'a' + 1);
 }
@@ -35,8 +33,7 @@ inline replication::Configuration Names(const std::vector<std::string>& names) {
   }
   return configuration;
 }
-inline replication::Configuration Recorded(
-    const std::vector<std::string>& names) {
+inline replication::Configuration Recorded(const std::vector<std::string>& names) {
   replication::Configuration configuration = Names(names);
   configuration.version = 1;
   for (replication::Member& member : configuration.members) {
@@ -46,8 +43,7 @@ inline replication::Configuration Recorded(
 }
 
 inline Options OptionsFor(const std::string& name,
-                          const std::vector<std::string>& names = {"a", "b",
-                                                                   "c"}) {
+                          const std::vector<std::string>& names = {"a", "b", "c"}) {
   return {.group = "g",
           .name = name,
           .id = IdOf(name),
@@ -59,18 +55,12 @@ inline Options OptionsFor(const std::string& name,
 
 // An empty member of a group that has not been formed yet.
 inline replication::MemberView Empty(const std::string& name) {
-  return {.name = name,
-          .address = AddressOf(name),
-          .id = IdOf(name),
-          .exact = true,
-          .nonce = 1};
+  return {.name = name, .address = AddressOf(name), .id = IdOf(name), .exact = true, .nonce = 1};
 }
 
 // A formed replica at `position`, in a group of a, b and c, or of `names`.
-inline replication::MemberView Formed(const std::string& name,
-                                      Position position,
-                                      const std::vector<std::string>& names = {
-                                          "a", "b", "c"}) {
+inline replication::MemberView Formed(const std::string& name, Position position,
+                                      const std::vector<std::string>& names = {"a", "b", "c"}) {
   replication::MemberView view = Empty(name);
   view.lineage = {77};
   view.promise = position.epoch;
@@ -81,8 +71,7 @@ inline replication::MemberView Formed(const std::string& name,
   return view;
 }
 
-inline replication::MemberView Master(const std::string& name, Epoch epoch,
-                                      uint64_t index = 5) {
+inline replication::MemberView Master(const std::string& name, Epoch epoch, uint64_t index = 5) {
   replication::MemberView view = Formed(name, {epoch, index});
   view.role = replication::Role::kMaster;
   view.epoch = epoch;
@@ -95,8 +84,7 @@ inline replication::MemberView Unformed(replication::MemberView view) {
   return view;
 }
 
-inline replication::MemberView Fenced(replication::MemberView view,
-                                      Epoch promise) {
+inline replication::MemberView Fenced(replication::MemberView view, Epoch promise) {
   view.promise = promise;
   return view;
 }
@@ -132,8 +120,7 @@ inline std::vector<std::string> Lines(const std::vector<Action>& actions) {
 }
 
 // Without a name if there is none.
-inline WitnessReport::Node NodeIn(const WitnessReport& report,
-                                  const std::string& name) {
+inline WitnessReport::Node NodeIn(const WitnessReport& report, const std::string& name) {
   for (const WitnessReport::Node& node : report.nodes)
     if (node.name == name) return node;
   return {};

@@ -39,10 +39,9 @@ class LocalNetwork final : public Transport {
     if (answerer == nullptr) {
       return done({absl::UnavailableError("refused"), Failure::kRefused});
     }
-    answerer->Answer(question,
-                     [done = std::move(done)](absl::StatusOr<Answer> answer) {
-                       done({std::move(answer), Failure::kOther});
-                     });
+    answerer->Answer(question, [done = std::move(done)](absl::StatusOr<Answer> answer) {
+      done({std::move(answer), Failure::kOther});
+    });
   }
 
  private:

@@ -104,8 +104,7 @@ std::string ModelMember::Refusal(const PromoteRequest& request) const {
 }
 
 PromoteReply ModelMember::Promote(const PromoteRequest& request) {
-  if (std::string why = Refusal(request); !why.empty())
-    return {false, why, view()};
+  if (std::string why = Refusal(request); !why.empty()) return {false, why, view()};
   if (!lineage_) lineage_ = {request.epoch.number * 1000 + id_.value};
   if (configuration_.version == 0) configuration_ = request.configuration;
   if (request.next_configuration) configuration_ = *request.next_configuration;
@@ -156,16 +155,14 @@ void ModelMember::SetReaders(std::vector<replication::Member> readers) {
 }
 
 bool ModelMember::SyncFrom(ModelMember& master) {
-  if (!master.is_master() || master_ != master.name_ || is_master())
-    return false;
+  if (!master.is_master() || master_ != master.name_ || is_master()) return false;
   if (promise_ > master.epoch_) {
     master.promise_ = promise_;
     master.StepDown();
     return false;
   }
   const auto* me = master.configuration_.Find(name_);
-  if (epoch_ != master.epoch_ ||
-      (me == nullptr && !master.configuration_.IsReader(id_)))
+  if (epoch_ != master.epoch_ || (me == nullptr && !master.configuration_.IsReader(id_)))
     return false;
   stream_lost_ = false;
   lineage_ = master.lineage_;

@@ -31,8 +31,7 @@ class ModelMember {
   replication::MemberView view() const;
   replication::FenceReply Fence(const replication::FenceRequest& request);
   replication::PromoteReply Promote(const replication::PromoteRequest& request);
-  replication::ReplicaOfReply ReplicaOf(
-      const replication::ReplicaOfRequest& request);
+  replication::ReplicaOfReply ReplicaOf(const replication::ReplicaOfRequest& request);
   // Pauses at once, and is drained when the successor has synced.
   void Drain(const replication::DrainRequest& request);
 
@@ -49,9 +48,7 @@ class ModelMember {
   const std::string& master() const { return master_; }
   const std::string& name() const { return name_; }
   const std::vector<Epoch>& log() const { return log_; }
-  const replication::Configuration& configuration() const {
-    return configuration_;
-  }
+  const replication::Configuration& configuration() const { return configuration_; }
 
  private:
   std::string Refusal(const replication::PromoteRequest& request) const;

@@ -27,8 +27,7 @@ using replication::PromoteRequest;
 using replication::ReplicaOfReply;
 using replication::ReplicaOfRequest;
 
-constexpr absl::Duration kTestTimeout =
-    absl::Seconds(20);  // for the test, not for a node
+constexpr absl::Duration kTestTimeout = absl::Seconds(20);  // for the test, not for a node
 
 // Collects the announcements of all nodes, such as "a +sdown ...", and can wait
 // for one.
@@ -92,13 +91,11 @@ class MemberBehindPort final : public replication::MemberPort {
     MutexLock lock(mu_);
     return model_.view();
   }
-  void Fence(const FenceRequest& request,
-             std::function<void(FenceReply)> answer) override {
+  void Fence(const FenceRequest& request, std::function<void(FenceReply)> answer) override {
     MutexLock lock(mu_);
     if (!silent_) answer(model_.Fence(request));
   }
-  void Promote(const PromoteRequest& request,
-               std::function<void(PromoteReply)> answer) override {
+  void Promote(const PromoteRequest& request, std::function<void(PromoteReply)> answer) override {
     MutexLock lock(mu_);
     if (!silent_) answer(model_.Promote(request));
   }
@@ -147,8 +144,7 @@ class TestNode {
                   .save = [this](const std::string&) { return Save(); },
                   .announce =
                       [this](const SentinelEvent& event) {
-                        group_.events.Write(name_ + " " + event.name + " " +
-                                            event.text);
+                        group_.events.Write(name_ + " " + event.name + " " + event.text);
                       }}) {
     group_.members[name] = &member_;
     group_.network.Attach(AddressOf(name), &monitor_);
@@ -180,11 +176,9 @@ class TestNode {
   absl::StatusOr<Answer> Ask(const Question& question) {
     auto answer = std::make_shared<std::promise<absl::StatusOr<Answer>>>();
     auto future = answer->get_future();
-    monitor_.Answer(question, [answer](absl::StatusOr<Answer> got) {
-      answer->set_value(std::move(got));
-    });
-    if (future.wait_for(absl::ToChronoSeconds(kTestTimeout)) !=
-        std::future_status::ready) {
+    monitor_.Answer(question,
+                    [answer](absl::StatusOr<Answer> got) { answer->set_value(std::move(got)); });
+    if (future.wait_for(absl::ToChronoSeconds(kTestTimeout)) != std::future_status::ready) {
       return absl::InternalError("the test timed out");
     }
     return future.get();
@@ -194,8 +188,7 @@ class TestNode {
   MemberBehindPort& member() { return member_; }
 
  private:
-  static Options Configure(const std::string& name,
-                           const std::vector<std::string>& names) {
+  static Options Configure(const std::string& name, const std::vector<std::string>& names) {
     Options options = OptionsFor(name, names);
     options.seed = IdOf(name).value;
     return options;
@@ -230,8 +223,7 @@ TEST(Monitor, ThreeElectAMasterAndReplaceIt) {
   // The end of a failover is not enough. On a busy machine a second election may have begun,
   // whose leader has no data yet.
   for (const char* name : {"b", "c"})
-    ASSERT_TRUE(
-        group.events.WaitFor(name, "+switch-master g - 0 127.0.0.1 7001"));
+    ASSERT_TRUE(group.events.WaitFor(name, "+switch-master g - 0 127.0.0.1 7001"));
   ASSERT_TRUE(test::Eventually([&] {
     const MemberView master = a.member().view();
     const auto follows = [&](const MemberView& replica) {
@@ -249,8 +241,7 @@ TEST(Monitor, AGroupOfOneIsMasterOfItself) {
   TestGroup group{.names = {"a"}};
   TestNode a("a", group);
   a.monitor().Start();
-  EXPECT_TRUE(
-      group.events.WaitFor("a", "+failover-end master a 127.0.0.1 7001"));
+  EXPECT_TRUE(group.events.WaitFor("a", "+failover-end master a 127.0.0.1 7001"));
   EXPECT_EQ(a.monitor().status().epoch, 1u);
 }
 
@@ -287,9 +278,8 @@ TEST(Monitor, StopAnswersWhatIsOpen) {
   a.member().StaySilent();
   a.monitor().Start();
   std::optional<absl::StatusOr<Answer>> answer;
-  a.monitor().Answer(
-      From("b", FenceRequest{{3, IdOf("b")}}),
-      [&](absl::StatusOr<Answer> got) { answer = std::move(got); });
+  a.monitor().Answer(From("b", FenceRequest{{3, IdOf("b")}}),
+                     [&](absl::StatusOr<Answer> got) { answer = std::move(got); });
   a.Stop();
   ASSERT_TRUE(answer.has_value());
   EXPECT_TRUE(absl::IsUnavailable(answer->status())) << answer->status();
@@ -305,14 +295,12 @@ TEST(Monitor, StopAnswersEvenWhileTheDiskHangs) {
   a.monitor().Start();
   std::promise<absl::Status> answer;
   a.monitor().Answer(From("b", VoteRequest{.pre = false, .number = 1}),
-                     [&](const absl::StatusOr<Answer>& got) {
-                       answer.set_value(got.status());
-                     });
+                     [&](const absl::StatusOr<Answer>& got) { answer.set_value(got.status()); });
   a.AwaitSave();
   const auto stopped = std::async(std::launch::async, [&] { a.Stop(); });
   std::future<absl::Status> result = answer.get_future();
-  const bool in_time = result.wait_for(absl::ToChronoSeconds(kTestTimeout)) ==
-                       std::future_status::ready;
+  const bool in_time =
+      result.wait_for(absl::ToChronoSeconds(kTestTimeout)) == std::future_status::ready;
   a.HangSaves(false);
   ASSERT_TRUE(in_time);
   EXPECT_TRUE(absl::IsUnavailable(result.get()));
@@ -322,9 +310,8 @@ TEST(Monitor, CanBeStoppedBeforeItStarts) {
   TestGroup group;
   TestNode a("a", group);
   std::optional<absl::StatusOr<Answer>> answer;
-  a.monitor().Answer(From("b", Ping{}), [&](absl::StatusOr<Answer> got) {
-    answer = std::move(got);
-  });
+  a.monitor().Answer(From("b", Ping{}),
+                     [&](absl::StatusOr<Answer> got) { answer = std::move(got); });
   a.Stop();
   EXPECT_TRUE(answer.has_value());
 }

@@ -26,18 +26,15 @@ constexpr absl::Duration kRecovery = absl::Seconds(10);
 class Chaos {
  public:
   explicit Chaos(uint64_t seed)
-      : random_(seed),
-        names_(NamesFor(seed)),
-        cluster_(SettingsFor(seed, names_)) {}
+      : random_(seed), names_(NamesFor(seed)), cluster_(SettingsFor(seed, names_)) {}
 
   void Run() {
     for (const std::string& name : names_) cluster_.Start(name);
     const MonoTime end = MonoTime{} + kFaults;
     while (cluster_.now() < end && cluster_.violation().empty()) {
       Step();
-      cluster_.RunUntil(
-          cluster_.now() +
-          random_.Between(absl::Milliseconds(5), absl::Milliseconds(700)));
+      cluster_.RunUntil(cluster_.now() +
+                        random_.Between(absl::Milliseconds(5), absl::Milliseconds(700)));
     }
     cluster_.SetLoss(0);
     cluster_.SetCrashAfterSave(0);
@@ -56,12 +53,10 @@ class Chaos {
     const std::vector<std::string> all = {"a", "b", "c", "d", "e"};
     // Mostly three members; also one, two, four and five.
     const std::vector<size_t> sizes = {3, 3, 3, 5, 2, 3, 4, 3, 5, 1};
-    return {all.begin(),
-            all.begin() + static_cast<ptrdiff_t>(sizes[seed % 10])};
+    return {all.begin(), all.begin() + static_cast<ptrdiff_t>(sizes[seed % 10])};
   }
 
-  static SimCluster::Settings SettingsFor(
-      uint64_t seed, const std::vector<std::string>& names) {
+  static SimCluster::Settings SettingsFor(uint64_t seed, const std::vector<std::string>& names) {
     const int size = static_cast<int>(names.size());
     return {.names = names,
             .quorum = seed % 7 == 0 ? 1 : size / 2 + 1,
@@ -73,9 +68,7 @@ class Chaos {
             .crash_after_save = seed % 5 == 0 ? 20 : 0};
   }
 
-  const std::string& AnyNode() {
-    return names_[random_.Uniform(names_.size())];
-  }
+  const std::string& AnyNode() { return names_[random_.Uniform(names_.size())]; }
 
   void Step() {
     const std::string& name = AnyNode();
@@ -121,8 +114,7 @@ class Chaos {
 
   void Partition() {
     std::vector<std::set<std::string>> groups(2);
-    for (const std::string& name : names_)
-      groups[random_.Uniform(2)].insert(name);
+    for (const std::string& name : names_) groups[random_.Uniform(2)].insert(name);
     cluster_.Partition(groups);
   }
 
@@ -136,10 +128,8 @@ void RunSeed(uint64_t seed) {
   Chaos chaos(seed);
   chaos.Run();
   SimCluster& cluster = chaos.cluster();
-  const bool good =
-      cluster.violation().empty() && cluster.SettledMaster().has_value();
-  ASSERT_TRUE(good) << (cluster.violation().empty() ? "no master at the end"
-                                                    : cluster.violation())
+  const bool good = cluster.violation().empty() && cluster.SettledMaster().has_value();
+  ASSERT_TRUE(good) << (cluster.violation().empty() ? "no master at the end" : cluster.violation())
                     << "\n"
                     << cluster.LogText();
 }
@@ -148,8 +138,7 @@ TEST(RandomFaults, NeverBreakAPromiseAndEndWithAMaster) {
   if (const char* seed = std::getenv("VIGIL_SEED"); seed != nullptr) {
     return RunSeed(std::stoull(seed));
   }
-  for (uint64_t seed = 1; seed <= kSeeds && !testing::Test::HasFailure();
-       ++seed) {
+  for (uint64_t seed = 1; seed <= kSeeds && !testing::Test::HasFailure(); ++seed) {
     RunSeed(seed);
   }
 }

@@ -28,9 +28,7 @@ class ReadReplicas : public testing::Test {
     }
     Pass(2);
   }
-  void Pass(double seconds) {
-    group_.RunUntil(group_.now() + absl::Seconds(seconds));
-  }
+  void Pass(double seconds) { group_.RunUntil(group_.now() + absl::Seconds(seconds)); }
   uint64_t PingsASecond() {
     const uint64_t before = group_.pings();
     Pass(3);
@@ -38,13 +36,11 @@ class ReadReplicas : public testing::Test {
   }
   PeerReport Seen(const std::string& peer, const std::string& by) {
     const std::vector<PeerReport> peers = group_.status(by).peers;
-    return peers.at(std::ranges::find(peers, peer, &PeerReport::name) -
-                    peers.begin());
+    return peers.at(std::ranges::find(peers, peer, &PeerReport::name) - peers.begin());
   }
   int64_t Announced(const std::string& event) {
-    return std::ranges::count_if(group_.log(), [&](const auto& line) {
-      return line.text.starts_with(event);
-    });
+    return std::ranges::count_if(group_.log(),
+                                 [&](const auto& line) { return line.text.starts_with(event); });
   }
   std::string Replica() const { return master_ == "a" ? "b" : "a"; }
 
@@ -95,9 +91,7 @@ TEST_F(ReadReplicas, OneThatFallsSilentIsSeenDownAndSeenToReturn) {
 TEST_F(ReadReplicas, LabelsTravelBetweenThemAndTheMembersWithinFourSeconds) {
   GrowTo(8);
   for (const std::string& name : {master_, readers_[5]}) {
-    group_.ChangeOptions(name, [](Options& options) {
-      options.profile.labels["zone"] = "west";
-    });
+    group_.ChangeOptions(name, [](Options& options) { options.profile.labels["zone"] = "west"; });
   }
   Pass(4);
   EXPECT_EQ(Seen("r5", master_).profile.labels["zone"], "west");

@@ -25,8 +25,8 @@ class RunningGroup : public testing::Test {
     for (const char* name : {"a", "b", "c"})
       cluster_.ChangeOptions(name, [&](Options& o) { o.down_after = time; });
   }
-  static std::string IneligibleReasonOf(
-      const std::string& name, const std::vector<Candidate>& candidates) {
+  static std::string IneligibleReasonOf(const std::string& name,
+                                        const std::vector<Candidate>& candidates) {
     for (const Candidate& candidate : candidates) {
       if (candidate.name == name) return candidate.ineligible_reason;
     }
@@ -51,8 +51,7 @@ TEST_F(RunningGroup, EveryNodeExplainsTheFailoverEvenTheOneThatWasDead) {
     EXPECT_THAT(replicas_, testing::Contains(report.leader));
     EXPECT_THAT(report.cause, testing::HasSubstr("seen by 2 of 3"));
     EXPECT_THAT(report.steps, testing::Contains(testing::StartsWith("chosen")));
-    EXPECT_THAT(IneligibleReasonOf(master_, report.candidates),
-                testing::StartsWith("is down"));
+    EXPECT_THAT(IneligibleReasonOf(master_, report.candidates), testing::StartsWith("is down"));
     EXPECT_EQ(IneligibleReasonOf(report.new_master, report.candidates), "");
     EXPECT_LT(age, cluster_.now() - killed);
     EXPECT_GT(age, absl::Seconds(9));
@@ -63,8 +62,7 @@ TEST_F(RunningGroup, AnAbortedFailoverIsExplainedToo) {
   cluster_.LoseAnswersTo(Topic::kFence);
   cluster_.Kill(master_);
   Wait(absl::Seconds(12));
-  const FailoverReport report =
-      cluster_.status(replicas_[0]).last_failover.value().report;
+  const FailoverReport report = cluster_.status(replicas_[0]).last_failover.value().report;
   EXPECT_EQ(report.new_master, "");
   EXPECT_THAT(report.steps.back(), testing::StartsWith("aborted"));
 }
@@ -81,8 +79,7 @@ TEST_F(RunningGroup, SaysWhyAMemberCannotBePromoted) {
   cluster_.Wipe(replicas_[0]);
   cluster_.Start(replicas_[0]);
   Wait(absl::Seconds(1));
-  EXPECT_THAT(ineligible_reason(replicas_[0]),
-              testing::HasSubstr("lost its data_dir"));
+  EXPECT_THAT(ineligible_reason(replicas_[0]), testing::HasSubstr("lost its data_dir"));
 }
 
 TEST_F(RunningGroup, ALongerDownAfterOutlastsAPause) {
@@ -112,9 +109,8 @@ TEST_F(RunningGroup, ALongerDownAfterDoesNotReviveAPeer) {
   Wait(absl::Seconds(1));
   SetDownAfter(absl::Seconds(10));
   Wait(absl::Seconds(1));
-  EXPECT_THAT(
-      IneligibleReasonOf(replicas_[0], cluster_.status(master_).candidates),
-      testing::StartsWith("is down"));
+  EXPECT_THAT(IneligibleReasonOf(replicas_[0], cluster_.status(master_).candidates),
+              testing::StartsWith("is down"));
 }
 
 TEST_F(RunningGroup, ANewQuorumCounts) {

@@ -30,8 +30,7 @@ std::filesystem::path Folder() {
 std::vector<std::string> Scripts() {
   std::vector<std::string> names;
   for (const auto& entry : std::filesystem::directory_iterator(Folder())) {
-    if (entry.path().extension() == ".txt")
-      names.push_back(entry.path().stem().string());
+    if (entry.path().extension() == ".txt") names.push_back(entry.path().stem().string());
   }
   std::sort(names.begin(), names.end());
   return names;
@@ -73,18 +72,15 @@ class Script {
       return "";
     }
     if (words[0] == "down_after") return Parse(value, &settings_.down_after);
-    if (words[0] == "failover_timeout")
-      return Parse(value, &settings_.failover_timeout);
+    if (words[0] == "failover_timeout") return Parse(value, &settings_.failover_timeout);
     if (words[0] == "unclean_election_after")
       return Parse(value, &settings_.unclean_election_after);
     if (words[0] == "fast_fail") {
       settings_.fast_fail = value == "on";
       return "";
     }
-    if (words[0] == "quorum" && absl::SimpleAtoi(value, &settings_.quorum))
-      return "";
-    if (words[0] == "seed" && absl::SimpleAtoi(value, &settings_.seed))
-      return "";
+    if (words[0] == "quorum" && absl::SimpleAtoi(value, &settings_.quorum)) return "";
+    if (words[0] == "seed" && absl::SimpleAtoi(value, &settings_.seed)) return "";
     return "unknown setting";
   }
 
@@ -95,13 +91,11 @@ class Script {
   std::string At(const Words& words) {
     if (cluster_ == nullptr) cluster_ = std::make_unique<SimCluster>(settings_);
     absl::Duration at;
-    if (words.size() < 3 || !absl::ParseDuration(words[1], &at))
-      return "malformed";
+    if (words.size() < 3 || !absl::ParseDuration(words[1], &at)) return "malformed";
     if (MonoTime{} + at < cluster_->now()) return "goes back in time";
     cluster_->RunUntil(MonoTime{} + at);
     const Words arguments(words.begin() + 3, words.end());
-    if (std::optional<std::string> error = Expectation(words[2], arguments))
-      return *error;
+    if (std::optional<std::string> error = Expectation(words[2], arguments)) return *error;
     return Command(words[2], arguments) ? "" : "unknown command";
   }
 
@@ -121,23 +115,17 @@ class Script {
     if (command == "break-disk") {
       return each([&](auto& n) { cluster_->member(n).SetHealthy(false); });
     }
-    if (command == "fail-saves")
-      return each([&](auto& n) { cluster_->FailSaves(n); });
+    if (command == "fail-saves") return each([&](auto& n) { cluster_->FailSaves(n); });
     if (command == "lag") return each([&](auto& n) { cluster_->Lag(n); });
-    if (command == "catch-up")
-      return each([&](auto& n) { cluster_->CatchUp(n); });
-    if (command == "priority-0")
-      return each([&](auto& n) { cluster_->member(n).SetPriority(0); });
-    if (command == "prefer")
-      return each([&](auto& n) { cluster_->member(n).SetPriority(10); });
+    if (command == "catch-up") return each([&](auto& n) { cluster_->CatchUp(n); });
+    if (command == "priority-0") return each([&](auto& n) { cluster_->member(n).SetPriority(0); });
+    if (command == "prefer") return each([&](auto& n) { cluster_->member(n).SetPriority(10); });
     if (command == "healthy" || command == "unhealthy") {
-      return each([&](auto& n) {
-        cluster_->member(n).SetApplicationHealthy(command == "healthy");
-      });
+      return each(
+          [&](auto& n) { cluster_->member(n).SetApplicationHealthy(command == "healthy"); });
     }
     if (command == "failover" || command == "leave") {
-      cluster_->Failover(names[0], names.size() > 1 ? names[1] : "",
-                         command == "leave");
+      cluster_->Failover(names[0], names.size() > 1 ? names[1] : "", command == "leave");
       return true;
     }
     if (command == "heal") {
@@ -188,28 +176,23 @@ class Script {
   }
 
   // Returns nullopt if the command is no expectation.
-  std::optional<std::string> Expectation(const std::string& what,
-                                         const Words& words) {
+  std::optional<std::string> Expectation(const std::string& what, const Words& words) {
     const std::string text = absl::StrJoin(words, " ");
     if (what == "expect") return Expect(text);
     if (what == "never") return Never(text);
     const std::string master = cluster_->SettledMaster().value_or("nobody");
     if (what == "expect-master") return Equal(master, text);
-    if (what == "expect-some-master")
-      return master != "nobody" ? "" : "nobody is master";
-    if (what == "expect-promotions")
-      return Equal(absl::StrCat(cluster_->promotions()), text);
-    if (what == "expect-follows")
-      return Equal(cluster_->member(words[0]).master(), words[1]);
+    if (what == "expect-some-master") return master != "nobody" ? "" : "nobody is master";
+    if (what == "expect-promotions") return Equal(absl::StrCat(cluster_->promotions()), text);
+    if (what == "expect-follows") return Equal(cluster_->member(words[0]).master(), words[1]);
     if (what == "expect-writes") {
       const replication::MemberView view = cluster_->member(words[0]).view();
-      const bool held =
-          view.interim || view.drain != replication::DrainState::kNone;
+      const bool held = view.interim || view.drain != replication::DrainState::kNone;
       return Equal(held ? "held" : "taken", words[1]);
     }
     if (what == "expect-unavailable") {
-      const std::string is = absl::StrCat(
-          words[0], " ", cluster_->status(words[0]).unavailable_reason);
+      const std::string is =
+          absl::StrCat(words[0], " ", cluster_->status(words[0]).unavailable_reason);
       return is.starts_with(text) ? "" : Equal(is, text);
     }
     if (what == "expect-epoch") {
@@ -222,8 +205,7 @@ class Script {
     return is == should ? "" : absl::StrCat("it is ", is);
   }
 
-  static bool Matches(const SimCluster::Line& line,
-                      const std::string& pattern) {
+  static bool Matches(const SimCluster::Line& line, const std::string& pattern) {
     const std::string any = absl::StrCat("* ", line.text);
     const std::string own = absl::StrCat(line.node, " ", line.text);
     return any.rfind(pattern, 0) == 0 || own.rfind(pattern, 0) == 0;
@@ -244,8 +226,7 @@ class Script {
   std::string Never(const std::string& pattern) {
     const auto& log = cluster_->log();
     for (size_t i = mark_; i < log.size(); ++i) {
-      if (Matches(log[i], pattern))
-        return absl::StrCat("there is: ", log[i].text);
+      if (Matches(log[i], pattern)) return absl::StrCat("there is: ", log[i].text);
     }
     return "";
   }

@@ -45,8 +45,7 @@ class SentinelTest : public testing::Test {
   std::vector<Action> Pass(int64_t ms) {
     std::vector<Action> actions = Step(TimePassed{}, ms);
     for (const auto& ask : Only<Ask>(actions)) {
-      if (std::holds_alternative<Ping>(ask.question.body))
-        pings_[ask.to] = ask.round;
+      if (std::holds_alternative<Ping>(ask.question.body)) pings_[ask.to] = ask.round;
     }
     return actions;
   }
@@ -78,8 +77,7 @@ TEST_F(SentinelTest, PingsTheMasterAtOnceWhenAPeerBeginsToMissIt) {
   Pass(0);
   ReceivePong(Formed("c", {kOne, 5}), 1);
   ReceivePong(Master("b", kOne), 1);
-  const Ping misses{
-      .opinion = {.master_down = true, .epoch = kOne, .master = "b"}};
+  const Ping misses{.opinion = {.master_down = true, .epoch = kOne, .master = "b"}};
   const auto asked = [&](const std::string& from, int64_t ms) {
     return Only<Ask>(Receive(From(from, misses), ms));
   };
@@ -102,8 +100,7 @@ TEST_F(SentinelTest, TellsOfATakeoverThatItsMemberHasNotCopiedYet) {
 TEST_F(SentinelTest, DoubtsAMemberAtAnotherAddressUntilItIsDownAtItsOwn) {
   const auto is_trusted = [&](int64_t ms) {
     const Question ping = From("b", Ping{.address = "elsewhere:1"});
-    return !std::get<Pong>(*Only<SendReply>(Receive(ping, ms)).at(0).answer)
-                .doubts;
+    return !std::get<Pong>(*Only<SendReply>(Receive(ping, ms)).at(0).answer).doubts;
   };
   Pass(0);
   ReceivePong(Formed("b", {kOne, 5}), 1);
@@ -133,9 +130,7 @@ TEST_F(SentinelTest, HandsOverOnlyForANodeOfTheGroupThatMeansItsEpoch) {
   const auto begins = Contains(StartsWith("+handover"));
   const Ping asks{.handover = HandoverRequest{kOne, "b"}};
   EXPECT_THAT(Lines(Receive({"g", "x", {99}, asks})), Not(begins));
-  EXPECT_THAT(
-      Lines(Receive(From("b", Ping{.handover = HandoverRequest{{}, "b"}}))),
-      Not(begins));
+  EXPECT_THAT(Lines(Receive(From("b", Ping{.handover = HandoverRequest{{}, "b"}}))), Not(begins));
   EXPECT_THAT(Lines(Receive(From("b", asks))), begins);
 }
 
@@ -156,17 +151,14 @@ TEST_F(SentinelTest, AnswersAPingWithItsMember) {
 // that had been removed while it was down was refused as a stranger, and so
 // never learned of its removal.
 TEST_F(SentinelTest, WhoIsNoMemberIsAnsweredAndNotHeard) {
-  const auto actions =
-      Receive({"g", "x", {99}, Ping{.epoch = 77, .opinion = {}}});
+  const auto actions = Receive({"g", "x", {99}, Ping{.epoch = 77, .opinion = {}}});
   const auto replies = Only<SendReply>(actions);
   ASSERT_THAT(replies, SizeIs(1));
   ASSERT_TRUE(replies[0].answer.ok());
-  EXPECT_EQ(
-      std::get<Pong>(*replies[0].answer).view.configuration.members.size(), 3u);
+  EXPECT_EQ(std::get<Pong>(*replies[0].answer).view.configuration.members.size(), 3u);
   EXPECT_LT(sentinel_.status(At(1)).epoch, 77u);
   EXPECT_TRUE(absl::IsPermissionDenied(
-      Only<SendReply>(Receive({"g", "x", {99}, VoteRequest{.number = 2}}))[0]
-          .answer.status()));
+      Only<SendReply>(Receive({"g", "x", {99}, VoteRequest{.number = 2}}))[0].answer.status()));
 }
 
 TEST(SentinelOfANewcomer, AsksWhomItWasToldOfAndThenTheMembers) {
@@ -181,16 +173,13 @@ TEST(SentinelOfANewcomer, AsksWhomItWasToldOfAndThenTheMembers) {
   EXPECT_EQ(asks[0].address, "b:1");
   EXPECT_TRUE(std::holds_alternative<Ping>(asks[0].question.body));
   EXPECT_NE(sentinel.status(At(0)).unavailable_reason, "");
-  sentinel.Step(
-      Answered{asks[0].to, asks[0].round, Pong{Formed("b", {kOne, 5})}}, own,
-      At(10));
+  sentinel.Step(Answered{asks[0].to, asks[0].round, Pong{Formed("b", {kOne, 5})}}, own, At(10));
   asks = Only<Ask>(sentinel.Step(TimePassed{}, own, At(11)));
   ASSERT_THAT(asks, SizeIs(3)) << "a, b and c";
   for (const auto& ask : asks) {
     EXPECT_TRUE(std::holds_alternative<Ping>(ask.question.body));
   }
-  EXPECT_THAT(sentinel.status(At(11)).unavailable_reason,
-              Not(HasSubstr("to join")));
+  EXPECT_THAT(sentinel.status(At(11)).unavailable_reason, Not(HasSubstr("to join")));
 }
 
 TEST(SentinelOfANewcomer, SaysOnceWhyItIsRefused) {
@@ -201,8 +190,7 @@ TEST(SentinelOfANewcomer, SaysOnceWhyItIsRefused) {
   Sentinel sentinel(options, {}, At(0));
   const MemberView own = Empty("d");
   const Ask ask = Only<Ask>(sentinel.Step(TimePassed{}, own, At(0))).at(0);
-  const AskFailed refused{ask.to, Topic::kPing, ask.round, Failure::kUnwelcome,
-                          "another version"};
+  const AskFailed refused{ask.to, Topic::kPing, ask.round, Failure::kUnwelcome, "another version"};
   EXPECT_THAT(Lines(sentinel.Step(refused, own, At(1))),
               testing::Contains("-peer-refused another version"));
   EXPECT_THAT(Lines(sentinel.Step(refused, own, At(2))), IsEmpty());
@@ -229,18 +217,15 @@ TEST_F(SentinelTest, ANewcomerThatCannotFollowTheMasterBringsAFailover) {
 
 TEST_F(SentinelTest, WhoIsLeftAloneIsToldAWayOut) {
   for (int64_t ms = 0; ms <= 1000; ms += 125) Pass(ms);
-  const std::string unavailable_reason =
-      sentinel_.status(At(1000)).unavailable_reason;
-  EXPECT_THAT(unavailable_reason,
-              StartsWith("waiting for b, c: 1 of 3 members are present, 1 with "
-                         "complete data; needed: 2"));
+  const std::string unavailable_reason = sentinel_.status(At(1000)).unavailable_reason;
+  EXPECT_THAT(unavailable_reason, StartsWith("waiting for b, c: 1 of 3 members are present, 1 with "
+                                             "complete data; needed: 2"));
   EXPECT_THAT(unavailable_reason, HasSubstr("recover the group"));
 }
 
 TEST_F(SentinelTest, ItSaysWhyEachPeerIsDown) {
   for (int64_t ms = 0; ms < 500; ms += 125) Pass(ms);
-  Step(AskFailed{"b", Topic::kPing, pings_.at("b"), Failure::kOther, "no DNS"},
-       400);
+  Step(AskFailed{"b", Topic::kPing, pings_.at("b"), Failure::kOther, "no DNS"}, 400);
   EXPECT_EQ(sentinel_.status(At(400)).peers[0].down_reason, "") << "not yet";
   const std::vector<std::string> lines = Lines(Pass(500));
   EXPECT_THAT(lines, Contains(testing::EndsWith(" (no DNS)")));
@@ -253,19 +238,16 @@ TEST_F(SentinelTest, ItSaysWhyEachPeerIsDown) {
 TEST_F(SentinelTest, ThereIsAnUnavailableReasonUntilAMasterHasAQuorumInReach) {
   Pass(0);
   ReceivePong(Formed("c", {kOne, 5}), 1);
-  EXPECT_THAT(sentinel_.status(At(1)).unavailable_reason,
-              HasSubstr("b has not answered yet"));
+  EXPECT_THAT(sentinel_.status(At(1)).unavailable_reason, HasSubstr("b has not answered yet"));
   ReceivePong(Master("b", kOne), 2);
   EXPECT_EQ(sentinel_.status(At(2)).unavailable_reason, "");
 }
 
 TEST_F(SentinelTest, AnOldCopyGivesNoVote) {
   own_.old_copy = true;
-  const auto replies =
-      Only<SendReply>(Receive(From("b", VoteRequest{.number = 2})));
+  const auto replies = Only<SendReply>(Receive(From("b", VoteRequest{.number = 2})));
   ASSERT_THAT(replies, SizeIs(1));
-  EXPECT_THAT(std::get<VoteReply>(*replies[0].answer).refusal,
-              HasSubstr("old copy"));
+  EXPECT_THAT(std::get<VoteReply>(*replies[0].answer).refusal, HasSubstr("old copy"));
 }
 
 TEST_F(SentinelTest, AnOldCopyIsNotOneOfAllMembers) {
@@ -289,10 +271,8 @@ TEST(SentinelOfAReborn, IsToldAWayOut) {
   MemberView own = Formed("b", {kOne, 5});
   own.id = options.id;
   sentinel.Step(TimePassed{}, own, At(0));
-  const std::string unavailable_reason =
-      sentinel.status(At(0)).unavailable_reason;
-  EXPECT_THAT(unavailable_reason,
-              HasSubstr("the group knows 'b' under another id"));
+  const std::string unavailable_reason = sentinel.status(At(0)).unavailable_reason;
+  EXPECT_THAT(unavailable_reason, HasSubstr("the group knows 'b' under another id"));
   EXPECT_THAT(unavailable_reason, HasSubstr("recover the group"));
 }
 
@@ -315,27 +295,23 @@ TEST_F(SentinelTest, StrangersAreRefusedAndReportedOnce) {
     const auto actions = Receive(row.question);
     const auto replies = Only<SendReply>(actions);
     ASSERT_THAT(replies, SizeIs(1)) << row.why;
-    EXPECT_TRUE(absl::IsPermissionDenied(replies[0].answer.status()))
-        << row.why;
+    EXPECT_TRUE(absl::IsPermissionDenied(replies[0].answer.status())) << row.why;
     EXPECT_THAT(Only<PassToMember>(actions), IsEmpty()) << row.why;
-    EXPECT_THAT(Lines(Receive(row.question)),
-                Not(Contains(StartsWith("-request-rejected"))))
+    EXPECT_THAT(Lines(Receive(row.question)), Not(Contains(StartsWith("-request-rejected"))))
         << row.why << ": announced once";
   }
   int reported = 0;
   for (int i = 0; i < 100; ++i) {
-    const auto lines =
-        Lines(Receive({"g", "x" + std::to_string(i), {99}, VoteRequest{}}));
+    const auto lines = Lines(Receive({"g", "x" + std::to_string(i), {99}, VoteRequest{}}));
     reported += static_cast<int>(lines.size());
   }
-  EXPECT_LT(reported, 20)
-      << "a stranger cannot fill the log with made-up names";
+  EXPECT_LT(reported, 20) << "a stranger cannot fill the log with made-up names";
 }
 
 TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
   const auto refused = [&](int64_t ms) {
-    return Step(AskFailed{"b", Topic::kPing, pings_.at("b"),
-                          Failure::kUnwelcome, "b:1 refused this node: no"},
+    return Step(AskFailed{"b", Topic::kPing, pings_.at("b"), Failure::kUnwelcome,
+                          "b:1 refused this node: no"},
                 ms);
   };
   Pass(0);
@@ -354,8 +330,8 @@ TEST_F(SentinelTest, OneThatDoesNotLetUsInIsToldOnceAndNotTakenForDead) {
   EXPECT_EQ(b.refusal, "b:1 refused this node: no");
   EXPECT_FALSE(b.sdown) << "it is there";
   EXPECT_THAT(sentinel_.status(At(252)).candidates,
-              testing::Contains(testing::Field(&Candidate::ineligible_reason,
-                                               StartsWith("is refused (b:1"))));
+              testing::Contains(
+                  testing::Field(&Candidate::ineligible_reason, StartsWith("is refused (b:1"))));
   Pass(375);
   ReceivePong(Formed("b", {kOne, 5}), 376);
   EXPECT_EQ(sentinel_.status(At(377)).peers[0].refusal, "");
@@ -374,8 +350,7 @@ TEST_F(SentinelTest, AReadReplicaIsNotReportedAsRefused) {
   c.id = NodeId{77};
   Pass(500);  // its next turn
   ReceivePong(c, 501);
-  EXPECT_THAT(sentinel_.status(At(502)).peers.at(1).refusal,
-              HasSubstr("another identity"));
+  EXPECT_THAT(sentinel_.status(At(502)).peers.at(1).refusal, HasSubstr("another identity"));
 }
 
 // While this node was down, c was replaced by d, and then b died. So it knows
@@ -386,9 +361,7 @@ TEST_F(SentinelTest, WhoBecameAMemberMeanwhileIntroducesItself) {
   const auto asked = Addressees(Step(TimePassed{}, 2));
   EXPECT_THAT(asked, Contains("d"));
   EXPECT_THAT(asked, Not(Contains("c")));
-  EXPECT_TRUE(
-      Only<SendReply>(Receive(From("d", VoteRequest{.number = 2}), 3))[0]
-          .answer.ok());
+  EXPECT_TRUE(Only<SendReply>(Receive(From("d", VoteRequest{.number = 2}), 3))[0].answer.ok());
 }
 
 // Regression test: two sides that had no member in common each went on as a group.
@@ -400,10 +373,8 @@ TEST(SentinelAfterATakeover, TheOtherSideIntroducesItself) {
   MemberView x = Master("x", kTwo);
   x.configuration = Recorded({"x"});
   x.configuration.recovery = kTwo;
-  sentinel.Step(QuestionAsked{1, From("x", Ping{.introduction = x})}, own,
-                At(1));
-  EXPECT_THAT(Addressees(sentinel.Step(TimePassed{}, own, At(2))),
-              Contains("x"));
+  sentinel.Step(QuestionAsked{1, From("x", Ping{.introduction = x})}, own, At(1));
+  EXPECT_THAT(Addressees(sentinel.Step(TimePassed{}, own, At(2))), Contains("x"));
 }
 
 // A backup of this data set was restored, while the original group continues.
@@ -448,16 +419,14 @@ TEST_F(SentinelTest, OnlyAMasterWithAMajorityIntroducesItselfToAWipedMember) {
 
 TEST_F(SentinelTest, ALeadersWordsGoToTheMember) {
   for (const Question::Body& body :
-       {Question::Body(FenceRequest{kTwo}),
-        Question::Body(PromoteRequest{.epoch = kTwo}),
+       {Question::Body(FenceRequest{kTwo}), Question::Body(PromoteRequest{.epoch = kTwo}),
         Question::Body(ReplicaOfRequest{.epoch = kTwo})}) {
     EXPECT_THAT(Only<PassToMember>(Receive(From("b", body))), SizeIs(1));
   }
 }
 
 TEST_F(SentinelTest, AVoteIsSavedBeforeItIsAnswered) {
-  const auto actions =
-      Receive(From("b", VoteRequest{.pre = false, .number = 2}));
+  const auto actions = Receive(From("b", VoteRequest{.pre = false, .number = 2}));
   size_t saved = actions.size();
   size_t replied = 0;
   for (size_t i = 0; i < actions.size(); ++i) {
@@ -470,8 +439,7 @@ TEST_F(SentinelTest, AVoteIsSavedBeforeItIsAnswered) {
 TEST_F(SentinelTest, AfterAFailedSaveNoVoteIsGiven) {
   EXPECT_THAT(Lines(Step(SaveFailed{"disk full"}, 1)),
               Contains("-state-not-saved a votes no more: disk full"));
-  const auto replies = Only<SendReply>(
-      Receive(From("b", VoteRequest{.pre = false, .number = 2})));
+  const auto replies = Only<SendReply>(Receive(From("b", VoteRequest{.pre = false, .number = 2})));
   EXPECT_FALSE(std::get<VoteReply>(*replies.at(0).answer).granted);
 }
 
@@ -489,8 +457,7 @@ TEST_F(SentinelTest, RepointsItsOwnMember) {
   Pass(0);
   ReceivePong(Formed("c", {kOne, 5}), 1);
   const auto actions = ReceivePong(Master("b", kTwo), 1);
-  EXPECT_THAT(Lines(actions),
-              Contains(StartsWith("+fix-replica-config replica a")));
+  EXPECT_THAT(Lines(actions), Contains(StartsWith("+fix-replica-config replica a")));
   const auto asks = Only<Ask>(actions);
   ASSERT_THAT(asks, Not(IsEmpty()));
   EXPECT_EQ(asks[0].to, "a");
@@ -546,8 +513,7 @@ TEST_F(SentinelTest, AStallSuspectsNobody) {
   EXPECT_THAT(lines, Not(Contains(StartsWith("+sdown"))));
   EXPECT_TRUE(sentinel_.status(At(5000)).tilt);
   ReceivePong(Formed("b", {kOne, 5}), 5001);
-  EXPECT_THAT(Lines(ReceivePong(Formed("c", {kOne, 5}), 5001)),
-              Contains(StartsWith("-tilt")));
+  EXPECT_THAT(Lines(ReceivePong(Formed("c", {kOne, 5}), 5001)), Contains(StartsWith("-tilt")));
 }
 
 TEST_F(SentinelTest, SameInputsSameActions) {

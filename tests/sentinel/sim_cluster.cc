@@ -16,14 +16,11 @@ namespace {
 
 constexpr absl::Duration kSyncPeriod = absl::Milliseconds(20);
 
-std::string PortOf(size_t index) {
-  return absl::StrCat("127.0.0.1:", 7001 + index);
-}
+std::string PortOf(size_t index) { return absl::StrCat("127.0.0.1:", 7001 + index); }
 
 }  // namespace
 
-SimCluster::SimCluster(const Settings& settings)
-    : settings_(settings), random_(settings.seed) {
+SimCluster::SimCluster(const Settings& settings) : settings_(settings), random_(settings.seed) {
   for (size_t i = 0; i < settings.names.size(); ++i) {
     const std::string& name = settings.names[i];
     nodes_[name] = std::make_unique<Node>(name, PortOf(i), NodeId{0xa + i});
@@ -32,12 +29,10 @@ SimCluster::SimCluster(const Settings& settings)
 }
 
 void SimCluster::AddReader(const std::string& master, const std::string& name) {
-  const replication::Member reader{name, PortOf(nodes_.size()),
-                                   NodeId{0xa + nodes_.size()}};
+  const replication::Member reader{name, PortOf(nodes_.size()), NodeId{0xa + nodes_.size()}};
   nodes_[name] = std::make_unique<Node>(name, reader.address, reader.id);
   node(name).votes = false;
-  std::vector<replication::Member> readers =
-      member(master).configuration().readers;
+  std::vector<replication::Member> readers = member(master).configuration().readers;
   readers.push_back(reader);
   member(master).SetReaders(std::move(readers));
   Start(name);
@@ -79,13 +74,11 @@ void SimCluster::Kill(const std::string& name) {
   // Reset the calls of its peers.
   std::vector<uint64_t> broken;
   for (const auto& [token, call] : calls_) {
-    if (call.to == name && call.to_start == dying.start)
-      broken.push_back(token);
+    if (call.to == name && call.to_start == dying.start) broken.push_back(token);
   }
   for (const uint64_t token : broken) {
     if (!Connected(calls_.at(token).from, name)) continue;
-    Schedule(now_ + Delay(),
-             [this, token] { Finish(token, Failure::kRefused); });
+    Schedule(now_ + Delay(), [this, token] { Finish(token, Failure::kRefused); });
   }
 }
 
@@ -106,19 +99,15 @@ void SimCluster::Wipe(const std::string& name) {
   wiped.member.Wipe(NodeId{wiped.member.view().id.value + 0x100});
 }
 
-void SimCluster::Partition(const std::vector<std::set<std::string>>& groups) {
-  groups_ = groups;
-}
+void SimCluster::Partition(const std::vector<std::set<std::string>>& groups) { groups_ = groups; }
 
 void SimCluster::Write(const std::string& name, int records) {
   if (node(name).member.is_master()) node(name).member.Write(records);
 }
 
-void SimCluster::Failover(const std::string& name, const std::string& target,
-                          bool leaving) {
+void SimCluster::Failover(const std::string& name, const std::string& target, bool leaving) {
   failover_calls_.insert(++tokens_);
-  Deliver(node(name),
-          FailoverAsked{tokens_, target, now_ + absl::Seconds(5), leaving});
+  Deliver(node(name), FailoverAsked{tokens_, target, now_ + absl::Seconds(5), leaving});
 }
 
 void SimCluster::AskFromOutside(const std::string& to, Question question) {
@@ -138,9 +127,8 @@ absl::Duration SimCluster::Delay() {
 
 bool SimCluster::Connected(const std::string& a, const std::string& b) const {
   if (groups_.empty()) return true;
-  return std::any_of(groups_.begin(), groups_.end(), [&](const auto& group) {
-    return group.contains(a) && group.contains(b);
-  });
+  return std::any_of(groups_.begin(), groups_.end(),
+                     [&](const auto& group) { return group.contains(a) && group.contains(b); });
 }
 
 void SimCluster::RunUntil(MonoTime end) {
@@ -165,11 +153,10 @@ void SimCluster::Deliver(Node& to, Event event) {
 void SimCluster::StepNode(Node& stepping, const Event& event) {
   if (stepping.core == nullptr) return;
   const uint64_t start = stepping.start;
-  const std::vector<Action> actions =
-      stepping.core->Step(event, stepping.member.view(), now_);
+  const std::vector<Action> actions = stepping.core->Step(event, stepping.member.view(), now_);
   for (const Action& action : actions) {
-    const bool go_on = std::visit(
-        [&](const auto& what) { return Execute(stepping, what); }, action);
+    const bool go_on =
+        std::visit([&](const auto& what) { return Execute(stepping, what); }, action);
     if (!go_on || stepping.core == nullptr || stepping.start != start) return;
   }
   ScheduleWake(stepping);
@@ -179,8 +166,7 @@ void SimCluster::ScheduleWake(Node& waking) {
   const uint64_t generation = ++waking.wake_generation;
   Schedule(std::max(waking.core->wake(), now_ + absl::Microseconds(1)),
            [this, &waking, generation] {
-             if (waking.core == nullptr || waking.wake_generation != generation)
-               return;
+             if (waking.core == nullptr || waking.wake_generation != generation) return;
              if (!waking.paused) StepNode(waking, TimePassed{});
            });
 }
@@ -198,8 +184,7 @@ bool SimCluster::Execute(Node& caller, const Ask& ask) {
   }
   if (const auto* promote = std::get_if<PromoteRequest>(&ask.question.body)) {
     if (++promotes_asked_[promote->epoch] > 1) {
-      Violated(
-          absl::StrCat("two Promotes in epoch ", ToString(promote->epoch)));
+      Violated(absl::StrCat("two Promotes in epoch ", ToString(promote->epoch)));
     }
   }
   if (const auto* vote = std::get_if<VoteRequest>(&ask.question.body)) {
@@ -207,8 +192,7 @@ bool SimCluster::Execute(Node& caller, const Ask& ask) {
   }
   const uint64_t token = ++tokens_;
   Node& asked = node(ask.to);
-  calls_[token] = {caller.name, ask.to,    caller.start,
-                   asked.start, ask.round, ask.question};
+  calls_[token] = {caller.name, ask.to, caller.start, asked.start, ask.round, ask.question};
   if (ask.to == caller.name) {
     Schedule(now_ + Delay(), [this, token, &caller, body = ask.question.body] {
       if (calls_.contains(token) && caller.core != nullptr && !caller.paused) {
@@ -217,20 +201,16 @@ bool SimCluster::Execute(Node& caller, const Ask& ask) {
     });
     return true;
   }
-  Schedule(now_ + ask.timeout,
-           [this, token] { Finish(token, Failure::kTimeout); });
+  Schedule(now_ + ask.timeout, [this, token] { Finish(token, Failure::kTimeout); });
   if (Lost()) return true;
-  Schedule(now_ + Delay(),
-           [this, token, &caller, &asked, question = ask.question] {
-             if (!calls_.contains(token) || !Connected(caller.name, asked.name))
-               return;
-             if (asked.core != nullptr) {
-               calls_[token].to_start = asked.start;
-               return Deliver(asked, QuestionAsked{token, question});
-             }
-             Schedule(now_ + Delay(),
-                      [this, token] { Finish(token, Failure::kRefused); });
-           });
+  Schedule(now_ + Delay(), [this, token, &caller, &asked, question = ask.question] {
+    if (!calls_.contains(token) || !Connected(caller.name, asked.name)) return;
+    if (asked.core != nullptr) {
+      calls_[token].to_start = asked.start;
+      return Deliver(asked, QuestionAsked{token, question});
+    }
+    Schedule(now_ + Delay(), [this, token] { Finish(token, Failure::kRefused); });
+  });
   return true;
 }
 
@@ -249,14 +229,12 @@ bool SimCluster::Execute(Node& replier, const SendReply& reply) {
   if (!Connected(replier.name, call->second.from)) return true;
   std::variant<Answer, Failure> result = Failure::kOther;
   if (reply.answer.ok()) result = *reply.answer;
-  Schedule(now_ + Delay(),
-           [this, token = reply.token, result] { Finish(token, result); });
+  Schedule(now_ + Delay(), [this, token = reply.token, result] { Finish(token, result); });
   return true;
 }
 
 bool SimCluster::Execute(Node& passing, const PassToMember& pass) {
-  return Execute(passing,
-                 SendReply{pass.token, AskMember(passing, pass.question.body)});
+  return Execute(passing, SendReply{pass.token, AskMember(passing, pass.question.body)});
 }
 
 bool SimCluster::Execute(Node& saver, const SaveState& save) {
@@ -267,8 +245,7 @@ bool SimCluster::Execute(Node& saver, const SaveState& save) {
   saver.saved = save.bytes;
   const Vote vote = DecodePersistentState(save.bytes)->vote;
   CheckVote(saver.name, vote.number, vote.candidate);
-  if (random_.Uniform(100) <
-      static_cast<uint64_t>(settings_.crash_after_save)) {
+  if (random_.Uniform(100) < static_cast<uint64_t>(settings_.crash_after_save)) {
     AddLine(saver.name, "(crashes after saving)");
     Kill(saver.name);
     return false;
@@ -277,8 +254,7 @@ bool SimCluster::Execute(Node& saver, const SaveState& save) {
 }
 
 bool SimCluster::Execute(Node& telling, const Announce& announce) {
-  AddLine(telling.name,
-          absl::StrCat(announce.event.name, " ", announce.event.text));
+  AddLine(telling.name, absl::StrCat(announce.event.name, " ", announce.event.text));
   return true;
 }
 
@@ -298,9 +274,8 @@ void SimCluster::Finish(uint64_t token, std::variant<Answer, Failure> result) {
     Deliver(caller, Answered{call.to, call.round, std::move(*answer)});
   } else {
     const Failure failure = std::get<Failure>(result);
-    Deliver(caller,
-            AskFailed{call.to, call.topic(), call.round, failure,
-                      failure == Failure::kRefused ? "refused" : "no answer"});
+    Deliver(caller, AskFailed{call.to, call.topic(), call.round, failure,
+                              failure == Failure::kRefused ? "refused" : "no answer"});
   }
 }
 
@@ -323,17 +298,14 @@ void SimCluster::Sync() {
     if (!reading->votes) reading->member.LoseStream();
   }
   for (auto& [name, leading] : nodes_) {
-    if (leading->core == nullptr || leading->paused ||
-        !leading->member.is_master()) {
+    if (leading->core == nullptr || leading->paused || !leading->member.is_master()) {
       continue;
     }
     int holders = 1;
     for (auto& [other, following] : nodes_) {
-      if (other == name || following->core == nullptr || following->paused)
-        continue;
+      if (other == name || following->core == nullptr || following->paused) continue;
       if (!Connected(name, other) || following->lags || Lost()) continue;
-      if (following->member.SyncFrom(leading->member))
-        holders += following->votes;
+      if (following->member.SyncFrom(leading->member)) holders += following->votes;
     }
     if (!leading->member.is_master()) continue;
     if (holders >= leading->member.configuration().commit_quorum()) {
@@ -364,12 +336,9 @@ std::optional<std::string> SimCluster::SettledMaster() {
   return settled ? std::optional(best->name) : std::nullopt;
 }
 
-Status SimCluster::status(const std::string& name) {
-  return node(name).core->status(now_);
-}
+Status SimCluster::status(const std::string& name) { return node(name).core->status(now_); }
 
-void SimCluster::CheckVote(const std::string& voter, uint64_t number,
-                           NodeId candidate) {
+void SimCluster::CheckVote(const std::string& voter, uint64_t number, NodeId candidate) {
   const auto key = std::pair(node(voter).member.view().id, number);
   const auto [it, first] = votes_.emplace(key, candidate);
   if (!first && it->second != candidate) {
@@ -383,11 +352,9 @@ void SimCluster::CheckPromotion(const Node& promoted, bool all_members) {
     Violated(absl::StrCat("two masters in epoch ", ToString(epoch)));
   }
   const auto& log = promoted.member.log();
-  const auto missing = std::mismatch(committed_.begin(), committed_.end(),
-                                     log.begin(), log.end());
+  const auto missing = std::mismatch(committed_.begin(), committed_.end(), log.begin(), log.end());
   if (missing.first == committed_.end()) return;
-  if (!all_members)
-    Violated(absl::StrCat(promoted.name, " lacks committed records"));
+  if (!all_members) Violated(absl::StrCat(promoted.name, " lacks committed records"));
   // Only the all-members rule allows a power loss to remove committed records.
   committed_.erase(missing.first, committed_.end());
 }
@@ -404,9 +371,8 @@ void SimCluster::AddLine(const std::string& name, const std::string& text) {
 std::string SimCluster::LogText() const {
   std::string text;
   for (const Line& line : log_) {
-    absl::StrAppendFormat(&text, "%9.1fms %s %s\n",
-                          static_cast<double>(line.at.ns) / 1e6, line.node,
-                          line.text);
+    absl::StrAppendFormat(&text, "%9.1fms %s %s\n", static_cast<double>(line.at.ns) / 1e6,
+                          line.node, line.text);
   }
   return text;
 }

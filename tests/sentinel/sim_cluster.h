@@ -64,14 +64,12 @@ class SimCluster {
   void SetCrashAfterSave(int percent) { settings_.crash_after_save = percent; }
   void Write(const std::string& name, int records);
   // The answer is a line of the log: "(failover) OK".
-  void Failover(const std::string& name, const std::string& target,
-                bool leaving);
+  void Failover(const std::string& name, const std::string& target, bool leaving);
   // The node gets no records from its master until CatchUp().
   void Lag(const std::string& name) { node(name).lags = true; }
   void CatchUp(const std::string& name) { node(name).lags = false; }
   // As Monitor::SetOptions, until the next start.
-  void ChangeOptions(const std::string& name,
-                     const std::function<void(Options&)>& change) {
+  void ChangeOptions(const std::string& name, const std::function<void(Options&)>& change) {
     change(node(name).options);
     Deliver(node(name), OptionsChanged{node(name).options});
   }
@@ -102,8 +100,7 @@ class SimCluster {
  private:
   struct Node {
     Node(std::string node_name, std::string address, NodeId id)
-        : name(node_name),
-          member(std::move(node_name), std::move(address), id) {}
+        : name(node_name), member(std::move(node_name), std::move(address), id) {}
     std::string name;
     ModelMember member;
     std::string saved;
@@ -139,9 +136,7 @@ class SimCluster {
   Node& node(const std::string& name) { return *nodes_.at(name); }
   void Schedule(MonoTime at, std::function<void()> run);
   absl::Duration Delay();
-  bool Lost() {
-    return random_.Uniform(100) < static_cast<uint64_t>(settings_.loss);
-  }
+  bool Lost() { return random_.Uniform(100) < static_cast<uint64_t>(settings_.loss); }
   bool Connected(const std::string& a, const std::string& b) const;
   void StepNode(Node& node, const Event& event);
   void Deliver(Node& node, Event event);

@@ -16,12 +16,10 @@ namespace {
 // A member of the group of "a:1" and "b:1".
 class MemberThatListens final : public Answerer {
  public:
-  void Answer(
-      Question question,
-      std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override {
+  void Answer(Question question,
+              std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override {
     const auto& witness_vote = std::get<Ping>(question.body).witness_vote;
-    if (witness_vote && witness_vote->supported == NodeId{1} &&
-        !std::exchange(was_told_, true))
+    if (witness_vote && witness_vote->supported == NodeId{1} && !std::exchange(was_told_, true))
       told.set_value(*witness_vote);
     Pong pong;
     pong.view = {
@@ -30,8 +28,7 @@ class MemberThatListens final : public Answerer {
         .id = {1},
         .lineage = {1},
         .exact = true,
-        .configuration = {.version = 1,
-                          .members = {{"a", "a:1", {1}}, {"b", "b:1", {2}}}}};
+        .configuration = {.version = 1, .members = {{"a", "a:1", {1}}, {"b", "b:1", {2}}}}};
     reply(pong);
   }
 
@@ -60,8 +57,7 @@ TEST(WitnessLoop, FindsThatTheOtherMemberIsDownAndSupportsTheSurvivor) {
   ASSERT_TRUE(witness.Start().ok());
   EXPECT_EQ(told.get().quorum, 2);
   network.Detach("a:1");
-  while (!witness.Trouble().starts_with("a:1: refused"))
-    std::this_thread::yield();
+  while (!witness.Trouble().starts_with("a:1: refused")) std::this_thread::yield();
   witness.Stop();
   EXPECT_TRUE(NodeIn(last, "b").down);
 }

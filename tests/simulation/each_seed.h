@@ -22,8 +22,8 @@ class EachSeed {
   using Use = std::function<bool(uint64_t seed, const Outcome&)>;
 
   // Returns when `use` has had them all. With a trace it is one run at a time.
-  static void Run(uint64_t first, uint64_t count,
-                  const Simulation::Options& options, const Use& use) {
+  static void Run(uint64_t first, uint64_t count, const Simulation::Options& options,
+                  const Use& use) {
     EachSeed each(first, count, options, use);
     const unsigned cores = std::max(1u, std::thread::hardware_concurrency());
     std::vector<std::thread> others;
@@ -37,13 +37,8 @@ class EachSeed {
   static inline thread_local uint64_t running = 0;
 
  private:
-  EachSeed(uint64_t first, uint64_t count, const Simulation::Options& options,
-           const Use& use)
-      : options_(options),
-        use_(use),
-        next_(first),
-        awaited_(first),
-        end_(first + count) {}
+  EachSeed(uint64_t first, uint64_t count, const Simulation::Options& options, const Use& use)
+      : options_(options), use_(use), next_(first), awaited_(first), end_(first + count) {}
 
   void Work() {
     for (;;) {
@@ -58,8 +53,7 @@ class EachSeed {
       MutexLock lock(mu_);
       ended_.emplace(seed, std::move(outcome));
       while (!ended_.empty() && ended_.begin()->first == awaited_) {
-        if (awaited_ < end_ && !use_(awaited_, ended_.begin()->second))
-          end_ = awaited_;
+        if (awaited_ < end_ && !use_(awaited_, ended_.begin()->second)) end_ = awaited_;
         ended_.erase(ended_.begin());
         ++awaited_;
       }

@@ -32,7 +32,6 @@ inline bool Is(std::string_view name) { return chosen == name; }
 
 // The copies have this in place of assert. A seeded bug must be found by a checker, and a failed
 // assertion would end the whole test program before that.
-#define VIGIL_ASSERT_WITHOUT_BUG(...) \
-  assert(!::vigil::seeded::chosen.empty() || (__VA_ARGS__))
+#define VIGIL_ASSERT_WITHOUT_BUG(...) assert(!::vigil::seeded::chosen.empty() || (__VA_ARGS__))
 
 #endif  // VIGIL_TESTS_SIMULATION_SEEDED_H_

@@ -22,8 +22,8 @@ constexpr absl::Duration kSafety = absl::Seconds(8);
 constexpr absl::Duration kChangeTimeout = absl::Milliseconds(500);
 
 std::string Folder(uint64_t seed) {
-  return absl::StrCat(fs::temp_directory_path().string(), "/vigil-simulation-",
-                      getpid(), "-", seed);
+  return absl::StrCat(fs::temp_directory_path().string(), "/vigil-simulation-", getpid(), "-",
+                      seed);
 }
 
 }  // namespace
@@ -37,11 +37,9 @@ Simulation::Simulation(uint64_t seed, const Options& options)
     members.members.push_back({name, name, {}});
   }
   for (int i = 0; i < world_.profile.members + world_.profile.readers; ++i) {
-    processes_.push_back(std::make_unique<Process>(
-        world_, calls_, forward_calls_, members, i, dir_));
-    processes_.back()->last_moment = [this](Process& process) {
-      clients_.WriteTo(process);
-    };
+    processes_.push_back(
+        std::make_unique<Process>(world_, calls_, forward_calls_, members, i, dir_));
+    processes_.back()->last_moment = [this](Process& process) { clients_.WriteTo(process); };
   }
 }
 
@@ -67,8 +65,7 @@ Outcome Simulation::Run() {
     Scripts(world_, processes_, clients_, witnesses_).Play();
   } else {
     PlanFaults();
-    if (world_.profile.aims)
-      world_.aim = std::bind_front(&Simulation::AimAt, this);
+    if (world_.profile.aims) world_.aim = std::bind_front(&Simulation::AimAt, this);
     if (world_.profile.wipes) PlanReplacements();
     if (world_.profile.changes && !world_.profile.autopilot) PlanChanges();
     if (world_.profile.readers > 0) PlanReaders();
@@ -77,34 +74,31 @@ Outcome Simulation::Run() {
   if (!Violated()) Heal();
   if (!Violated() && world_.profile.caches) cache_clients_.CheckAtEnd();
   if (!Violated()) CheckAtEnd();
-  Outcome outcome{
-      .violation = world_.checks.violation(),
-      .operations = world_.checks.operations.size() + world_.checks.reads,
-      .reads = world_.checks.reads,
-      .changes = subscribers_.delivered(),
-      .messages = subscribers_.messages(),
-      .jobs = world_.checks.jobs.delivered(),
-      .recipe_jobs = recipe_clients_.jobs(),
-      .grants = recipe_clients_.grants(),
-      .transactions = world_.transactions,
-      .transactions_repeated = world_.transactions_repeated,
-      .pipelined_batches = world_.pipelined_batches,
-      .promotions = world_.checks.promotions,
-      .dropped = world_.checks.writes.dropped(),
-      .full_syncs = world_.full_syncs,
-      .resumed_syncs = world_.resumed_syncs,
-      .rewinds = world_.rewinds,
-      .changes_of_members = changes_made_,
-      .faults = world_.faults,
-      .digest = world_.trace.digest()};
-  for (const Operation& op : world_.checks.operations)
-    outcome.acknowledged += op.acked ? 1 : 0;
+  Outcome outcome{.violation = world_.checks.violation(),
+                  .operations = world_.checks.operations.size() + world_.checks.reads,
+                  .reads = world_.checks.reads,
+                  .changes = subscribers_.delivered(),
+                  .messages = subscribers_.messages(),
+                  .jobs = world_.checks.jobs.delivered(),
+                  .recipe_jobs = recipe_clients_.jobs(),
+                  .grants = recipe_clients_.grants(),
+                  .transactions = world_.transactions,
+                  .transactions_repeated = world_.transactions_repeated,
+                  .pipelined_batches = world_.pipelined_batches,
+                  .promotions = world_.checks.promotions,
+                  .dropped = world_.checks.writes.dropped(),
+                  .full_syncs = world_.full_syncs,
+                  .resumed_syncs = world_.resumed_syncs,
+                  .rewinds = world_.rewinds,
+                  .changes_of_members = changes_made_,
+                  .faults = world_.faults,
+                  .digest = world_.trace.digest()};
+  for (const Operation& op : world_.checks.operations) outcome.acknowledged += op.acked ? 1 : 0;
   return outcome;
 }
 
 void Simulation::RunFor(absl::Duration d) {
-  world_.scheduler.RunUntil(world_.scheduler.now() + d,
-                            [this] { return Violated(); });
+  world_.scheduler.RunUntil(world_.scheduler.now() + d, [this] { return Violated(); });
 }
 
 // --- What goes wrong
@@ -120,8 +114,8 @@ Process* Simulation::Master() {
   Process* master = nullptr;
   for (const auto& process : processes_) {
     if (process->alive() && process->member().core().is_master() &&
-        (master == nullptr || process->member().core().master_epoch() >
-                                  master->member().core().master_epoch())) {
+        (master == nullptr ||
+         process->member().core().master_epoch() > master->member().core().master_epoch())) {
       master = process.get();
     }
   }
@@ -129,12 +123,10 @@ Process* Simulation::Master() {
 }
 
 void Simulation::PlanFaults() {
-  absl::Duration pause =
-      world_.random.Between(absl::Milliseconds(40), absl::Milliseconds(300));
+  absl::Duration pause = world_.random.Between(absl::Milliseconds(40), absl::Milliseconds(300));
   if (storm_ > 0) {
     --storm_;
-    pause =
-        world_.random.Between(absl::Milliseconds(1), absl::Milliseconds(40));
+    pause = world_.random.Between(absl::Milliseconds(1), absl::Milliseconds(40));
   } else if (world_.profile.storms && world_.random.Uniform(6) == 0) {
     storm_ = static_cast<int>(2 + world_.random.Uniform(8));
   }
@@ -148,8 +140,7 @@ void Simulation::PlanFaults() {
 void Simulation::AimAt(const std::string& recovery, int machine) {
   // Less often for a start, or a node would hardly ever stay up.
   if (!world_.Bad(recovery == "start" ? 8 : 2)) return;
-  const absl::Duration delay =
-      world_.random.Between({}, 4 * world_.profile.delay_max);
+  const absl::Duration delay = world_.random.Between({}, 4 * world_.profile.delay_max);
   world_.scheduler.After(delay, [this, recovery, machine] {
     if (world_.calm) return;
     Process* const master = Master();
@@ -173,14 +164,12 @@ void Simulation::InjectFault(Process& process, bool may_heal) {
   may(may_heal, [&] { world_.network.Mend(); });
   may(profile.kills, [&] { Stop(process, /*power=*/false); });
   may(profile.power_cuts, [&] { Stop(process, /*power=*/true); });
-  may(profile.power_cuts &&
-          (profile.power_cut_everywhere || world_.random.Uniform(4) == 0),
+  may(profile.power_cuts && (profile.power_cut_everywhere || world_.random.Uniform(4) == 0),
       [&] { CutPowerOfMany(); });
   may(profile.relapses && !profile.memory_only, [&] { Relapse(process); });
   may(profile.pauses, [&] { Pause(process); });
   for (int i = 0; i < 2; ++i)
-    may(profile.partitions || profile.one_way_cuts,
-        [&] { Partition(process); });
+    may(profile.partitions || profile.one_way_cuts, [&] { Partition(process); });
   may(profile.black_holes, [&] {
     world_.Fault("black_hole", process.name());
     world_.network.DropLargePackets(process.machine());
@@ -190,25 +179,22 @@ void Simulation::InjectFault(Process& process, bool may_heal) {
   });
   may(profile.wrong_clocks, [&] {
     world_.Fault("clock_jump", process.name());
-    process.JumpClock(
-        world_.random.Between(-absl::Seconds(5), absl::Seconds(5)));
+    process.JumpClock(world_.random.Between(-absl::Seconds(5), absl::Seconds(5)));
   });
   may(profile.failing_disks && process.alive(), [&] { FailDisk(process); });
   may(profile.rogue_leaders, [&] {
-    for (uint64_t n = 1 + world_.random.Uniform(3); n > 0; --n)
-      rogue_leaders_.Start();
+    for (uint64_t n = 1 + world_.random.Uniform(3); n > 0; --n) rogue_leaders_.Start();
   });
   may(profile.handovers && process.alive(), [&] { HandOver(process); });
   may(profile.handovers && process.alive(), [&] { HandOver(process); });
-  may(profile.witnesses > 0, [&] {
-    witnesses_[world_.random.Uniform(witnesses_.size())].InjectFault();
-  });
+  may(profile.witnesses > 0,
+      [&] { witnesses_[world_.random.Uniform(witnesses_.size())].InjectFault(); });
   may(profile.witnesses > 1, [&] {
     world_.Fault("witnesses_cut_off", process.name());
     for (VirtualWitness& witness : witnesses_) witness.Lose(process.machine());
   });
-  may((profile.takeovers() || profile.mixed_modes) && process.alive() &&
-          !process.reader() && world_.random.Uniform(4) == 0,
+  may((profile.takeovers() || profile.mixed_modes) && process.alive() && !process.reader() &&
+          world_.random.Uniform(4) == 0,
       [&] {
         world_.Fault("takeover_call", process.name());
         process.monitor().TakeOver(process.clock().Mono() + kChangeTimeout);
@@ -229,30 +215,28 @@ void Simulation::Recover(Process& process) {
 void Simulation::Relapse(Process& process) {
   if (process.alive()) process.Kill("relapse");
   process.Start();
-  world_.scheduler.After(
-      world_.random.Between(absl::Milliseconds(20), absl::Milliseconds(200)),
-      [this, &process] {
-        if (world_.calm) return;
-        process.CutPower(/*loses_all=*/true);
-        process.Start();
-      });
+  world_.scheduler.After(world_.random.Between(absl::Milliseconds(20), absl::Milliseconds(200)),
+                         [this, &process] {
+                           if (world_.calm) return;
+                           process.CutPower(/*loses_all=*/true);
+                           process.Start();
+                         });
 }
 
 void Simulation::Pause(Process& process) {
   if (!process.alive() || process.paused()) return;
   world_.Fault("pause", process.name());
   process.Pause();
-  world_.scheduler.After(
-      world_.random.Between(absl::Milliseconds(50), absl::Milliseconds(2500)),
-      [&process] { process.Resume(); });
+  world_.scheduler.After(world_.random.Between(absl::Milliseconds(50), absl::Milliseconds(2500)),
+                         [&process] { process.Resume(); });
 }
 
 void Simulation::FailDisk(Process& process) {
   const bool full = world_.random.Uniform(2) == 0;
   world_.Fault(full ? "full_disk" : "failing_disk", process.name());
-  process.FailDisk(full ? absl::ResourceExhaustedError("full")
-                        : absl::InternalError("input/output error"),
-                   /*only_syncs=*/world_.random.Uniform(2) == 0);
+  process.FailDisk(
+      full ? absl::ResourceExhaustedError("full") : absl::InternalError("input/output error"),
+      /*only_syncs=*/world_.random.Uniform(2) == 0);
 }
 
 // In one of the ways in which an application can cause it.
@@ -261,23 +245,20 @@ void Simulation::HandOver(Process& process) {
   switch (world_.random.Uniform(4)) {
     case 0:
       world_.Fault("health", process.name());
-      process.member().SetApplicationHealthy(
-          !process.member().view().application_healthy);
+      process.member().SetApplicationHealthy(!process.member().view().application_healthy);
       return process.monitor().MemberChanged();
     case 1:
       world_.Fault("close", process.name());
-      return process.monitor().AskFailover(
-          {}, deadline, /*leaving=*/true,
-          [this, &process](const absl::Status&) {
-            process.Post({}, [this, &process] {
-              if (!world_.calm) Stop(process, /*power=*/false);
-            });
-          });
+      return process.monitor().AskFailover({}, deadline, /*leaving=*/true,
+                                           [this, &process](const absl::Status&) {
+                                             process.Post({}, [this, &process] {
+                                               if (!world_.calm) Stop(process, /*power=*/false);
+                                             });
+                                           });
     default:
       world_.Fault("failover_call", process.name());
-      process.monitor().AskFailover(
-          world_.random.Uniform(2) == 0 ? "" : Any().name(), deadline,
-          /*leaving=*/false, [](const absl::Status&) {});
+      process.monitor().AskFailover(world_.random.Uniform(2) == 0 ? "" : Any().name(), deadline,
+                                    /*leaving=*/false, [](const absl::Status&) {});
   }
 }
 
@@ -297,8 +278,7 @@ void Simulation::CutPowerOfMany() {
 
 void Simulation::Partition(const Process& process) {
   const bool one_way =
-      world_.profile.one_way_cuts &&
-      (!world_.profile.partitions || world_.random.Uniform(2) == 0);
+      world_.profile.one_way_cuts && (!world_.profile.partitions || world_.random.Uniform(2) == 0);
   if (world_.random.Uniform(2) == 0) return CutOff(process.machine(), one_way);
   world_.Fault(one_way ? "one_way_cut" : "partition", "*");
   const auto n = static_cast<int>(processes_.size());
@@ -306,8 +286,7 @@ void Simulation::Partition(const Process& process) {
   const uint64_t sides = world_.random.Next();
   for (int from = 0; from < n; ++from) {
     for (int to = 0; to < n; ++to) {
-      if (one_way ? world_.random.Uniform(4) == 0
-                  : ((sides >> from) & 1) != ((sides >> to) & 1)) {
+      if (one_way ? world_.random.Uniform(4) == 0 : ((sides >> from) & 1) != ((sides >> to) & 1)) {
         if (from != to) world_.network.Cut(from, to);
       }
     }
@@ -338,11 +317,9 @@ void Simulation::Stop(Process& process, bool power) {
     process.Kill("kill");
   }
   if (profile.moves && !process.reader()) Move(process);
-  if (profile.memory_only ||
-      (profile.wipes && world_.random.Uniform(3) == 0 && MayWipe(process))) {
+  if (profile.memory_only || (profile.wipes && world_.random.Uniform(3) == 0 && MayWipe(process))) {
     process.Wipe();
-    if (WipedMembers() > (profile.members - 1) / 2)
-      world_.majority_wiped = true;
+    if (WipedMembers() > (profile.members - 1) / 2) world_.majority_wiped = true;
   }
 }
 
@@ -367,22 +344,21 @@ bool Simulation::MayWipe(const Process& process) const {
   const int n = world_.profile.members;
   if (!world_.profile.wipes_of_many) return WipedMembers() < n - (n / 2 + 1);
   return std::ranges::any_of(processes_, [&](const auto& other) {
-    return other.get() != &process && !other->reader() && !other->wiped() &&
-           other->alive() && other->member().view().configuration.version > 0;
+    return other.get() != &process && !other->reader() && !other->wiped() && other->alive() &&
+           other->member().view().configuration.version > 0;
   });
 }
 
 // Now and then members that lost their directory are replaced, as an operator
 // would do it. In the healing phase the group must do that by itself.
 void Simulation::PlanReplacements() {
-  world_.scheduler.After(
-      world_.random.Between(absl::Milliseconds(100), absl::Milliseconds(800)),
-      [this] {
-        for (const auto& process : processes_) {
-          if (process->wiped() && process->alive()) Replace(*process);
-        }
-        PlanReplacements();
-      });
+  world_.scheduler.After(world_.random.Between(absl::Milliseconds(100), absl::Milliseconds(800)),
+                         [this] {
+                           for (const auto& process : processes_) {
+                             if (process->wiped() && process->alive()) Replace(*process);
+                           }
+                           PlanReplacements();
+                         });
 }
 
 void Simulation::Replace(Process& wiped) {
@@ -391,73 +367,59 @@ void Simulation::Replace(Process& wiped) {
   const replication::ReplicationCore& core = master->member().core();
   const replication::Configuration& members = core.configuration();
   const bool committed =
-      core.commit() > 0 &&
-      core.commit() >= core.state().configurations.newest_index();
-  if (committed && !members.joint() &&
-      members.Find(wiped.member().core().state().id) != nullptr) {
+      core.commit() > 0 && core.commit() >= core.state().configurations.newest_index();
+  if (committed && !members.joint() && members.Find(wiped.member().core().state().id) != nullptr) {
     world_.Fault("replacement", wiped.name());
     return wiped.TakeBack();
   }
   if (world_.calm) return;
-  ChangeMembers(*master, replication::ChangeRequest::Kind::kReplace,
-                wiped.name());
+  ChangeMembers(*master, replication::ChangeRequest::Kind::kReplace, wiped.name());
 }
 
 void Simulation::PlanChanges() {
-  world_.scheduler.After(
-      world_.random.Between(absl::Milliseconds(100), absl::Milliseconds(800)),
-      [this] {
-        RemoveOrTakeBack();
-        PlanChanges();
-      });
+  world_.scheduler.After(world_.random.Between(absl::Milliseconds(100), absl::Milliseconds(800)),
+                         [this] {
+                           RemoveOrTakeBack();
+                           PlanChanges();
+                         });
 }
 
 // At most one member is removed at a time, and at the end all are back.
 void Simulation::RemoveOrTakeBack() {
   Process* const master = Master();
   if (master == nullptr || master->paused()) return;
-  const replication::Configuration members =
-      master->member().core().configuration();
+  const replication::Configuration members = master->member().core().configuration();
   if (members.version == 0 || members.joint()) return;
   for (const auto& process : processes_) {
     if (!process->reader() && members.Find(process->name()) == nullptr)
-      return ChangeMembers(*master,
-                           replication::ChangeRequest::Kind::kAddMember,
-                           process->name());
+      return ChangeMembers(*master, replication::ChangeRequest::Kind::kAddMember, process->name());
   }
   // An earlier removal may still wait in an inbox, until its deadline.
   const MonoTime now = world_.scheduler.now();
   if (world_.calm || now < last_removal_ + 2 * kChangeTimeout) return;
   last_removal_ = now;
-  ChangeMembers(*master, replication::ChangeRequest::Kind::kRemove,
-                Any().name());
+  ChangeMembers(*master, replication::ChangeRequest::Kind::kRemove, Any().name());
 }
 
 // Adds the read replicas that the group has not recorded.
 void Simulation::PlanReaders() {
   world_.scheduler.After(
-      world_.random.Between(absl::Milliseconds(100), absl::Milliseconds(800)),
-      [this] {
+      world_.random.Between(absl::Milliseconds(100), absl::Milliseconds(800)), [this] {
         Process* const master = Master();
         for (const auto& process : processes_) {
-          if (master == nullptr || master->paused() ||
-              process->IsRecordedBy(*master))
-            continue;
-          ChangeMembers(*master, replication::ChangeRequest::Kind::kAddReader,
-                        process->name());
+          if (master == nullptr || master->paused() || process->IsRecordedBy(*master)) continue;
+          ChangeMembers(*master, replication::ChangeRequest::Kind::kAddReader, process->name());
           break;
         }
         PlanReaders();
       });
 }
 
-void Simulation::ChangeMembers(Process& master,
-                               replication::ChangeRequest::Kind kind,
+void Simulation::ChangeMembers(Process& master, replication::ChangeRequest::Kind kind,
                                const std::string& name) {
   world_.Fault("change_of_members", master.name());
   if (world_.calm) world_.Operate("node_not_added", name);
-  const replication::ChangeRequest request{
-      .kind = kind, .name = name, .newcomer = name};
+  const replication::ChangeRequest request{.kind = kind, .name = name, .newcomer = name};
   world_.trace.Say(master.name(), replication::ToString(request));
   master.member().ChangeMembers(
       request, master.clock().Mono() + kChangeTimeout,
@@ -492,8 +454,7 @@ void Simulation::CheckAtEnd() {
   }
   RunFor(absl::Seconds(1));
   for (const auto& process : processes_) {
-    if (!process->alive() || !process->member().core().is_settled_master())
-      continue;
+    if (!process->alive() || !process->member().core().is_settled_master()) continue;
     subscribers_.CheckAtEnd(process->member().branch());
     world_.checks.CheckAtEnd(process->member().branch());
     return recipe_clients_.CheckAtEnd(*process);

@@ -57,8 +57,8 @@ bool Parse(int argc, char** argv, Arguments& arguments) {
 
 void List() {
   for (const seeded::Bug& bug : seeded::Bugs()) {
-    std::printf("%s (pitfall %s)\n    %s\n", bug.name.c_str(),
-                bug.pitfall.c_str(), bug.what.c_str());
+    std::printf("%s (pitfall %s)\n    %s\n", bug.name.c_str(), bug.pitfall.c_str(),
+                bug.what.c_str());
   }
 }
 
@@ -69,8 +69,7 @@ bool Choose(const Arguments& arguments, Simulation::Options& options) {
   for (const seeded::Bug& bug : seeded::Bugs()) {
     if (bug.name != arguments.bug) continue;
     seeded::chosen = bug.name;
-    options.faults.insert(options.faults.end(), bug.faults.begin(),
-                          bug.faults.end());
+    options.faults.insert(options.faults.end(), bug.faults.begin(), bug.faults.end());
     return true;
   }
   return false;
@@ -78,12 +77,9 @@ bool Choose(const Arguments& arguments, Simulation::Options& options) {
 
 // The command that runs this seed again, with a trace.
 std::string Replay(const Arguments& arguments, uint64_t seed) {
-  std::string command =
-      absl::StrCat("tests/simulation/run --seed ", seed, " --trace 1");
-  if (!arguments.bug.empty())
-    absl::StrAppend(&command, " --bug ", arguments.bug);
-  for (const std::string& kind : arguments.faults)
-    absl::StrAppend(&command, " --faults ", kind);
+  std::string command = absl::StrCat("tests/simulation/run --seed ", seed, " --trace 1");
+  if (!arguments.bug.empty()) absl::StrAppend(&command, " --bug ", arguments.bug);
+  for (const std::string& kind : arguments.faults) absl::StrAppend(&command, " --faults ", kind);
   return command;
 }
 
@@ -112,29 +108,25 @@ struct Sum {
 std::string Json(const Arguments& arguments, const Sum& sum) {
   std::string faults;
   for (const auto& [kind, times] : sum.of.faults) {
-    absl::StrAppend(&faults, faults.empty() ? "" : ",", "\"", kind,
-                    "\":", times);
+    absl::StrAppend(&faults, faults.empty() ? "" : ",", "\"", kind, "\":", times);
   }
   return absl::StrCat(
       "{\"seeds\":", arguments.seeds, ",\"bug\":\"", arguments.bug,
       "\",\"operations\":", sum.of.operations, ",\"reads\":", sum.of.reads,
       ",\"changes\":", sum.of.changes, ",\"messages\":", sum.of.messages,
-      ",\"transactions\":", sum.of.transactions,
-      ",\"acknowledged\":", sum.of.acknowledged,
+      ",\"transactions\":", sum.of.transactions, ",\"acknowledged\":", sum.of.acknowledged,
       ",\"promotions\":", sum.of.promotions, ",\"dropped\":", sum.of.dropped,
-      ",\"full_syncs\":", sum.of.full_syncs,
-      ",\"resumed_syncs\":", sum.of.resumed_syncs,
-      ",\"rewinds\":", sum.of.rewinds, ",\"digest\":", sum.of.digest,
-      ",\"faults\":{", faults, "},\"violations\":", sum.violations, "}");
+      ",\"full_syncs\":", sum.of.full_syncs, ",\"resumed_syncs\":", sum.of.resumed_syncs,
+      ",\"rewinds\":", sum.of.rewinds, ",\"digest\":", sum.of.digest, ",\"faults\":{", faults,
+      "},\"violations\":", sum.violations, "}");
 }
 
 // A crash is a failure, too, and its seed replays it. snprintf is not promised
 // to work here, but the process ends in any case.
 void TellSeed(int signal) {
   char line[64];
-  const int bytes =
-      std::snprintf(line, sizeof(line), "crashed; replay with --seed %llu\n",
-                    static_cast<unsigned long long>(EachSeed::running));
+  const int bytes = std::snprintf(line, sizeof(line), "crashed; replay with --seed %llu\n",
+                                  static_cast<unsigned long long>(EachSeed::running));
   std::ignore = write(STDERR_FILENO, line, static_cast<size_t>(bytes));
   std::signal(signal, SIG_DFL);
   std::raise(signal);
@@ -151,8 +143,7 @@ int Run(const Arguments& arguments) {
   const auto add = [&](uint64_t seed, const Outcome& outcome) {
     sum.Add(outcome);
     if (outcome.violation.empty()) return true;
-    std::fprintf(stderr, "seed %llu: %s\n  %s\n",
-                 static_cast<unsigned long long>(seed),
+    std::fprintf(stderr, "seed %llu: %s\n  %s\n", static_cast<unsigned long long>(seed),
                  outcome.violation.c_str(), Replay(arguments, seed).c_str());
     return true;
   };

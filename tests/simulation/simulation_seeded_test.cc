@@ -31,15 +31,13 @@ class Chosen {
 std::optional<uint64_t> FirstSeedThatFinds(const seeded::Bug& bug) {
   const Chosen chosen(bug.name);
   std::optional<uint64_t> found;
-  EachSeed::Run(1, kSeedsOfBugMax, {.faults = bug.faults},
-                [&](uint64_t seed, const Outcome& outcome) {
-                  if (outcome.violation.empty()) return true;
-                  std::printf("found by --seed %d: %s\n",
-                              static_cast<int>(seed),
-                              outcome.violation.c_str());
-                  found = seed;
-                  return false;
-                });
+  EachSeed::Run(
+      1, kSeedsOfBugMax, {.faults = bug.faults}, [&](uint64_t seed, const Outcome& outcome) {
+        if (outcome.violation.empty()) return true;
+        std::printf("found by --seed %d: %s\n", static_cast<int>(seed), outcome.violation.c_str());
+        found = seed;
+        return false;
+      });
   return found;
 }
 
@@ -48,9 +46,8 @@ class SeededBug : public testing::TestWithParam<seeded::Bug> {};
 TEST_P(SeededBug, IsFound) {
   const seeded::Bug& bug = GetParam();
   const std::optional<uint64_t> seed = FirstSeedThatFinds(bug);
-  ASSERT_TRUE(seed.has_value())
-      << "pitfall " << bug.pitfall << ", not found in " << kSeedsOfBugMax
-      << " seeds: " << bug.what;
+  ASSERT_TRUE(seed.has_value()) << "pitfall " << bug.pitfall << ", not found in " << kSeedsOfBugMax
+                                << " seeds: " << bug.what;
   EXPECT_EQ(Simulation(*seed, {.faults = bug.faults}).Run().violation, "")
       << "seed " << *seed << " fails without the bug, too";
 }

@@ -20,18 +20,14 @@ namespace {
 
 // Runs seeds, which must find nothing, and calls `add` for each.
 void RunSeeds(uint64_t seeds, const std::vector<std::string>& faults,
-              const std::function<void(const Outcome&)>& add,
-              uint64_t first = 1) {
+              const std::function<void(const Outcome&)>& add, uint64_t first = 1) {
   std::string replay = "tests/simulation/run";
-  for (const std::string& kind : faults)
-    absl::StrAppend(&replay, " --faults ", kind);
-  EachSeed::Run(first, seeds, {.faults = faults},
-                [&](uint64_t seed, const Outcome& outcome) {
-                  EXPECT_EQ(outcome.violation, "")
-                      << replay << " --seed " << seed << " --trace 1";
-                  add(outcome);
-                  return outcome.violation.empty();
-                });
+  for (const std::string& kind : faults) absl::StrAppend(&replay, " --faults ", kind);
+  EachSeed::Run(first, seeds, {.faults = faults}, [&](uint64_t seed, const Outcome& outcome) {
+    EXPECT_EQ(outcome.violation, "") << replay << " --seed " << seed << " --trace 1";
+    add(outcome);
+    return outcome.violation.empty();
+  });
 }
 
 uint64_t Count(const Outcome& outcome, const std::string& fault) {
@@ -95,8 +91,7 @@ TEST(Simulation, ASecondFaultInARecoveryLosesNothing) {
                                           {"aimed_at_handover", 0},
                                           {"aimed_at_start", 0}};
   RunSeeds(kSlow ? 20 : 100,
-           {"aims", "small_messages", "little_memory", "handovers",
-            "breaks_in_syncs"},
+           {"aims", "small_messages", "little_memory", "handovers", "breaks_in_syncs"},
            [&](const Outcome& outcome) {
              for (auto& [kind, times] : seen) times += Count(outcome, kind);
            });
@@ -105,11 +100,8 @@ TEST(Simulation, ASecondFaultInARecoveryLosesNothing) {
 
 TEST(Simulation, RecordsMayBeLargerThanMessagesAndLogs) {
   uint64_t resyncs = 0;
-  RunSeeds(kSlow ? 3 : 10,
-           {"large_records", "small_logs", "kills", "partitions"},
-           [&](const Outcome& outcome) {
-             resyncs += outcome.full_syncs + outcome.rewinds;
-           });
+  RunSeeds(kSlow ? 3 : 10, {"large_records", "small_logs", "kills", "partitions"},
+           [&](const Outcome& outcome) { resyncs += outcome.full_syncs + outcome.rewinds; });
   EXPECT_GT(resyncs, 0u);
 }
 
@@ -121,8 +113,7 @@ TEST(Simulation, CollectionsStayWholeAndNoJobVanishes) {
   constexpr uint64_t kRuns = 30;  // the bounds below are averages
   uint64_t jobs = 0, recipe_jobs = 0, grants = 0;
   uint64_t rewinds = 0;
-  RunSeeds(kRuns,
-           {"collections", "wrong_clocks", "partitions", "broken_streams"},
+  RunSeeds(kRuns, {"collections", "wrong_clocks", "partitions", "broken_streams"},
            [&](const Outcome& outcome) {
              jobs += outcome.jobs;
              recipe_jobs += outcome.recipe_jobs;
@@ -154,28 +145,25 @@ TEST(Simulation, LoadsAndInvalidationsMayOutliveTheirEpoch) {
 
 TEST(Simulation, CachesShareNothingUntilTheUpgradeHasEnded) {
   uint64_t redeliveries = 0;
-  RunSeeds(2, {"rolling_upgrade", "caches"}, [&](const Outcome& outcome) {
-    redeliveries += Count(outcome, "cache_redelivery");
-  });
+  RunSeeds(2, {"rolling_upgrade", "caches"},
+           [&](const Outcome& outcome) { redeliveries += Count(outcome, "cache_redelivery"); });
   EXPECT_GT(redeliveries, 0u);
 }
 
 TEST(Simulation, TheAutopilotFindsRemovesAndRestoresMembers) {
   uint64_t moves = 0;
   uint64_t removals = 0;
-  RunSeeds(kSlow ? 6 : 15, {"moves", "partitions"},
-           [&](const Outcome& outcome) {
-             moves += Count(outcome, "move");
-             removals += Count(outcome, "removal");
-           });
+  RunSeeds(kSlow ? 6 : 15, {"moves", "partitions"}, [&](const Outcome& outcome) {
+    moves += Count(outcome, "move");
+    removals += Count(outcome, "removal");
+  });
   EXPECT_GT(moves, 0u);
   EXPECT_GT(removals, 0u);
 }
 
 // Healing ends only when no zone has a majority.
 TEST(Simulation, TheAutopilotSpreadsVotesOverZones) {
-  RunSeeds(kSlow ? 2 : 6, {"zones", "kills", "partitions"},
-           [](const Outcome&) {});
+  RunSeeds(kSlow ? 2 : 6, {"zones", "kills", "partitions"}, [](const Outcome&) {});
 }
 
 TEST(Simulation, MembersMayHaveNoDisk) {
@@ -202,8 +190,8 @@ TEST(Simulation, TwoEpochsOfOneNumberAreKeptApart) {
 
 TEST(Simulation, ANodeWhoseDiskFailsInTheSwitchKeepsTheHistoryOfItsLog) {
   RunSeeds(
-      1, {"small_messages", "tiny_logs", "bursts", "slow_network"},
-      [](const Outcome&) {}, /*first=*/69);
+      1, {"small_messages", "tiny_logs", "bursts", "slow_network"}, [](const Outcome&) {},
+      /*first=*/69);
 }
 
 TEST(Simulation, AGroupOutlivesTheLossOfItsMajority) {
@@ -223,18 +211,16 @@ TEST(Simulation, AGroupOutlivesTheLossOfItsMajority) {
 
 TEST(Simulation, MembersComeAndGo) {
   uint64_t changes = 0;
-  RunSeeds(kSlow ? 20 : 200, {"changes"}, [&](const Outcome& outcome) {
-    changes += outcome.changes_of_members;
-  });
+  RunSeeds(kSlow ? 20 : 200, {"changes"},
+           [&](const Outcome& outcome) { changes += outcome.changes_of_members; });
   EXPECT_GT(changes, kSlow ? 20u : 200u);
 }
 
 TEST(Simulation, MastersHandOver) {
   constexpr uint64_t kRuns = kSlow ? 10 : 40;
   uint64_t handovers = 0;
-  RunSeeds(kRuns, {"handovers", "priority_zero"}, [&](const Outcome& outcome) {
-    handovers += Count(outcome, "handover");
-  });
+  RunSeeds(kRuns, {"handovers", "priority_zero"},
+           [&](const Outcome& outcome) { handovers += Count(outcome, "handover"); });
   EXPECT_GT(handovers, kRuns / 4);
 }
 
@@ -245,27 +231,21 @@ TEST_P(WithRogueLeaders, KeepsTheInvariantsAndHeals) {
   constexpr uint64_t kRuns = 40;  // also with sanitizers: promotions are rare
   uint64_t promotions = 0;
   RunSeeds(kRuns, {"rogue_leaders", "damaged_messages", "kills", GetParam()},
-           [&](const Outcome& outcome) {
-             promotions += Count(outcome, "rogue_promotion");
-           });
+           [&](const Outcome& outcome) { promotions += Count(outcome, "rogue_promotion"); });
   EXPECT_GT(promotions, kRuns / 2);
 }
 
 INSTANTIATE_TEST_SUITE_P(Simulation, WithRogueLeaders,
-                         testing::Values("tiny_logs", "power_cuts", "wipes",
-                                         "changes", "one_founder"),
-                         [](const auto& kind) {
-                           return std::string(kind.param);
-                         });
+                         testing::Values("tiny_logs", "power_cuts", "wipes", "changes",
+                                         "one_founder"),
+                         [](const auto& kind) { return std::string(kind.param); });
 
 // world/scripts.cc says what happens in these, and checks that it does.
 void PlayScript(const std::string& name) {
   RunSeeds(kSlow ? 2 : 6, {name}, [](const Outcome&) {});
 }
 
-TEST(Simulation, WipedMembersElectNobodyWithOneThatMissedAChange) {
-  PlayScript("missed_changes");
-}
+TEST(Simulation, WipedMembersElectNobodyWithOneThatMissedAChange) { PlayScript("missed_changes"); }
 
 TEST(Simulation, NoMemberMissesAChangeWhileOthersVouchForTheOldList) {
   PlayScript("outdated_lists");
@@ -277,28 +257,23 @@ TEST(Simulation, AnUncleanElectionOverwritesNoSideThatKeptItsQuorum) {
 
 TEST(Simulation, TwoMembersAndAWitnessFailOver) {
   PlayScript("witnessed_pair");
-  RunSeeds(kSlow ? 5 : 20, {"witness", "kills", "partitions"},
-           [](const Outcome&) {});
+  RunSeeds(kSlow ? 5 : 20, {"witness", "kills", "partitions"}, [](const Outcome&) {});
 }
 
-TEST(Simulation, WitnessesJudgeTheMasterAsClientsSeeIt) {
-  PlayScript("witnesses_judge");
-}
+TEST(Simulation, WitnessesJudgeTheMasterAsClientsSeeIt) { PlayScript("witnesses_judge"); }
 
 TEST(Simulation, AfterTakeoversTheSideThatTheWitnessesNameWins) {
   PlayScript("last_survivor");
   PlayScript("stray_takeover");
   uint64_t takeovers = 0;
-  RunSeeds(
-      kSlow ? 5 : 20, {"takeovers", "kills", "partitions"},
-      [&](const Outcome& outcome) { takeovers += Count(outcome, "takeover"); });
+  RunSeeds(kSlow ? 5 : 20, {"takeovers", "kills", "partitions"},
+           [&](const Outcome& outcome) { takeovers += Count(outcome, "takeover"); });
   EXPECT_GT(takeovers, 0);
 }
 
 TEST(Simulation, AStrictGroupNeitherTakesOverNorGivesWay) {
   PlayScript("mode_change");
-  RunSeeds(kSlow ? 5 : 10, {"mixed_modes", "partitions"},
-           [](const Outcome&) {});
+  RunSeeds(kSlow ? 5 : 10, {"mixed_modes", "partitions"}, [](const Outcome&) {});
 }
 
 TEST(Simulation, ADeadMasterThatHasMoreThanItsReplicasGetsTimeToReturn) {
@@ -309,51 +284,33 @@ TEST(Simulation, ACopiedDirectoryCountsForNothingWhileTheOriginalAnswers) {
   PlayScript("copied_directory");
 }
 
-TEST(Simulation, AFailoverThatTheWitnessesExpectSucceeds) {
-  PlayScript("quorum_check");
-}
+TEST(Simulation, AFailoverThatTheWitnessesExpectSucceeds) { PlayScript("quorum_check"); }
 
-TEST(Simulation, AnInitialMasterWinsOnlyOverThoseWhoNameIt) {
-  PlayScript("ordered_restart");
-}
+TEST(Simulation, AnInitialMasterWinsOnlyOverThoseWhoNameIt) { PlayScript("ordered_restart"); }
 
 TEST(Simulation, WritesAfterAnUncleanElectionOutlastTheAbsentMembersReturn) {
   PlayScript("missed_epochs");
 }
 
-TEST(Simulation, AMasterThatIsCutOffWithANewcomerReplacesNobody) {
-  PlayScript("lonely_change");
-}
+TEST(Simulation, AMasterThatIsCutOffWithANewcomerReplacesNobody) { PlayScript("lonely_change"); }
 
-TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) {
-  PlayScript("long_copy");
-}
+TEST(Simulation, AMasterGoesOnWhileWipedMembersCopyItsData) { PlayScript("long_copy"); }
 
 TEST(Simulation, ReplicasKeepTheirDataIfTheMasterIsLostInTheirFullSyncs) {
   RunSeeds(kSlow ? 2 : 16, {"master_lost_in_syncs"}, [](const Outcome&) {});
 }
 
-TEST(Simulation, TheOnlyReplicaCatchesUpAlthoughItsMemoryIsFull) {
-  PlayScript("last_replica");
-}
+TEST(Simulation, TheOnlyReplicaCatchesUpAlthoughItsMemoryIsFull) { PlayScript("last_replica"); }
 
-TEST(Simulation, AMasterThatAnswersPingsAndCannotCommitIsReplaced) {
-  PlayScript("gray_master");
-}
+TEST(Simulation, AMasterThatAnswersPingsAndCannotCommitIsReplaced) { PlayScript("gray_master"); }
 
-TEST(Simulation, AnExternalReplicaAppliesEachCommandOnce) {
-  PlayScript("external_replica");
-}
+TEST(Simulation, AnExternalReplicaAppliesEachCommandOnce) { PlayScript("external_replica"); }
 
-TEST(Simulation, DamageIsFoundAndOnlyAMinorityIsRepaired) {
-  PlayScript("damage");
-}
+TEST(Simulation, DamageIsFoundAndOnlyAMinorityIsRepaired) { PlayScript("damage"); }
 
 TEST(Simulation, AGroupIsUpgradedNodeByNode) { PlayScript("rolling_upgrade"); }
 
-TEST(Simulation, APromotionMayOutliveItsFailedSync) {
-  PlayScript("failed_promotion");
-}
+TEST(Simulation, APromotionMayOutliveItsFailedSync) { PlayScript("failed_promotion"); }
 
 TEST(Simulation, TheSameSeedGivesTheSameTrace) {
   for (const uint64_t seed : {3, 17, 42}) {

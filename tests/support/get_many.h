@@ -14,9 +14,9 @@
 namespace vigil::engine {
 
 // One answer per key, all from the same moment.
-inline std::vector<std::optional<Entry>> GetMany(
-    const Engine& engine, absl::Span<const std::string_view> keys,
-    int database = 0) {
+inline std::vector<std::optional<Entry>> GetMany(const Engine& engine,
+                                                 absl::Span<const std::string_view> keys,
+                                                 int database = 0) {
   std::vector<std::optional<Entry>> entries(keys.size());
   engine.VisitMany(keys, database, [&](size_t i, const EntryView& entry) {
     entries[i] = {std::string(entry.value), entry.version, entry.expires_at};

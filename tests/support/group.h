@@ -19,24 +19,19 @@ namespace vigil::test {
 
 using testing::Group;
 
-inline testing::GroupOptions InMemory(
-    const std::function<void(Options&)>& configure) {
+inline testing::GroupOptions InMemory(const std::function<void(Options&)>& configure) {
   return {.configure = configure};
 }
-inline testing::GroupOptions OnDisk(
-    const std::function<void(Options&)>& configure = {}) {
+inline testing::GroupOptions OnDisk(const std::function<void(Options&)>& configure = {}) {
   return {.directories = true, .configure = configure};
 }
 
 // These go by the last WaitForMaster.
 inline Node& Master(Group& group) { return group[group.master()]; }
-inline Node& Replica(Group& group, size_t i = 0) {
-  return group[group.replicas().at(i)];
-}
+inline Node& Replica(Group& group, size_t i = 0) { return group[group.replicas().at(i)]; }
 
 inline bool Logs(const Group& group, int node, const std::string& text) {
-  return Eventually(
-      [&] { return group.log(node).find(text) != std::string::npos; });
+  return Eventually([&] { return group.log(node).find(text) != std::string::npos; });
 }
 inline bool BecomesMaster(const Node& node) {
   return Eventually([&] { return node.role().role == NodeRole::kMaster; });

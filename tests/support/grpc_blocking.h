@@ -20,31 +20,24 @@ inline constexpr char kSyncMethod[] = "/vigil.v1.Replication/Sync";
 using ReplicaEnd = grpc::ClientReaderWriter<v1::FromReplica, v1::FromMaster>;
 using MasterEnd = grpc::ServerReaderWriter<v1::FromMaster, v1::FromReplica>;
 
-inline std::unique_ptr<ReplicaEnd> OpenSync(
-    const std::shared_ptr<grpc::Channel>& channel,
-    grpc::ClientContext& context) {
-  using Factory = grpc::internal::ClientReaderWriterFactory<v1::FromReplica,
-                                                            v1::FromMaster>;
+inline std::unique_ptr<ReplicaEnd> OpenSync(const std::shared_ptr<grpc::Channel>& channel,
+                                            grpc::ClientContext& context) {
+  using Factory = grpc::internal::ClientReaderWriterFactory<v1::FromReplica, v1::FromMaster>;
   return std::unique_ptr<ReplicaEnd>(Factory::Create(
-      channel.get(), {kSyncMethod, grpc::internal::RpcMethod::BIDI_STREAMING},
-      &context));
+      channel.get(), {kSyncMethod, grpc::internal::RpcMethod::BIDI_STREAMING}, &context));
 }
 
 // Accepts everybody, and calls `serve` on a thread of gRPC's.
 class BlockingSyncService final : public grpc::Service {
  public:
   explicit BlockingSyncService(const std::function<void(MasterEnd&)>& serve) {
-    using Handler =
-        grpc::internal::BidiStreamingHandler<Service, v1::FromReplica,
-                                             v1::FromMaster>;
-    const auto handle = [serve](Service*, grpc::ServerContext*,
-                                MasterEnd* stream) {
+    using Handler = grpc::internal::BidiStreamingHandler<Service, v1::FromReplica, v1::FromMaster>;
+    const auto handle = [serve](Service*, grpc::ServerContext*, MasterEnd* stream) {
       serve(*stream);
       return grpc::Status::OK;
     };
     AddMethod(new grpc::internal::RpcServiceMethod(
-        kSyncMethod, grpc::internal::RpcMethod::BIDI_STREAMING,
-        new Handler(handle, this)));
+        kSyncMethod, grpc::internal::RpcMethod::BIDI_STREAMING, new Handler(handle, this)));
   }
 };
 

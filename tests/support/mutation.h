@@ -29,7 +29,7 @@ struct Mutation {
     kRename,  // to the key `value`; its condition is on that key
     kCheck,
     kPublish,  // the message `value` on the channel `key`
-    kRule,  // `value` is a tuple: its name, a list of more keys, and its arguments
+    kRule,     // `value` is a tuple: its name, a list of more keys, and its arguments
   };
   enum class Existence : uint8_t { kAny, kAbsent, kPresent };  // as When
   using ExpireIf = vigil::ExpireIf;
@@ -71,27 +71,24 @@ std::string CommandsOf(absl::Span<const Mutation> mutations);
 MutationResult ResultOf(const Mutation& mutation, std::string_view tuple);
 
 // --- On an engine. Those that return a number return the index of their record, or 0.
-absl::StatusOr<MutationResult> Mutate(Engine& engine, const Mutation& mutation,
-                                      MonoTime deadline,
+absl::StatusOr<MutationResult> Mutate(Engine& engine, const Mutation& mutation, MonoTime deadline,
                                       DedupEntry* dedup = nullptr);
-absl::StatusOr<std::vector<MutationResult>> MutateMany(
-    Engine& engine, absl::Span<const Mutation> mutations, MonoTime deadline,
-    DedupEntry* dedup = nullptr);
-absl::StatusOr<uint64_t> SetKey(Engine& engine, std::string_view key,
-                                std::string_view value, WallTime expires_at,
-                                MonoTime deadline);
-absl::StatusOr<uint64_t> DeleteKey(Engine& engine, std::string_view key,
-                                   MonoTime deadline);
-absl::StatusOr<uint64_t> Flush(Engine& engine, absl::Span<const int> databases,
-                               MonoTime deadline, DedupEntry* dedup = nullptr);
-absl::StatusOr<uint64_t> SwapDatabases(Engine& engine, int a, int b,
-                                       MonoTime deadline,
+absl::StatusOr<std::vector<MutationResult>> MutateMany(Engine& engine,
+                                                       absl::Span<const Mutation> mutations,
+                                                       MonoTime deadline,
+                                                       DedupEntry* dedup = nullptr);
+absl::StatusOr<uint64_t> SetKey(Engine& engine, std::string_view key, std::string_view value,
+                                WallTime expires_at, MonoTime deadline);
+absl::StatusOr<uint64_t> DeleteKey(Engine& engine, std::string_view key, MonoTime deadline);
+absl::StatusOr<uint64_t> Flush(Engine& engine, absl::Span<const int> databases, MonoTime deadline,
+                               DedupEntry* dedup = nullptr);
+absl::StatusOr<uint64_t> SwapDatabases(Engine& engine, int a, int b, MonoTime deadline,
                                        DedupEntry* dedup = nullptr);
 
 // --- In a transaction.
 absl::StatusOr<MutationResult> Mutate(Transaction& t, const Mutation& mutation);
-absl::StatusOr<std::vector<MutationResult>> MutateMany(
-    Transaction& t, absl::Span<const Mutation> mutations);
+absl::StatusOr<std::vector<MutationResult>> MutateMany(Transaction& t,
+                                                       absl::Span<const Mutation> mutations);
 absl::Status Flush(Transaction& t, absl::Span<const int> databases);
 absl::Status SwapDatabases(Transaction& t, int a, int b);
 

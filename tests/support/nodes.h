@@ -24,8 +24,7 @@ inline bool Eventually(const std::function<bool()>& condition) {
 
 // Sets the keys `prefix`0, `prefix`1, ..., up to the first error.
 inline absl::Status SetKeys(Node& node, const std::string& prefix, int keys,
-                            const std::string& value = "v",
-                            const SetOptions& options = {}) {
+                            const std::string& value = "v", const SetOptions& options = {}) {
   absl::Status status;
   for (int i = 0; i < keys && status.ok(); ++i)
     status = node.Set(absl::StrCat(prefix, i), value, options).status();
@@ -33,15 +32,13 @@ inline absl::Status SetKeys(Node& node, const std::string& prefix, int keys,
 }
 
 // All data of a node, as a map from "database key" to "value version expiry".
-inline std::map<std::string, std::string> DataOf(const Node& node,
-                                                 int databases = 16) {
+inline std::map<std::string, std::string> DataOf(const Node& node, int databases = 16) {
   std::map<std::string, std::string> data;
   for (int database = 0; database < databases; ++database) {
     const absl::Status read = node.ForEach(
         [&](std::string_view key, const Value& value) {
           data[absl::StrCat(database, " ", std::string(key))] =
-              absl::StrCat(value.data, " ", value.version, " ",
-                           absl::FormatTime(value.expires_at));
+              absl::StrCat(value.data, " ", value.version, " ", absl::FormatTime(value.expires_at));
         },
         {database});
     if (!read.ok()) data["error"] = read.ToString();

@@ -28,56 +28,47 @@ class SourceStream {
   static absl::StatusOr<uint64_t> Advance(Engine& engine, uint64_t gate = 0) {
     const auto apply = [](Transaction* t) {
       const uint64_t offset = OffsetIn(*t) + 1;
-      const std::string key = absl::StrCat(offset % kKeys),
-                        value = absl::StrCat(offset, ";");
-      Mutation write{
-          .kind = Mutation::Kind::kAppend, .key = key, .value = value};
+      const std::string key = absl::StrCat(offset % kKeys), value = absl::StrCat(offset, ";");
+      Mutation write{.kind = Mutation::Kind::kAppend, .key = key, .value = value};
       write.database = kDatabase;
       if (PhaseAt(offset) == ExternalReplicaPhase::kLoading) {
         write.kind = Mutation::Kind::kSet;
         if (Expires(offset % kKeys)) write.expires_at = {1};
       }
-      absl::Status status =
-          offset % kPeriod == 1 ? Flush(*t, {kDatabase}) : absl::OkStatus();
+      absl::Status status = offset % kPeriod == 1 ? Flush(*t, {kDatabase}) : absl::OkStatus();
       status.Update(Mutate(*t, write).status());
-      status.Update(
-          t->SetExternalReplica({PhaseAt(offset), absl::StrCat(offset)}));
+      status.Update(t->SetExternalReplica({PhaseAt(offset), absl::StrCat(offset)}));
       return status;
     };
-    return engine.Transact(
-        {.all_keys = true, .gate = gate, .from_source = true}, apply,
-        MonoTime{});
+    return engine.Transact({.all_keys = true, .gate = gate, .from_source = true}, apply,
+                           MonoTime{});
   }
 
   struct Copy {
     uint64_t offset = 0;
-    std::string
-        defect;  // empty: the data and the phase are those of the offset
+    std::string defect;  // empty: the data and the phase are those of the offset
   };
   static Copy Inspect(Engine& engine) {
     Copy copy;
     const auto compare = [&](Transaction* t) {
       copy.offset = OffsetIn(*t);
       const ExternalReplicaPhase phase = PhaseAt(copy.offset);
-      if (t->external_replica().phase != phase)
-        return absl::DataLossError("another phase");
+      if (t->external_replica().phase != phase) return absl::DataLossError("another phase");
       for (uint64_t key = 0; key < kKeys; ++key) {
         if (phase == ExternalReplicaPhase::kOff && Expires(key)) continue;
         const auto entry = t->Get(absl::StrCat(key), kDatabase);
         const std::string value(entry ? entry->value : "");
         if (value != ValueAt(copy.offset, key))
-          return absl::DataLossError(
-              absl::StrCat("key ", key, " is '", value, "'"));
+          return absl::DataLossError(absl::StrCat("key ", key, " is '", value, "'"));
       }
       return absl::OkStatus();
     };
-    const auto read = engine.Transact({.all_keys = true,
-                                       .mode = TransactionScope::Mode::kRead,
-                                       .from_source = true},
-                                      compare, MonoTime{});
+    const auto read = engine.Transact(
+        {.all_keys = true, .mode = TransactionScope::Mode::kRead, .from_source = true}, compare,
+        MonoTime{});
     if (!read.ok())
-      copy.defect = absl::StrCat("external replica: at offset ", copy.offset,
-                                 ", ", read.status().message());
+      copy.defect =
+          absl::StrCat("external replica: at offset ", copy.offset, ", ", read.status().message());
     return copy;
   }
 

@@ -19,8 +19,7 @@ class TempDir {
  public:
   // Creates the directory below TMPDIR, or below /tmp.
   TempDir() : TempDir(std::filesystem::temp_directory_path().string()) {}
-  explicit TempDir(const std::string& parent)
-      : path_(parent + "/vigil_test_XXXXXX") {
+  explicit TempDir(const std::string& parent) : path_(parent + "/vigil_test_XXXXXX") {
     if (mkdtemp(path_.data()) != nullptr) return;
     std::perror(("mkdtemp " + path_).c_str());
     std::abort();
@@ -35,9 +34,8 @@ class TempDir {
   // A parent in memory if this machine has one, for tests that create thousands
   // of files and sync none.
   static std::string FastParent() {
-    return access("/dev/shm", W_OK) == 0
-               ? "/dev/shm"
-               : std::filesystem::temp_directory_path().string();
+    return access("/dev/shm", W_OK) == 0 ? "/dev/shm"
+                                         : std::filesystem::temp_directory_path().string();
   }
 
   const std::string& path() const { return path_; }

@@ -15,13 +15,13 @@
 
 extern "C" {
 
-int __interceptor_pthread_create(pthread_t*, const pthread_attr_t*,
-                                 void* (*)(void*), void*);
+int __interceptor_pthread_create(pthread_t*, const pthread_attr_t*, void* (*)(void*), void*);
 
 // Hidden, it would not take gRPC's calls, and would hide the sanitizer's own from them too.
-__attribute__((visibility("default"))) int pthread_create(
-    pthread_t* thread, const pthread_attr_t* attributes, void* (*run)(void*),
-    void* argument) noexcept {
+__attribute__((visibility("default"))) int pthread_create(pthread_t* thread,
+                                                          const pthread_attr_t* attributes,
+                                                          void* (*run)(void*),
+                                                          void* argument) noexcept {
   constexpr size_t kGrpcArgumentBytes = 40;
   __lsan_ignore_object(argument);
   if (__sanitizer_get_ownership(argument) &&

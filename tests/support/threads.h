@@ -12,8 +12,7 @@ namespace vigil::test {
 
 inline int CountThreads(const std::string& name) {
   int count = 0;
-  for (const auto& task :
-       std::filesystem::directory_iterator("/proc/self/task")) {
+  for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
     std::string found;
     std::ifstream(task.path() / "comm") >> found;
     count += found == name;
@@ -21,9 +20,7 @@ inline int CountThreads(const std::string& name) {
   return count;
 }
 
-inline bool HasThread(const std::string& name) {
-  return CountThreads(name) > 0;
-}
+inline bool HasThread(const std::string& name) { return CountThreads(name) > 0; }
 
 // Waits until the Workers of this name have had no work for so long that their threads ended.
 inline bool EventuallyEnds(const std::string& thread) {

@@ -14,14 +14,13 @@ namespace vigil::engine {
 
 class Workbench {
  public:
-  Workbench(const WriteLimits& limits, const Clock& clock)
-      : limits_(limits), clock_(clock) {}
+  Workbench(const WriteLimits& limits, const Clock& clock) : limits_(limits), clock_(clock) {}
 
   // One transaction. Its draft is applied, as the next record, if `use` returns true.
   void With(absl::FunctionRef<bool(Workspace&)> use) {
     const TransactionScope scope{.all_keys = true};
-    Workspace workspace({scope, limits_, stats(), clock_, 0, last_index_},
-                        data_, {}, /*all_keys=*/true);
+    Workspace workspace({scope, limits_, stats(), clock_, 0, last_index_}, data_, {},
+                        /*all_keys=*/true);
     workspace.locks().Lock([] {});
     if (use(workspace)) workspace.draft().Apply(data_, ++last_index_, nullptr);
     workspace.locks().Unlock();
@@ -34,9 +33,7 @@ class Workbench {
     OperationTimer timer = StartTimer();
     return Invocation::Run(call, workspace, timer, outcome);
   }
-  OperationTimer StartTimer() const {
-    return {stats(), clock_, OperationKind::kCollection, 0, {}};
-  }
+  OperationTimer StartTimer() const { return {stats(), clock_, OperationKind::kCollection, 0, {}}; }
 
   uint64_t last_index() const { return last_index_; }
   size_t cells() const {

@@ -12,8 +12,7 @@ TEST(Duration, TakesAnyChronoDuration) {
   static_assert(Duration(30s) == absl::Seconds(30));
   EXPECT_EQ(Duration(1.5min), absl::Seconds(90));
   EXPECT_EQ(Duration(std::chrono::days(-2)), absl::Hours(-48));
-  EXPECT_EQ(Duration(std::chrono::nanoseconds::max()),
-            absl::InfiniteDuration());
+  EXPECT_EQ(Duration(std::chrono::nanoseconds::max()), absl::InfiniteDuration());
   EXPECT_EQ(Duration(1h) / Duration(1min), 60);
 }
 

@@ -25,33 +25,27 @@ class NodeWriters final : public WriteCommands {
  public:
   // With `forwarding`, a replica forwards its writes to the master; with null
   // they fail.
-  explicit NodeWriters(replication::EngineGroup::Node& node,
-                       const WriterOptions& options = {},
+  explicit NodeWriters(replication::EngineGroup::Node& node, const WriterOptions& options = {},
                        InProcessForwarding* forwarding = nullptr)
       : node_(node),
         network_(forwarding == nullptr ? nowhere_ : *forwarding),
         transport_(network_.From(node.address)),
         presence(*node.engine, *node.replicator),
-        commands(
-            {*node.engine, *node.replicator, *transport_, executor_, clock_,
-             [] { return absl::FailedPreconditionError("not the master"); },
-             presence},
-            {.writer = options,
-             .forwarder = {.enabled = forwarding != nullptr,
-                           .session = {1, static_cast<uint64_t>(node.name[0])},
-                           .pipelining = [this] { return pipelining_.load(); }},
-             .max_async_operations = 1000}),
-        reader(std::make_shared<FreshReader>(*node.engine, *node.replicator,
-                                             executor_, clock_)),
+        commands({*node.engine, *node.replicator, *transport_, executor_, clock_,
+                  [] { return absl::FailedPreconditionError("not the master"); }, presence},
+                 {.writer = options,
+                  .forwarder = {.enabled = forwarding != nullptr,
+                                .session = {1, static_cast<uint64_t>(node.name[0])},
+                                .pipelining = [this] { return pipelining_.load(); }},
+                  .max_async_operations = 1000}),
+        reader(std::make_shared<FreshReader>(*node.engine, *node.replicator, executor_, clock_)),
         transactions({*node.engine, commands, *reader, clock_, presence}),
         async(commands, reader, transactions, /*caches=*/nullptr) {
     node.on_log = [this] { commands.OnCommitMoved(); };
     network_.Listen(node.address, server());
     if (forwarding == nullptr) return;
     node.on_role = [this] { TakeRole(); };
-    node.on_attachment = [this](std::string_view bytes) {
-      forwarder().OnAttachment(bytes);
-    };
+    node.on_attachment = [this](std::string_view bytes) { forwarder().OnAttachment(bytes); };
     TakeRole();
   }
   ~NodeWriters() override {
@@ -78,21 +72,17 @@ class NodeWriters final : public WriteCommands {
     });
     return reply->get_future().get();
   }
-  UnreplicatedStatus unreplicated() const {
-    return commands.admission().unreplicated();
-  }
+  UnreplicatedStatus unreplicated() const { return commands.admission().unreplicated(); }
 
  private:
-  absl::Status ExecuteCommand(const Command& command,
-                              Outcome& outcome) override {
+  absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override {
     return commands.Execute(command, outcome);
   }
   void TakeRole() {
     const replication::ReplicatorStatus status = node_.status();
-    if (status.master_address.empty())
-      return forwarder().SetRoute(std::nullopt);
-    forwarder().SetRoute(ForwardRoute{.epoch = status.view.epoch,
-                                      .address = status.master_address});
+    if (status.master_address.empty()) return forwarder().SetRoute(std::nullopt);
+    forwarder().SetRoute(
+        ForwardRoute{.epoch = status.view.epoch, .address = status.master_address});
   }
 
   replication::EngineGroup::Node& node_;

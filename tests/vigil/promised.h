@@ -13,8 +13,7 @@ template <typename Result>
 class Promised {
  public:
   auto done() {
-    return
-        [this](absl::StatusOr<Result> r) { promise_.set_value(std::move(r)); };
+    return [this](absl::StatusOr<Result> r) { promise_.set_value(std::move(r)); };
   }
   absl::StatusOr<Result> Get() { return promise_.get_future().get(); }
 

@@ -27,8 +27,7 @@ TEST(Values, WhatWasNotFoundIsNotThere) {
 // lifetimes.
 TEST(Values, AViewStaysWhateverIsAddedOrMoved) {
   std::vector<std::string> expected;
-  for (size_t i = 0; i < 500; ++i)
-    expected.emplace_back(i % 97, static_cast<char>('a' + i % 26));
+  for (size_t i = 0; i < 500; ++i) expected.emplace_back(i % 97, static_cast<char>('a' + i % 26));
   expected[250].assign(100'000, 'x');
   Values values = internal::Access::NewValues(expected.size());
   std::vector<ValueView> views;
@@ -43,8 +42,7 @@ TEST(Values, AViewStaysWhateverIsAddedOrMoved) {
     EXPECT_EQ(moved[i]->data.data(), views[i].data.data());
   }
   size_t found = 0;
-  for (const std::optional<ValueView>& value : moved)
-    found += value.has_value();
+  for (const std::optional<ValueView>& value : moved) found += value.has_value();
   EXPECT_EQ(found, expected.size());
 }
 

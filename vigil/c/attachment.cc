@@ -15,50 +15,40 @@ namespace {
 constexpr absl::Duration kAnswerGrace = absl::Seconds(1);
 
 std::vector<std::string> WordsOf(const ApiRequest& request, MonoTime deadline) {
-  std::vector<std::string> words = {kCallCommand,
-                                    option_text::Format(request.verb)};
+  std::vector<std::string> words = {kCallCommand, option_text::Format(request.verb)};
   words.emplace_back(request.key);
   words.emplace_back(request.value);
-  for (const auto& [name, text] : request.options.texts)
-    words.insert(words.end(), {name, text});
-  const absl::Duration left =
-      std::max(deadline - SystemClock().Mono(), absl::ZeroDuration());
+  for (const auto& [name, text] : request.options.texts) words.insert(words.end(), {name, text});
+  const absl::Duration left = std::max(deadline - SystemClock().Mono(), absl::ZeroDuration());
   words.insert(words.end(), {"timeout", absl::FormatDuration(left)});
   return words;
 }
 
 }  // namespace
 
-Attempt Attachment::Connect(MonoTime deadline,
-                            std::optional<OwnerConnection>& connection) const {
+Attempt Attachment::Connect(MonoTime deadline, std::optional<OwnerConnection>& connection) const {
   absl::StatusOr<OwnerConnection> opened = OwnerConnection::Open(config_.dir);
   const bool is_absent = absl::IsUnavailable(opened.status());
   if (!opened.ok()) return {opened.status(), is_absent, is_absent};
-  const auto answer =
-      opened->Ask({kAttachCommand, config_.lines}, {deadline, closed_});
+  const auto answer = opened->Ask({kAttachCommand, config_.lines}, {deadline, closed_});
   if (!answer.ok()) return {answer.status(), /*repeat=*/true};
   const auto host = HostRank::Parse(answer->result.value_or(""));
   if (host && host->YieldsTo({config_.sharing.revision}))
     return {absl::UnavailableError("the host has an earlier revision"),
             /*repeat=*/true, /*needs_host=*/true, /*replaces_host=*/true};
-  if (!answer->status.ok() &&
-      !(host && host->revision > config_.sharing.revision))
+  if (!answer->status.ok() && !(host && host->revision > config_.sharing.revision))
     return {answer->status};
   connection = *std::move(opened);
   return {};
 }
 
-Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline,
-                        TakeResult take) {
+Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline, TakeResult take) {
   std::optional<OwnerConnection> connection = TakeIdle();
   if (!connection) {
-    if (Attempt made = Connect(deadline + kAnswerGrace, connection);
-        !connection)
-      return made;
+    if (Attempt made = Connect(deadline + kAnswerGrace, connection); !connection) return made;
     CloseOnFork(connection->descriptor());
   }
-  const auto answer =
-      connection->Ask(WordsOf(request, deadline), WaitFor(deadline));
+  const auto answer = connection->Ask(WordsOf(request, deadline), WaitFor(deadline));
   if (answer.ok() && !absl::IsCancelled(answer->status)) {
     if (answer->result) take(*answer->result);
     const MutexLock lock(mutex_);
@@ -70,8 +60,7 @@ Attempt Attachment::Run(const ApiRequest& request, MonoTime deadline,
   }
   CloseIdle();  // they lead to the same owner
   const absl::Status& why = answer.ok() ? answer->status : answer.status();
-  if (!request.writes() || absl::IsUnavailable(why))
-    return {why, /*repeat=*/true};
+  if (!request.writes() || absl::IsUnavailable(why)) return {why, /*repeat=*/true};
   return {absl::DeadlineExceededError(
       absl::StrCat(why.message(), "; the outcome of the write is unknown"))};
 }

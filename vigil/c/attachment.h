@@ -32,8 +32,7 @@ class Attachment {
       : config_(config), closed_(closed) {}
 
   // Makes `connection` a new one, to an owner that has the same options or a later revision.
-  Attempt Connect(MonoTime deadline,
-                  std::optional<OwnerConnection>& connection) const;
+  Attempt Connect(MonoTime deadline, std::optional<OwnerConnection>& connection) const;
   // A write whose answer is lost is kDeadlineExceeded, and not to be repeated.
   Attempt Run(const ApiRequest& request, MonoTime deadline, TakeResult take);
   void CloseIdle();

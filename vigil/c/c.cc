@@ -37,13 +37,10 @@ namespace {
 std::atomic<vigil_node*> newest_node = nullptr;
 
 // For when there is no room for another error.
-constinit vigil_error out_of_memory{VIGIL_RESOURCE_EXHAUSTED,
-                                    "the process is out of memory", true};
+constinit vigil_error out_of_memory{VIGIL_RESOURCE_EXHAUSTED, "the process is out of memory", true};
 
-int Report(int code, std::string_view text, bool may_have_been_applied,
-           vigil_error** error) {
-  if (error == nullptr || code == VIGIL_OK || code == VIGIL_NOT_FOUND)
-    return code;
+int Report(int code, std::string_view text, bool may_have_been_applied, vigil_error** error) {
+  if (error == nullptr || code == VIGIL_OK || code == VIGIL_NOT_FOUND) return code;
   vigil_error_destroy(std::exchange(*error, &out_of_memory));
   if (void* const room = std::malloc(sizeof(vigil_error) + text.size() + 1)) {
     char* const message = static_cast<char*>(room) + sizeof(vigil_error);
@@ -58,23 +55,18 @@ int Guard(vigil_error** error, auto work) noexcept {
   try {
     const absl::Status status = work();
     return Report(static_cast<int>(status.code()),
-                  {status.message().data(), status.message().size()},
-                  MayHaveBeenApplied(status), error);
+                  {status.message().data(), status.message().size()}, MayHaveBeenApplied(status),
+                  error);
   } catch (const std::bad_alloc&) {
     return Report(out_of_memory.code, out_of_memory.message, true, error);
   } catch (const std::exception& thrown) {
-    return Report(static_cast<int>(absl::StatusCode::kUnknown), thrown.what(),
-                  true, error);
+    return Report(static_cast<int>(absl::StatusCode::kUnknown), thrown.what(), true, error);
   }
 }
 
-absl::Status NullPointerError() {
-  return absl::InvalidArgumentError("a pointer is NULL");
-}
+absl::Status NullPointerError() { return absl::InvalidArgumentError("a pointer is NULL"); }
 
-bool IsValid(const char* bytes, size_t size) {
-  return bytes != nullptr || size == 0;
-}
+bool IsValid(const char* bytes, size_t size) { return bytes != nullptr || size == 0; }
 
 // Calls `work` with this process' view of the node. `valid`: the other pointers are.
 int WithNode(vigil_node* node, bool valid, vigil_error** error, auto work) {
@@ -83,16 +75,15 @@ int WithNode(vigil_node* node, bool valid, vigil_error** error, auto work) {
     if (NodeHandle* parents = node->handle; parents->forked()) {
       auto own = parents->ForChild();
       if (!own.ok()) return own.status();
-      if (node->handle.compare_exchange_strong(parents, own->get()))
-        own->release();
+      if (node->handle.compare_exchange_strong(parents, own->get())) own->release();
     }
     return work(*node->handle);
   });
 }
 
 // The result goes to `*bytes`, unless that is null.
-int RunRequest(vigil_node* node, bool valid, const ApiRequest& request,
-               char** bytes, size_t* size, vigil_error** error) {
+int RunRequest(vigil_node* node, bool valid, const ApiRequest& request, char** bytes, size_t* size,
+               vigil_error** error) {
   if (bytes != nullptr) *bytes = nullptr;
   return WithNode(node, valid, error, [&](NodeHandle& handle) {
     return handle.Run(request, [&](std::string_view result) {
@@ -127,8 +118,7 @@ absl::StatusOr<vigil_node*> Open(const char* lines) {
   node->handle = handle.release();
   while (!newest_node.compare_exchange_weak(node->older, node.get())) {
   }
-  std::atexit(
-      CloseAll);  // after each open: it must run before what that has registered
+  std::atexit(CloseAll);  // after each open: it must run before what that has registered
   return node.release();
 }
 
@@ -136,15 +126,12 @@ absl::StatusOr<vigil_node*> Open(const char* lines) {
 absl::Status WaitReady(NodeHandle& handle, absl::Duration timeout) {
   const MonoTime deadline = SystemClock().Mono() + timeout;
   for (;;) {
-    const RequestOptions step{
-        .timeout = std::clamp(deadline - SystemClock().Mono(),
-                              absl::ZeroDuration(), absl::Milliseconds(100))};
-    const absl::Status ready = handle.Run({ApiRequest::Verb::kWaitReady, step},
-                                          [](std::string_view) {});
-    if (!absl::IsDeadlineExceeded(ready) && !absl::IsUnavailable(ready))
-      return ready;
-    if (SystemClock().Mono() >= deadline)
-      return absl::DeadlineExceededError(ready.message());
+    const RequestOptions step{.timeout = std::clamp(deadline - SystemClock().Mono(),
+                                                    absl::ZeroDuration(), absl::Milliseconds(100))};
+    const absl::Status ready =
+        handle.Run({ApiRequest::Verb::kWaitReady, step}, [](std::string_view) {});
+    if (!absl::IsDeadlineExceeded(ready) && !absl::IsUnavailable(ready)) return ready;
+    if (SystemClock().Mono() >= deadline) return absl::DeadlineExceededError(ready.message());
   }
 }
 
@@ -164,9 +151,7 @@ const char* vigil_version() { return VIGIL_VERSION; }
 
 void vigil_free(char* bytes) { std::free(bytes); }
 
-int vigil_error_code(const vigil_error* error) {
-  return error == nullptr ? VIGIL_OK : error->code;
-}
+int vigil_error_code(const vigil_error* error) { return error == nullptr ? VIGIL_OK : error->code; }
 
 const char* vigil_error_message(const vigil_error* error) {
   return error == nullptr ? "" : error->message;
@@ -180,15 +165,12 @@ void vigil_error_destroy(vigil_error* error) {
   if (error != &vigil::c::out_of_memory) std::free(error);
 }
 
-vigil_options* vigil_options_create() {
-  return new (std::nothrow) vigil_options;
-}
+vigil_options* vigil_options_create() { return new (std::nothrow) vigil_options; }
 
-int vigil_options_set(vigil_options* options, const char* name,
-                      const char* value, vigil_error** error) {
+int vigil_options_set(vigil_options* options, const char* name, const char* value,
+                      vigil_error** error) {
   return Guard(error, [&] {
-    return options && name && value ? options->Set(name, value)
-                                    : NullPointerError();
+    return options && name && value ? options->Set(name, value) : NullPointerError();
   });
 }
 
@@ -207,24 +189,21 @@ int vigil_open(const char* lines, vigil_node** node, vigil_error** error) {
   });
 }
 
-int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms,
-                     vigil_error** error) {
+int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms, vigil_error** error) {
   return WithNode(node, true, error, [&](NodeHandle& handle) {
     return vigil::c::WaitReady(handle, absl::Milliseconds(timeout_ms));
   });
 }
 
 int vigil_stop_host(const char* directory, vigil_error** error) {
-  return Guard(error, [&] {
-    return directory ? vigil::c::StopHost(directory) : NullPointerError();
-  });
+  return Guard(error,
+               [&] { return directory ? vigil::c::StopHost(directory) : NullPointerError(); });
 }
 
 int vigil_host_main(int count, char** arguments) {
   vigil_error* error = nullptr;
   const int code = Guard(&error, [&] {
-    return vigil::c::RunHostProgram(
-        {arguments + std::min(count, 1), arguments + count});
+    return vigil::c::RunHostProgram({arguments + std::min(count, 1), arguments + count});
   });
   if (code != VIGIL_OK) vigil::c::PrintHostError(vigil_error_message(error));
   vigil_error_destroy(error);
@@ -234,51 +213,40 @@ int vigil_host_main(int count, char** arguments) {
 int vigil_close(vigil_node* node, vigil_error** error) {
   // A child that cannot attach has nothing to close.
   const auto nothing = [](NodeHandle&) { return absl::OkStatus(); };
-  if (node != nullptr && WithNode(node, true, nullptr, nothing) != VIGIL_OK)
-    return VIGIL_OK;
-  return WithNode(node, true, error,
-                  [](NodeHandle& handle) { return handle.Close(); });
+  if (node != nullptr && WithNode(node, true, nullptr, nothing) != VIGIL_OK) return VIGIL_OK;
+  return WithNode(node, true, error, [](NodeHandle& handle) { return handle.Close(); });
 }
 
-int vigil_get(vigil_node* node, const vigil_options* options, const char* key,
-              size_t key_size, char** value, size_t* value_size,
-              vigil_error** error) {
+int vigil_get(vigil_node* node, const vigil_options* options, const char* key, size_t key_size,
+              char** value, size_t* value_size, vigil_error** error) {
   return RunRequest(node, IsValid(key, key_size) && value && value_size,
-                    {Verb::kGet, OrDefaults(options), {key, key_size}}, value,
-                    value_size, error);
+                    {Verb::kGet, OrDefaults(options), {key, key_size}}, value, value_size, error);
 }
 
-int vigil_set(vigil_node* node, const vigil_options* options, const char* key,
-              size_t key_size, const char* value, size_t value_size,
-              char** receipt, vigil_error** error) {
-  return RunRequest(
-      node, IsValid(key, key_size) && IsValid(value, value_size),
-      {Verb::kSet, OrDefaults(options), {key, key_size}, {value, value_size}},
-      receipt, nullptr, error);
-}
-
-int vigil_delete(vigil_node* node, const vigil_options* options,
-                 const char* key, size_t key_size, char** receipt,
-                 vigil_error** error) {
-  return RunRequest(node, IsValid(key, key_size),
-                    {Verb::kDelete, OrDefaults(options), {key, key_size}},
+int vigil_set(vigil_node* node, const vigil_options* options, const char* key, size_t key_size,
+              const char* value, size_t value_size, char** receipt, vigil_error** error) {
+  return RunRequest(node, IsValid(key, key_size) && IsValid(value, value_size),
+                    {Verb::kSet, OrDefaults(options), {key, key_size}, {value, value_size}},
                     receipt, nullptr, error);
 }
 
+int vigil_delete(vigil_node* node, const vigil_options* options, const char* key, size_t key_size,
+                 char** receipt, vigil_error** error) {
+  return RunRequest(node, IsValid(key, key_size),
+                    {Verb::kDelete, OrDefaults(options), {key, key_size}}, receipt, nullptr, error);
+}
+
 int vigil_metrics(vigil_node* node, char** text, vigil_error** error) {
-  return RunRequest(node, text != nullptr,
-                    {Verb::kMetrics, OrDefaults(nullptr)}, text, nullptr,
+  return RunRequest(node, text != nullptr, {Verb::kMetrics, OrDefaults(nullptr)}, text, nullptr,
                     error);
 }
 
 int vigil_connect(vigil_node* node, int* socket, vigil_error** error) {
-  return vigil_connect_within(
-      node, absl::ToInt64Milliseconds(OrDefaults(nullptr).timeout), socket,
-      error);
+  return vigil_connect_within(node, absl::ToInt64Milliseconds(OrDefaults(nullptr).timeout), socket,
+                              error);
 }
 
-int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket,
-                         vigil_error** error) {
+int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket, vigil_error** error) {
   if (socket != nullptr) *socket = -1;
   return WithNode(node, socket != nullptr, error, [&](NodeHandle& handle) {
     const auto connected = handle.Connect(absl::Milliseconds(timeout_ms));

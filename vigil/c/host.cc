@@ -36,8 +36,7 @@ constexpr absl::Duration kOtherHostTimeout = absl::Minutes(5);
 // For the group to take the invalidations that would end with this process.
 constexpr absl::Duration kDeliveryTimeout = absl::Seconds(2);
 constexpr off_t kLogBytesMax = 8 << 20;
-constexpr size_t kOptionsBytesMax =
-    1 << 20;  // more than a socket takes in one message
+constexpr size_t kOptionsBytesMax = 1 << 20;  // more than a socket takes in one message
 
 constexpr char kHostUsage[] =
     "usage: vigil-host run FILE    runs a shared node, with the options of "
@@ -48,10 +47,9 @@ std::atomic<bool> is_terminated = false;
 
 void LogLine(LogSeverity severity, std::string_view text) {
   if (severity == LogSeverity::kDebug) return;
-  const std::string line = absl::StrCat(
-      absl::FormatTime("%FT%H:%M:%E3SZ ", absl::Now(), absl::UTCTimeZone()),
-      getpid(), severity == LogSeverity::kWarning ? " warning: " : " ",
-      std::string(text), "\n");
+  const std::string line =
+      absl::StrCat(absl::FormatTime("%FT%H:%M:%E3SZ ", absl::Now(), absl::UTCTimeZone()), getpid(),
+                   severity == LogSeverity::kWarning ? " warning: " : " ", std::string(text), "\n");
   std::ignore = write(STDERR_FILENO, line.data(), line.size());
 }
 
@@ -61,8 +59,7 @@ void RotateLog(const std::string& dir) {
   if (fstat(STDERR_FILENO, &log) != 0 || log.st_size < kLogBytesMax) return;
   const std::string path = dir + "/" + kHostLogFile;
   std::error_code ignored;
-  std::filesystem::copy_file(path, path + ".1",
-                             std::filesystem::copy_options::overwrite_existing,
+  std::filesystem::copy_file(path, path + ".1", std::filesystem::copy_options::overwrite_existing,
                              ignored);
   std::ignore = ftruncate(STDERR_FILENO, 0);
 }
@@ -72,8 +69,7 @@ absl::Status Daemonize() {
   setsid();
   const pid_t child = fork();
   if (child > 0) _exit(0);
-  if (child < 0 || chdir("/") != 0)
-    return absl::ErrnoToStatus(errno, "cannot start the host");
+  if (child < 0 || chdir("/") != 0) return absl::ErrnoToStatus(errno, "cannot start the host");
   std::vector<int> inherited;
   for (const auto& each : std::filesystem::directory_iterator("/proc/self/fd"))
     inherited.push_back(std::stoi(each.path().filename()));
@@ -84,8 +80,7 @@ absl::Status Daemonize() {
 }
 
 void SetUpProcess() {
-  for (const int number : {SIGTERM, SIGINT})
-    std::signal(number, [](int) { is_terminated = true; });
+  for (const int number : {SIGTERM, SIGINT}) std::signal(number, [](int) { is_terminated = true; });
   for (const int number : {SIGHUP, SIGPIPE}) std::signal(number, SIG_IGN);
   sigset_t none;
   sigemptyset(&none);
@@ -93,20 +88,14 @@ void SetUpProcess() {
 }
 
 // Returns OK also if the owner is closing already, and so does not answer.
-absl::Status AskOwnerToStop(const std::string& dir,
-                            const std::vector<std::string>& command,
+absl::Status AskOwnerToStop(const std::string& dir, const std::vector<std::string>& command,
                             MonoTime deadline) {
   if (is_terminated) return absl::CancelledError("the host was terminated");
   if (SystemClock().Mono() >= deadline)
-    return absl::DeadlineExceededError("the process that has '" + dir +
-                                       "' open does not close it");
+    return absl::DeadlineExceededError("the process that has '" + dir + "' open does not close it");
   auto owner = OwnerConnection::Open(dir);
-  if (!owner.ok())
-    return absl::IsUnavailable(owner.status()) ? absl::OkStatus()
-                                               : owner.status();
-  return owner->Ask(command, {deadline, is_terminated})
-      .value_or(OwnerConnection::Answer{})
-      .status;
+  if (!owner.ok()) return absl::IsUnavailable(owner.status()) ? absl::OkStatus() : owner.status();
+  return owner->Ask(command, {deadline, is_terminated}).value_or(OwnerConnection::Answer{}).status;
 }
 
 absl::StatusOr<std::unique_ptr<Owner>> TakeDirectory(const NodeConfig& config,
@@ -115,30 +104,27 @@ absl::StatusOr<std::unique_ptr<Owner>> TakeDirectory(const NodeConfig& config,
   for (;; absl::SleepFor(kHostTick)) {
     auto owner = Owner::TryListen(config, rank);
     if (!owner.ok() || *owner != nullptr) return owner;
-    if (absl::Status s = AskOwnerToStop(
-            config.dir, {kStopCommand, rank.ToString()}, deadline);
+    if (absl::Status s = AskOwnerToStop(config.dir, {kStopCommand, rank.ToString()}, deadline);
         !s.ok())
       return s;
   }
 }
 
 // REQUIRES: `start_lock` is held.
-absl::StatusOr<std::unique_ptr<Owner>> OpenAsHost(NodeConfig config,
-                                                  bool foreground,
+absl::StatusOr<std::unique_ptr<Owner>> OpenAsHost(NodeConfig config, bool foreground,
                                                   int start_lock) {
   std::stop_source cancel;
   if (!config.options.logger) config.options.logger = LogLine;
   config.options.on_progress = [cancel](const auto&) mutable {
     if (is_terminated) cancel.request_stop();
   };
-  LogLine(LogSeverity::kNotice,
-          absl::StrCat("vigil-host " VIGIL_VERSION " starts, with revision ",
-                       config.sharing.revision));
+  LogLine(LogSeverity::kNotice, absl::StrCat("vigil-host " VIGIL_VERSION " starts, with revision ",
+                                             config.sharing.revision));
   auto owner = TakeDirectory(config, {config.sharing.revision, foreground});
   flock(start_lock, LOCK_UN);
   if (!owner.ok()) return owner;
-  if (absl::Status s = (*owner)->Open(
-          {.timeout = absl::InfiniteDuration(), .cancel = cancel.get_token()});
+  if (absl::Status s =
+          (*owner)->Open({.timeout = absl::InfiniteDuration(), .cancel = cancel.get_token()});
       !s.ok())
     return s;
   return owner;
@@ -158,27 +144,21 @@ std::string AwaitEnd(Owner& owner, const NodeConfig& config, bool foreground) {
     const MonoTime now = SystemClock().Mono();
     if (owner.WasUsed()) used_at = now;
     if (now - used_at < config.sharing.idle_timeout) continue;
-    if (!HasUndeliveredInvalidations(owner.node()))
-      return "no process is attached";
+    if (!HasUndeliveredInvalidations(owner.node())) return "no process is attached";
     used_at = now;
   }
 }
 
-absl::Status ServeAndClose(Owner& owner, const NodeConfig& config,
-                           bool foreground) {
-  LogLine(LogSeverity::kNotice,
-          "the host closes: " + AwaitEnd(owner, config, foreground));
+absl::Status ServeAndClose(Owner& owner, const NodeConfig& config, bool foreground) {
+  LogLine(LogSeverity::kNotice, "the host closes: " + AwaitEnd(owner, config, foreground));
   const MonoTime deadline = SystemClock().Mono() + kDeliveryTimeout;
-  while (HasUndeliveredInvalidations(owner.node()) &&
-         SystemClock().Mono() < deadline)
+  while (HasUndeliveredInvalidations(owner.node()) && SystemClock().Mono() < deadline)
     absl::SleepFor(kHostTick);
   for (const CacheStatus& cache : owner.node().status().caches) {
     if (cache.undelivered_invalidations == 0) continue;
-    LogLine(
-        LogSeverity::kWarning,
-        absl::StrCat(
-            "the group has not taken invalidations of the cache '", cache.name,
-            "'. Those of the Python package are kept; others are lost"));
+    LogLine(LogSeverity::kWarning,
+            absl::StrCat("the group has not taken invalidations of the cache '", cache.name,
+                         "'. Those of the Python package are kept; others are lost"));
   }
   absl::Status status = Hooks(owner.node()).ReasonToRestart();
   status.Update(owner.Close());
@@ -189,18 +169,15 @@ absl::Status RunSpawned() {
   if (absl::Status s = Daemonize(); !s.ok()) return s;
   SetUpProcess();
   std::string lines(kOptionsBytesMax, '\0');
-  lines.resize(
-      std::max<ssize_t>(read(STDIN_FILENO, lines.data(), lines.size()), 0));
+  lines.resize(std::max<ssize_t>(read(STDIN_FILENO, lines.data(), lines.size()), 0));
   lines.shrink_to_fit();
   const absl::StatusOr<NodeConfig> config = NodeConfig::Of(lines);
   const auto owner =
-      config.ok() ? OpenAsHost(*config, /*foreground=*/false, STDERR_FILENO)
-                  : config.status();
+      config.ok() ? OpenAsHost(*config, /*foreground=*/false, STDERR_FILENO) : config.status();
   // To its opener, a host that is terminated while it loads has simply died.
-  const std::string answer = static_cast<char>(owner.status().code()) +
-                             std::string(owner.status().message());
-  if (!is_terminated)
-    send(STDIN_FILENO, answer.data(), answer.size(), MSG_NOSIGNAL);
+  const std::string answer =
+      static_cast<char>(owner.status().code()) + std::string(owner.status().message());
+  if (!is_terminated) send(STDIN_FILENO, answer.data(), answer.size(), MSG_NOSIGNAL);
   if (!owner.ok()) return owner.status();
   return ServeAndClose(**owner, *config, /*foreground=*/false);
 }
@@ -208,15 +185,14 @@ absl::Status RunSpawned() {
 absl::Status RunInForeground(const std::string& path) {
   std::ifstream file(path);
   if (!file) return absl::InvalidArgumentError(path + " cannot be read");
-  const auto config = NodeConfig::Of(
-      std::string(std::istreambuf_iterator<char>(file), {}) + "\nshared yes");
+  const auto config =
+      NodeConfig::Of(std::string(std::istreambuf_iterator<char>(file), {}) + "\nshared yes");
   if (!config.ok()) return config.status();
   const absl::StatusOr<Descriptor> start_lock = OpenHostLog(config->dir);
   if (!start_lock.ok()) return start_lock.status();
   flock(start_lock->get(), LOCK_EX);
   SetUpProcess();
-  const auto owner =
-      OpenAsHost(*config, /*foreground=*/true, start_lock->get());
+  const auto owner = OpenAsHost(*config, /*foreground=*/true, start_lock->get());
   if (!owner.ok()) return owner.status();
   return ServeAndClose(**owner, *config, /*foreground=*/true);
 }
@@ -231,24 +207,19 @@ absl::Status RunHostProgram(const std::vector<std::string>& arguments) {
   return absl::InvalidArgumentError(kHostUsage);
 }
 
-void PrintHostError(const char* message) {
-  std::fprintf(stderr, "%s\n", message);
-}
+void PrintHostError(const char* message) { std::fprintf(stderr, "%s\n", message); }
 
 absl::Status StopHost(const std::string& dir) {
   const std::string path = dir + "/" + kOwnerLockFile;
   // An owner removes this file at its end, so the next one locks another file.
   const Descriptor lock(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (lock.get() < 0) {
-    if (errno == ENOENT && access(dir.c_str(), F_OK) == 0)
-      return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        absl::ErrnoToStatus(errno, dir).message());
+    if (errno == ENOENT && access(dir.c_str(), F_OK) == 0) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::ErrnoToStatus(errno, dir).message());
   }
   const MonoTime deadline = SystemClock().Mono() + kOtherHostTimeout;
   for (; flock(lock.get(), LOCK_SH | LOCK_NB) != 0; absl::SleepFor(kHostTick)) {
-    if (absl::Status s = AskOwnerToStop(dir, {kStopCommand}, deadline); !s.ok())
-      return s;
+    if (absl::Status s = AskOwnerToStop(dir, {kStopCommand}, deadline); !s.ok()) return s;
   }
   return absl::OkStatus();
 }

@@ -37,8 +37,7 @@ std::optional<absl::Status> HostMonitor::outcome() const {
 }
 
 MonoTime HostMonitor::Step() {
-  if (connection_ && !connection_->HasEnded())
-    return SystemClock().Mono() + kCheckPeriod;
+  if (connection_ && !connection_->HasEnded()) return SystemClock().Mono() + kCheckPeriod;
   connection_.reset();
   std::optional<absl::Status> attached;
   try {
@@ -58,13 +57,12 @@ std::optional<absl::Status> HostMonitor::TryToAttach() {
     if (!started) return std::nullopt;
     starting_.reset();
     deaths_ = absl::IsAborted(*started) ? deaths_ + 1 : 0;
-    const bool is_passing = absl::IsAlreadyExists(*started) ||
-                            (deaths_ > 0 && deaths_ < kDeathsMax);
+    const bool is_passing =
+        absl::IsAlreadyExists(*started) || (deaths_ > 0 && deaths_ < kDeathsMax);
     if (!is_passing) last_start_ = *started;
     if (!started->ok() && !is_passing) return started;
   }
-  const Attempt attempt =
-      attachment_.Connect(SystemClock().Mono() + absl::Minutes(1), connection_);
+  const Attempt attempt = attachment_.Connect(SystemClock().Mono() + absl::Minutes(1), connection_);
   if (!attempt.repeat) return attempt.status;
   if (!attempt.needs_host) return std::nullopt;
   // A revision that cannot start must not stop a working host again and again.
@@ -77,8 +75,7 @@ std::optional<absl::Status> HostMonitor::TryToAttach() {
   if (flock(log->get(), LOCK_EX | LOCK_NB) != 0) return std::nullopt;
   // Another process may have started a host just before this one got the lock.
   std::optional<OwnerConnection> unused;
-  if (!attachment_.Connect(SystemClock().Mono() + absl::Seconds(1), unused)
-           .needs_host)
+  if (!attachment_.Connect(SystemClock().Mono() + absl::Seconds(1), unused).needs_host)
     return std::nullopt;
   absl::StatusOr<HostProcess> host = HostProcess::Spawn(config_, *log);
   if (!host.ok()) return host.status();

@@ -26,14 +26,12 @@ char library_path[PATH_MAX];
 // At load time, because the path may be relative, or lead through a link that a deploy moves.
 [[gnu::constructor]] void FindLibrary() {
   Dl_info library = {};
-  if (dladdr(library_path, &library) == 0 ||
-      realpath(library.dli_fname, library_path) == nullptr)
+  if (dladdr(library_path, &library) == 0 || realpath(library.dli_fname, library_path) == nullptr)
     library_path[0] = '\0';
 }
 
 // Returns an errno. Unlike fork(), posix_spawn() copies no memory, and runs no handlers of the application.
-int RunDetached(const std::string& program, const std::string& dir, int input,
-                int log) {
+int RunDetached(const std::string& program, const std::string& dir, int input, int log) {
   // The application may have closed its standard descriptors, so `log` may have such a number.
   const Descriptor output(fcntl(log, F_DUPFD_CLOEXEC, STDERR_FILENO + 1));
   if (output.get() < 0) return errno;
@@ -41,15 +39,13 @@ int RunDetached(const std::string& program, const std::string& dir, int input,
   posix_spawn_file_actions_init(&files);
   int error = posix_spawn_file_actions_adddup2(&files, input, STDIN_FILENO);
   for (const int standard : {STDOUT_FILENO, STDERR_FILENO}) {
-    if (error == 0)
-      error = posix_spawn_file_actions_adddup2(&files, output.get(), standard);
+    if (error == 0) error = posix_spawn_file_actions_adddup2(&files, output.get(), standard);
   }
-  const char* const arguments[] = {program.c_str(), kSpawnedArgument,
-                                   dir.c_str(), nullptr};
+  const char* const arguments[] = {program.c_str(), kSpawnedArgument, dir.c_str(), nullptr};
   pid_t child = 0;
   if (error == 0)
-    error = posix_spawn(&child, program.c_str(), &files, nullptr,
-                        const_cast<char**>(arguments), environ);
+    error = posix_spawn(&child, program.c_str(), &files, nullptr, const_cast<char**>(arguments),
+                        environ);
   posix_spawn_file_actions_destroy(&files);
   // The program forks and exits at once, so the host is no child of the application.
   while (error == 0 && waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
@@ -59,27 +55,21 @@ int RunDetached(const std::string& program, const std::string& dir, int input,
 
 }  // namespace
 
-absl::StatusOr<HostProcess> HostProcess::Spawn(const NodeConfig& config,
-                                               const Descriptor& log) {
+absl::StatusOr<HostProcess> HostProcess::Spawn(const NodeConfig& config, const Descriptor& log) {
   const std::string program =
-      std::filesystem::path(library_path).parent_path().string() +
-      "/vigil-host";
+      std::filesystem::path(library_path).parent_path().string() + "/vigil-host";
   const auto failure = [&](int error) {
     return absl::FailedPreconditionError(
-        absl::StrCat("cannot start ", program, ": ",
-                     std::generic_category().message(error)));
+        absl::StrCat("cannot start ", program, ": ", std::generic_category().message(error)));
   };
   if (library_path[0] != '/') return failure(ENOENT);
   int ends[2];
-  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
-    return failure(errno);
+  if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return failure(errno);
   Descriptor ours(ends[0]), theirs(ends[1]);
   CloseOnFork(theirs.get());
   const std::string lines = config.HostLines();
-  if (send(ours.get(), lines.data(), lines.size(), MSG_DONTWAIT) < 0)
-    return failure(errno);
-  if (const int error =
-          RunDetached(program, config.dir, theirs.get(), log.get()))
+  if (send(ours.get(), lines.data(), lines.size(), MSG_DONTWAIT) < 0) return failure(errno);
+  if (const int error = RunDetached(program, config.dir, theirs.get(), log.get()))
     return failure(error);
   return HostProcess(std::move(ours), config.dir);
 }
@@ -89,8 +79,8 @@ std::optional<absl::Status> HostProcess::Poll() const {
   const ssize_t size = recv(socket_.get(), answer, sizeof answer, MSG_DONTWAIT);
   if (size < 0 && errno == EAGAIN) return std::nullopt;
   if (size <= 0)
-    return absl::AbortedError(absl::StrCat(
-        "the host has ended during its start; see ", dir_, "/", kHostLogFile));
+    return absl::AbortedError(
+        absl::StrCat("the host has ended during its start; see ", dir_, "/", kHostLogFile));
   return absl::Status(static_cast<absl::StatusCode>(answer[0]),
                       std::string(answer + 1, answer + size));
 }

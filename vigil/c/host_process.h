@@ -24,8 +24,7 @@ inline constexpr char kSpawnedArgument[] = "--spawned-for";
 class HostProcess {
  public:
   // Runs the program `vigil-host` from the folder of this library. It takes over the lock on `log`.
-  static absl::StatusOr<HostProcess> Spawn(const NodeConfig& config,
-                                           const Descriptor& log);
+  static absl::StatusOr<HostProcess> Spawn(const NodeConfig& config, const Descriptor& log);
 
   // Returns the result of the start; nullopt: it goes on. Does not wait.
   //   kAborted        the host has died

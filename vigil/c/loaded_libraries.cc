@@ -22,11 +22,10 @@ absl::Status CheckOneGrpc(std::vector<std::string> libraries) {
     return path.find("/libgrpc.so") == std::string::npos;
   });
   if (libraries.size() < 2) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "this process has two copies of gRPC, ", libraries[0], " and ",
-      libraries[1],
-      ", and would crash. Use Vigil's wheel or tarball, whose copy is private, "
-      "or build Vigil with the other gRPC"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("this process has two copies of gRPC, ", libraries[0], " and ", libraries[1],
+                   ", and would crash. Use Vigil's wheel or tarball, whose copy is private, or "
+                   "build Vigil with the other gRPC"));
 }
 
 }  // namespace vigil::c

@@ -13,20 +13,17 @@ namespace {
 constexpr absl::Duration kReconnectPeriod = absl::Milliseconds(10);
 
 constexpr char kSharingAdvice[] =
-    "To use one node in several processes, open it everywhere with shared=True "
-    "in Python, or with `shared yes` in C";
+    "To use one node in several processes, open it everywhere with shared=True in Python, or with "
+    "`shared yes` in C";
 
-absl::Status ClosedError() {
-  return absl::CancelledError("the node is closed");
-}
+absl::Status ClosedError() { return absl::CancelledError("the node is closed"); }
 
 }  // namespace
 
 absl::Status NodeHandle::Open() {
   if (!config_.sharing.shared) return Embed();
   if (absl::Status s = monitor_.Start(); !s.ok()) return s;
-  if (config_.sharing.open_timeout == absl::ZeroDuration())
-    return absl::OkStatus();
+  if (config_.sharing.open_timeout == absl::ZeroDuration()) return absl::OkStatus();
   const MonoTime deadline = SystemClock().Mono() + config_.sharing.open_timeout;
   while (!monitor_.outcome() && SystemClock().Mono() < deadline)
     absl::SleepFor(absl::Milliseconds(2));
@@ -39,9 +36,8 @@ absl::Status NodeHandle::Embed() {
   absl::StatusOr<std::unique_ptr<Owner>> owner = Owner::TryListen(config_);
   if (!owner.ok()) return owner.status();
   if (*owner == nullptr) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the directory '", config_.dir,
-                     "' is in use by another node. ", kSharingAdvice));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the directory '", config_.dir, "' is in use by another node. ", kSharingAdvice));
   }
   if (absl::Status s = (*owner)->Open(); !s.ok()) return s;
   owner_ = owner->release();
@@ -52,33 +48,28 @@ absl::StatusOr<std::unique_ptr<NodeHandle>> NodeHandle::ForChild() const {
   if (closed_) return ClosedError();
   if (!config_.sharing.shared) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "this node was opened before fork(), so nothing was applied. ",
-        kSharingAdvice));
+        "this node was opened before fork(), so nothing was applied. ", kSharingAdvice));
   }
   return std::make_unique<NodeHandle>(config_);
 }
 
 absl::Status NodeHandle::Run(const ApiRequest& request, TakeResult take) {
   if (absl::Status s = request.Validate(); !s.ok()) return s;
-  return Repeat(request.options.timeout,
-                [&](Owner* owner, MonoTime deadline) -> Attempt {
-                  if (owner == nullptr)
-                    return attachment_.Run(request, deadline, take);
-                  return {Execute(owner->node(), request,
-                                  deadline - SystemClock().Mono(), take)};
-                });
+  return Repeat(request.options.timeout, [&](Owner* owner, MonoTime deadline) -> Attempt {
+    if (owner == nullptr) return attachment_.Run(request, deadline, take);
+    return {Execute(owner->node(), request, deadline - SystemClock().Mono(), take)};
+  });
 }
 
 absl::StatusOr<int> NodeHandle::Connect(absl::Duration timeout) {
   absl::StatusOr<int> socket;
-  const absl::Status status =
-      Repeat(timeout, [&](Owner* owner, MonoTime deadline) -> Attempt {
-        if (owner != nullptr) return {(socket = owner->Connect()).status()};
-        std::optional<OwnerConnection> connection;
-        const Attempt attempt = attachment_.Connect(deadline, connection);
-        if (connection) socket = std::move(*connection).Release();
-        return attempt;
-      });
+  const absl::Status status = Repeat(timeout, [&](Owner* owner, MonoTime deadline) -> Attempt {
+    if (owner != nullptr) return {(socket = owner->Connect()).status()};
+    std::optional<OwnerConnection> connection;
+    const Attempt attempt = attachment_.Connect(deadline, connection);
+    if (connection) socket = std::move(*connection).Release();
+    return attempt;
+  });
   return status.ok() ? socket : status;
 }
 
@@ -93,9 +84,8 @@ absl::Status NodeHandle::Close() {
   return outcome_;
 }
 
-absl::Status NodeHandle::Repeat(
-    absl::Duration timeout,
-    absl::FunctionRef<Attempt(Owner*, MonoTime)> attempt) {
+absl::Status NodeHandle::Repeat(absl::Duration timeout,
+                                absl::FunctionRef<Attempt(Owner*, MonoTime)> attempt) {
   ++calls_;
   const absl::Cleanup end = [this] {
     if (--calls_ == 0 && closed_) calls_.notify_all();
@@ -108,14 +98,12 @@ absl::Status NodeHandle::Repeat(
     if (owner == nullptr) monitor_.Start().IgnoreError();  // in a forked child
     const Attempt last = attempt(owner, deadline);
     if (!last.repeat) return last.status;
-    if (first)
-      continue;  // it may only have had a connection to an earlier owner
+    if (first) continue;  // it may only have had a connection to an earlier owner
     if (SystemClock().Mono() >= deadline) {
       absl::Status why = monitor_.outcome().value_or(absl::OkStatus());
       why.Update(last.status);
-      return absl::UnavailableError(
-          absl::StrCat("no host serves '", config_.dir, "' (", why.message(),
-                       "); nothing was applied"));
+      return absl::UnavailableError(absl::StrCat("no host serves '", config_.dir, "' (",
+                                                 why.message(), "); nothing was applied"));
     }
     absl::SleepFor(kReconnectPeriod);
   }

@@ -37,8 +37,7 @@ class NodeHandle {
  private:
   absl::Status Embed();
   // Calls `attempt`, with the owner if this process is it, until that is not to be repeated.
-  absl::Status Repeat(absl::Duration timeout,
-                      absl::FunctionRef<Attempt(Owner*, MonoTime)> attempt);
+  absl::Status Repeat(absl::Duration timeout, absl::FunctionRef<Attempt(Owner*, MonoTime)> attempt);
 
   const NodeConfig config_;
   const ForkDetector fork_;

@@ -33,8 +33,7 @@ Allowed ParseMembers(const std::string& list, Options& options) {
   for (const std::string& item : ItemsOf(list)) {
     const size_t equals = item.find('=');
     if (equals == std::string::npos) return "name=host:port,name=host:port,...";
-    options.members.push_back(
-        {item.substr(0, equals), item.substr(equals + 1)});
+    options.members.push_back({item.substr(0, equals), item.substr(equals + 1)});
   }
   return std::nullopt;
 }
@@ -60,21 +59,18 @@ Allowed ParseLogDescriptor(const std::string& text, Options& options) {
 }
 
 // The table has no rows for the security, and only shows the lists and the autopilot.
-Allowed ParseOption(const std::string& name, const std::string& text,
-                    Options& options) {
+Allowed ParseOption(const std::string& name, const std::string& text, Options& options) {
   constexpr std::pair<const char*, std::string TlsOptions::*> kTlsFiles[] = {
       {"tls_certificate_file", &TlsOptions::certificate_file},
       {"tls_key_file", &TlsOptions::key_file},
       {"tls_ca_file", &TlsOptions::ca_file}};
   std::optional<TlsOptions>& tls = options.security.tls;
   for (const auto& [its_name, file] : kTlsFiles) {
-    if (name == its_name)
-      return option_text::Parse(text, (tls ? *tls : tls.emplace()).*file);
+    if (name == its_name) return option_text::Parse(text, (tls ? *tls : tls.emplace()).*file);
   }
   if (name == "tls_optional")
     return option_text::Parse(text, (tls ? *tls : tls.emplace()).optional);
-  if (name == "secret")
-    return option_text::Parse(text, options.security.secrets.emplace_back());
+  if (name == "secret") return option_text::Parse(text, options.security.secrets.emplace_back());
   constexpr std::pair<const char*, ClientAccess> kClientSecrets[] = {
       {"read_only_secret", ClientAccess::kReadOnly},
       {"read_write_secret", ClientAccess::kReadWrite},
@@ -93,13 +89,12 @@ Allowed ParseOption(const std::string& name, const std::string& text,
   }
   Allowed allowed = "the name of an option, a space, and its value";
   OptionChanges unused;
-  ForEachOption(options, unused,
-                [&]<typename Member>(const OptionRow<Member>& row) {
-                  if (row.name() != name) return;
-                  auto value = row.Placeholder();
-                  allowed = option_text::Parse(text, value);
-                  row.member = std::move(value);
-                });
+  ForEachOption(options, unused, [&]<typename Member>(const OptionRow<Member>& row) {
+    if (row.name() != name) return;
+    auto value = row.Placeholder();
+    allowed = option_text::Parse(text, value);
+    row.member = std::move(value);
+  });
   return allowed;
 }
 
@@ -111,15 +106,12 @@ OptionTexts ComparableTexts(Options options) {
   return FormatOptions(options);
 }
 
-Allowed ParseSharing(const std::string& name, const std::string& text,
-                     Sharing& sharing) {
+Allowed ParseSharing(const std::string& name, const std::string& text, Sharing& sharing) {
   if (name == "shared") return option_text::Parse(text, sharing.shared);
   if (name == "socket_dir") return option_text::Parse(text, sharing.socket_dir);
   if (name == "revision") return option_text::Parse(text, sharing.revision);
-  absl::Duration& time =
-      name == "idle_timeout" ? sharing.idle_timeout : sharing.open_timeout;
-  const absl::Duration least =
-      absl::Milliseconds(name == "idle_timeout" ? 100 : 0);
+  absl::Duration& time = name == "idle_timeout" ? sharing.idle_timeout : sharing.open_timeout;
+  const absl::Duration least = absl::Milliseconds(name == "idle_timeout" ? 100 : 0);
   if (absl::ParseDuration(text, &time) && time >= least) return std::nullopt;
   return "a time from " + absl::FormatDuration(least) + " to inf";
 }
@@ -135,12 +127,11 @@ absl::Status ParseLines(const std::string& text, auto parse) {
     absl::StripAsciiWhitespace(&words.second);
     UpdateSpelling(words.first, words.second);
     // An empty value is most likely a variable that was not set, and would turn a disk off.
-    const Allowed allowed = words.second.empty()
-                                ? "a name, a space, and a value"
-                                : parse(words.first, words.second);
+    const Allowed allowed =
+        words.second.empty() ? "a name, a space, and a value" : parse(words.first, words.second);
     if (allowed) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "line ", i + 1, " of the options is not valid; allowed: ", *allowed));
+      return absl::InvalidArgumentError(
+          absl::StrCat("line ", i + 1, " of the options is not valid; allowed: ", *allowed));
     }
   }
   return absl::OkStatus();
@@ -161,16 +152,13 @@ absl::StatusOr<Options> ParseOptionLines(const std::string& text) {
 absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
   NodeConfig config;
   std::string of_host;
-  absl::Status valid = ParseLines(text, [&](const std::string& name,
-                                            std::string value) {
-    if (name == "revision" || name == "idle_timeout" || name == "open_timeout")
-      of_host = name;
+  absl::Status valid = ParseLines(text, [&](const std::string& name, std::string value) {
+    if (name == "revision" || name == "idle_timeout" || name == "open_timeout") of_host = name;
     if (name == of_host || name == "shared" || name == "socket_dir")
       return ParseSharing(name, value, config.sharing);
     if (name.starts_with("tls_") && name.ends_with("_file"))
       value = std::filesystem::absolute(value);
-    if (name != "log_descriptor")
-      absl::StrAppend(&config.lines, name, " ", value, "\n");
+    if (name != "log_descriptor") absl::StrAppend(&config.lines, name, " ", value, "\n");
     return ParseOption(name, value, config.options);
   });
   valid.Update(config.options.Validate());
@@ -179,13 +167,11 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
     return absl::InvalidArgumentError(of_host + " is only for a shared node");
   std::string& data_dir = config.options.data_dir;
   if (!data_dir.empty() && !config.sharing.socket_dir.empty())
-    return absl::InvalidArgumentError(
-        "socket_dir is only for a node without a data_dir");
+    return absl::InvalidArgumentError("socket_dir is only for a node without a data_dir");
   std::string& dir = data_dir.empty() ? config.sharing.socket_dir : data_dir;
   if (dir.empty() && config.sharing.shared)
     return absl::InvalidArgumentError(
-        "a shared node needs a data_dir, or a socket_dir if it is to store "
-        "nothing");
+        "a shared node needs a data_dir, or a socket_dir if it is to store nothing");
   if (dir.empty()) return config;
   const absl::StatusOr<std::string> made = MakeDataDir(dir);
   if (!made.ok()) return made.status();
@@ -194,14 +180,12 @@ absl::StatusOr<NodeConfig> NodeConfig::Of(const std::string& text) {
 }
 
 std::string NodeConfig::HostLines() const {
-  return absl::StrCat(
-      lines, options.data_dir.empty() ? "socket_dir " : "data_dir ", dir,
-      "\nshared yes\nrevision ", sharing.revision, "\nidle_timeout ",
-      absl::FormatDuration(sharing.idle_timeout), "\n");
+  return absl::StrCat(lines, options.data_dir.empty() ? "socket_dir " : "data_dir ", dir,
+                      "\nshared yes\nrevision ", sharing.revision, "\nidle_timeout ",
+                      absl::FormatDuration(sharing.idle_timeout), "\n");
 }
 
-absl::Status CheckSameOptions(const std::string& owners_lines,
-                              const std::string& others_lines) {
+absl::Status CheckSameOptions(const std::string& owners_lines, const std::string& others_lines) {
   const absl::StatusOr<Options> owners = ParseOptionLines(owners_lines),
                                 others = ParseOptionLines(others_lines);
   if (!owners.ok()) return owners.status();
@@ -210,25 +194,20 @@ absl::Status CheckSameOptions(const std::string& owners_lines,
   const OptionTexts texts = ComparableTexts(*others);
   for (const auto& [name, text] : ComparableTexts(*owners)) {
     if (texts.at(name) != text)
-      differences.push_back(
-          absl::StrCat(name, " '", text, "', not '", texts.at(name), "'"));
+      differences.push_back(absl::StrCat(name, " '", text, "', not '", texts.at(name), "'"));
   }
   const auto is_same = [](const ClientSecret& a, const ClientSecret& b) {
     return a.secret == b.secret && a.access == b.access;
   };
   if (owners->security.secrets != others->security.secrets ||
-      !std::ranges::equal(owners->security.clients, others->security.clients,
-                          is_same))
+      !std::ranges::equal(owners->security.clients, others->security.clients, is_same))
     differences.push_back("other secrets");
-  if (owners->security.tls != others->security.tls)
-    differences.push_back("other options for TLS");
+  if (owners->security.tls != others->security.tls) differences.push_back("other options for TLS");
   if (differences.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat("another process has this data_dir open with ",
-                   absl::StrJoin(differences, "; "),
-                   ". Give all its processes the same options; to change one, "
-                   "raise the option revision, too, and restart a host that "
-                   "runs in the foreground"));
+      absl::StrCat("another process has this data_dir open with ", absl::StrJoin(differences, "; "),
+                   ". Give all its processes the same options; to change one, raise the option "
+                   "revision, too, and restart a host that runs in the foreground"));
 }
 
 }  // namespace vigil::c

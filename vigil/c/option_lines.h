@@ -27,8 +27,7 @@ struct NodeConfig {
   // The options of a host for this process.
   std::string HostLines() const;
 
-  std::string
-      lines;  // of `options` alone, so that an owner of version 0.4 can read them
+  std::string lines;  // of `options` alone, so that an owner of version 0.4 can read them
   Options options;
   std::string dir;  // of the lock and the socket; empty: there are none
   Sharing sharing = {};
@@ -39,8 +38,7 @@ struct NodeConfig {
 absl::StatusOr<Options> ParseOptionLines(const std::string& text);
 
 // Whether a process may attach to an owner. kFailedPrecondition names the options that differ.
-absl::Status CheckSameOptions(const std::string& owners_lines,
-                              const std::string& others_lines);
+absl::Status CheckSameOptions(const std::string& owners_lines, const std::string& others_lines);
 
 }  // namespace vigil::c
 

@@ -20,8 +20,7 @@ namespace {
 // Its process locks a file before the first line.
 bool IsOrphaned(const std::filesystem::path& path) {
   const Descriptor file(open(path.c_str(), O_RDWR | O_CLOEXEC));
-  return lseek(file.get(), 0, SEEK_END) > 0 &&
-         lockf(file.get(), F_TEST, 0) == 0;
+  return lseek(file.get(), 0, SEEK_END) > 0 && lockf(file.get(), F_TEST, 0) == 0;
 }
 
 // The node keeps an invalidation that fails. A torn line can only invalidate another entry.
@@ -29,24 +28,20 @@ void Replay(Node& node, const std::string& line) {
   std::vector<std::string> words = absl::StrSplit(line, ' ');
   words.resize(3);
   std::string cache_name, name;
-  if (!absl::Base64Unescape(words[1], &cache_name) ||
-      !absl::Base64Unescape(words[2], &name))
+  if (!absl::Base64Unescape(words[1], &cache_name) || !absl::Base64Unescape(words[2], &name))
     return;
-  const Cache<std::string> cache(node, cache_name,
-                                 {.timeout = absl::Milliseconds(1)});
+  const Cache<std::string> cache(node, cache_name, {.timeout = absl::Milliseconds(1)});
   if (words[0] == "CACHE.INVALIDATE") cache.Invalidate(name).IgnoreError();
-  if (words[0] == "CACHE.INVALIDATETAG")
-    cache.InvalidateTag(name).IgnoreError();
+  if (words[0] == "CACHE.INVALIDATETAG") cache.InvalidateTag(name).IgnoreError();
   if (words[0] == "CACHE.CLEAR") cache.Clear().IgnoreError();
 }
 
 }  // namespace
 
 bool HasUndeliveredInvalidations(Node& node) {
-  return std::ranges::any_of(node.status().caches,
-                             [](const CacheStatus& cache) {
-                               return cache.undelivered_invalidations > 0;
-                             });
+  return std::ranges::any_of(node.status().caches, [](const CacheStatus& cache) {
+    return cache.undelivered_invalidations > 0;
+  });
 }
 
 OrphanedJournals::OrphanedJournals(Node& node, const std::string& dir)

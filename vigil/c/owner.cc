@@ -29,8 +29,7 @@ namespace {
 // For clients to read their last replies. Only one that does not read takes so long.
 constexpr absl::Duration kLastRepliesTime = absl::Seconds(1);
 
-redis::WriteReply ReplyOf(const absl::Status& status,
-                          std::optional<std::string> result = {}) {
+redis::WriteReply ReplyOf(const absl::Status& status, std::optional<std::string> result = {}) {
   return [status, bytes = std::move(result)](redis::Reply& reply) {
     reply.Array(bytes ? 3 : 2);
     reply.Integer(static_cast<int>(status.code()));
@@ -48,8 +47,7 @@ struct ReceivedRequest {
     value = call[3];
     absl::Status status;
     for (size_t i = 4; i < call.size(); i += 2)
-      status.Update(
-          options.Set(std::string(call[i]), std::string(call[i + 1])));
+      status.Update(options.Set(std::string(call[i]), std::string(call[i + 1])));
     deadline = SystemClock().Mono() + options.timeout;
     return status.ok() ? request().Validate() : status;
   }
@@ -74,16 +72,14 @@ bool MayRun(const redis::Call& call, ApiRequest::Verb verb) {
 
 void CallCommand(redis::Call& call) {
   const auto received = std::make_shared<ReceivedRequest>();
-  if (absl::Status s = received->Read(call); !s.ok())
-    return ReplyOf(s)(call.reply);
+  if (absl::Status s = received->Read(call); !s.ok()) return ReplyOf(s)(call.reply);
   if (!MayRun(call, received->verb))
-    return ReplyOf(absl::PermissionDeniedError(
-        "the port's ACL forbids this call"))(call.reply);
+    return ReplyOf(absl::PermissionDeniedError("the port's ACL forbids this call"))(call.reply);
   const auto run = [received, node = call.service().node()] {
     std::optional<std::string> result;
-    const absl::Status status = Execute(
-        *node, received->request(), received->deadline - SystemClock().Mono(),
-        [&](std::string_view bytes) { result = bytes; });
+    const absl::Status status =
+        Execute(*node, received->request(), received->deadline - SystemClock().Mono(),
+                [&](std::string_view bytes) { result = bytes; });
     return ReplyOf(status, std::move(result));
   };
   if (!received->request().may_wait()) return run()(call.reply);
@@ -93,9 +89,8 @@ void CallCommand(redis::Call& call) {
 // A later send of the client fails, so it knows that nothing was applied. What it has sent is
 // still read and answered, and then its session ends.
 void EndInputOf(redis::Mailbox& client) {
-  client.Post([](redis::Session& session) {
-    shutdown(session.mailbox().peer().descriptor, SHUT_RD);
-  });
+  client.Post(
+      [](redis::Session& session) { shutdown(session.mailbox().peer().descriptor, SHUT_RD); });
 }
 
 }  // namespace
@@ -111,8 +106,8 @@ std::string HostRank::ToString() const {
   return absl::StrCat(revision, foreground ? " foreground" : "");
 }
 
-absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(
-    const NodeConfig& config, std::optional<HostRank> rank) {
+absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(const NodeConfig& config,
+                                                        std::optional<HostRank> rank) {
   std::unique_ptr<Owner> owner(new Owner(config, rank));
   if (!config.dir.empty()) {
     auto lock = OwnerLock::TryAcquire(config.dir);
@@ -121,11 +116,9 @@ absl::StatusOr<std::unique_ptr<Owner>> Owner::TryListen(
     owner->lock_ = *std::move(lock);
     owner->socket_ = SocketPath::In(config.dir);
     // It is not known yet whether the directory is a node's, so only a dead socket is replaced.
-    if (struct stat file; lstat(owner->socket_.text.c_str(), &file) == 0 &&
-                          !S_ISSOCK(file.st_mode))
+    if (struct stat file; lstat(owner->socket_.text.c_str(), &file) == 0 && !S_ISSOCK(file.st_mode))
       return absl::FailedPreconditionError(
-          absl::StrCat(config.dir, "/", kOwnerSocketFile,
-                       " is not a socket; move that file away"));
+          absl::StrCat(config.dir, "/", kOwnerSocketFile, " is not a socket; move that file away"));
   }
   auto sockets = redis::PortSockets::Open(owner->PortOptions());
   if (!sockets.ok()) return sockets.status();
@@ -165,8 +158,7 @@ absl::Status Owner::OpenPort() {
   };
   const auto stop = [this](redis::Call& call) {
     const auto successor = HostRank::Parse(std::string(call[call.size() - 1]));
-    if (call.size() != (successor ? 2 : 1))
-      return call.reply.Error(redis::kSyntaxError);
+    if (call.size() != (successor ? 2 : 1)) return call.reply.Error(redis::kSyntaxError);
     ReplyOf(AskToStop(successor))(call.reply);
   };
   constexpr uint32_t kFlags =
@@ -184,20 +176,16 @@ absl::Status Owner::AskToStop(const std::optional<HostRank>& successor) {
   if (!rank_ || (successor && !rank_->YieldsTo(*successor))) {
     return absl::AlreadyExistsError(
         absl::StrCat("the process ", getpid(),
-                     rank_ ? " is the host of '" : " embeds the node of '",
-                     config_.dir, "'"));
+                     rank_ ? " is the host of '" : " embeds the node of '", config_.dir, "'"));
   }
   is_asked_to_stop_ = true;
   return absl::OkStatus();
 }
 
-bool Owner::WasUsed() {
-  return has_attached_.exchange(false) || service_->clients().size() > 0;
-}
+bool Owner::WasUsed() { return has_attached_.exchange(false) || service_->clients().size() > 0; }
 
 bool Owner::IsReachable() const {
-  return lock_ != nullptr && lock_->IsInPlace() &&
-         access(socket_.text.c_str(), F_OK) == 0;
+  return lock_ != nullptr && lock_->IsInPlace() && access(socket_.text.c_str(), F_OK) == 0;
 }
 
 absl::Status Owner::Close() {

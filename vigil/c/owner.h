@@ -53,8 +53,8 @@ class Owner {
  public:
   // Takes the directory, and listens. Connections wait until Open has returned.
   // Null: another process is the owner. `rank` is that of a host.
-  static absl::StatusOr<std::unique_ptr<Owner>> TryListen(
-      const NodeConfig& config, std::optional<HostRank> rank = {});
+  static absl::StatusOr<std::unique_ptr<Owner>> TryListen(const NodeConfig& config,
+                                                          std::optional<HostRank> rank = {});
   // Loads the data, and serves. Errors: those of Node::Open and RedisServer::Start.
   absl::Status Open(const TaskOptions& task = {});
 
@@ -69,8 +69,7 @@ class Owner {
   absl::Status Close();
 
  private:
-  Owner(const NodeConfig& config, std::optional<HostRank> rank)
-      : config_(config), rank_(rank) {}
+  Owner(const NodeConfig& config, std::optional<HostRank> rank) : config_(config), rank_(rank) {}
   RedisServerOptions PortOptions() const;
   absl::Status OpenPort();
   absl::Status AskToStop(const std::optional<HostRank>& successor);

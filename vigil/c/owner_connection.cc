@@ -20,8 +20,7 @@ namespace vigil::c {
 namespace {
 
 absl::StatusOr<OwnerConnection::Answer> AnswerOf(redis::Response response) {
-  if (response.is_error)
-    return absl::UnavailableError("the owner answers " + response.text());
+  if (response.is_error) return absl::UnavailableError("the owner answers " + response.text());
   std::vector<std::string>& words = response.words;
   const int64_t code = redis::ParseInteger(response.text()).value_or(-1);
   if (words.size() < 2 || code < 0 || code > 16)
@@ -37,10 +36,8 @@ absl::StatusOr<OwnerConnection> OwnerConnection::Open(const std::string& dir) {
   const SocketPath path = SocketPath::In(dir);
   sockaddr_un name{.sun_family = AF_UNIX, .sun_path = {}};
   path.text.copy(name.sun_path, sizeof name.sun_path - 1);
-  Descriptor made(
-      socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (made.get() >= 0 &&
-      connect(made.get(), reinterpret_cast<sockaddr*>(&name), sizeof name) == 0)
+  Descriptor made(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (made.get() >= 0 && connect(made.get(), reinterpret_cast<sockaddr*>(&name), sizeof name) == 0)
     return OwnerConnection(std::move(made));
   const int error = errno;
   const std::string reason = std::generic_category().message(error);
@@ -49,14 +46,13 @@ absl::StatusOr<OwnerConnection> OwnerConnection::Open(const std::string& dir) {
         absl::StrCat("data_dir '", dir, "' cannot be used: ", reason,
                      ". All its processes must run as the same user"));
   }
-  return absl::Status(LacksDescriptors(error)
-                          ? absl::StatusCode::kResourceExhausted
-                          : absl::StatusCode::kUnavailable,
+  return absl::Status(LacksDescriptors(error) ? absl::StatusCode::kResourceExhausted
+                                              : absl::StatusCode::kUnavailable,
                       "cannot connect to the owner's socket: " + reason);
 }
 
-absl::StatusOr<OwnerConnection::Answer> OwnerConnection::Ask(
-    const std::vector<std::string>& words, Wait wait) {
+absl::StatusOr<OwnerConnection::Answer> OwnerConnection::Ask(const std::vector<std::string>& words,
+                                                             Wait wait) {
   // A part of a command is never run.
   if (!Send(redis::EncodeRequest(words), wait))
     return absl::UnavailableError("the owner does not read");
@@ -65,8 +61,7 @@ absl::StatusOr<OwnerConnection::Answer> OwnerConnection::Ask(
   while (Await(POLLIN, wait)) {
     const ssize_t size = recv(socket_.get(), block, sizeof block, 0);
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) continue;
-    if (size <= 0)
-      return absl::DeadlineExceededError("the owner ended before its answer");
+    if (size <= 0) return absl::DeadlineExceededError("the owner ended before its answer");
     parser.Append({block, static_cast<size_t>(size)});
     auto response = parser.Next();
     if (!response.ok()) return AnswerOf({});
@@ -88,8 +83,7 @@ int OwnerConnection::Release() && {
 // It looks at least once: this process may have been paused beyond the deadline.
 bool OwnerConnection::Await(short events, Wait wait) const {
   for (bool last = false; !last && !wait.cancelled;) {
-    const int64_t left_ms =
-        absl::ToInt64Milliseconds(wait.deadline - SystemClock().Mono());
+    const int64_t left_ms = absl::ToInt64Milliseconds(wait.deadline - SystemClock().Mono());
     last = left_ms <= 0;
     pollfd socket{socket_.get(), events, 0};
     if (poll(&socket, 1, std::clamp<int64_t>(left_ms, 0, 100)) > 0) return true;
@@ -99,8 +93,7 @@ bool OwnerConnection::Await(short events, Wait wait) const {
 
 bool OwnerConnection::Send(std::string_view bytes, Wait wait) const {
   while (!bytes.empty()) {
-    const ssize_t sent =
-        send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    const ssize_t sent = send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent >= 0) {
       bytes.remove_prefix(sent);
     } else if ((errno != EAGAIN && errno != EINTR) || !Await(POLLOUT, wait)) {

@@ -20,10 +20,8 @@ namespace vigil::c {
 namespace {
 
 absl::Status DataDirError(const std::string& dir, const char* what, int error) {
-  const bool lacks =
-      LacksDescriptors(error) || error == ENOSPC || error == EDQUOT;
-  return {lacks ? absl::StatusCode::kResourceExhausted
-                : absl::StatusCode::kPermissionDenied,
+  const bool lacks = LacksDescriptors(error) || error == ENOSPC || error == EDQUOT;
+  return {lacks ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kPermissionDenied,
           absl::StrCat("data_dir '", dir, "' cannot be ", what, ": ",
                        std::generic_category().message(error))};
 }
@@ -42,12 +40,10 @@ absl::StatusOr<std::string> MakeDataDir(const std::string& dir) {
   return path;
 }
 
-absl::StatusOr<std::unique_ptr<OwnerLock>> OwnerLock::TryAcquire(
-    const std::string& dir) {
+absl::StatusOr<std::unique_ptr<OwnerLock>> OwnerLock::TryAcquire(const std::string& dir) {
   if (absl::Status s = CheckSameUser(dir); !s.ok()) return s;
   const std::string path = dir + "/" + kOwnerLockFile;
-  Descriptor file(
-      open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  Descriptor file(open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (file.get() < 0) return DataDirError(dir, "used", errno);
   std::unique_ptr<OwnerLock> lock(new OwnerLock(path, std::move(file)));
   if (flock(lock->file_.get(), LOCK_EX | LOCK_NB) != 0) {
@@ -76,21 +72,17 @@ bool OwnerLock::IsInPlace() const { return IsAt(file_.get(), path_); }
 absl::StatusOr<Descriptor> OpenHostLog(const std::string& dir) {
   if (absl::Status s = CheckSameUser(dir); !s.ok()) return s;
   const std::string path = dir + "/" + kHostLogFile;
-  Descriptor log(open(path.c_str(),
-                      O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
-                      0600));
+  Descriptor log(open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (log.get() < 0) return DataDirError(dir, "used", errno);
   return log;
 }
 
 SocketPath SocketPath::In(const std::string& dir) {
   const std::string path = dir + "/" + kOwnerSocketFile;
-  if (path.size() < sizeof(sockaddr_un::sun_path))
-    return {path, Descriptor(-1)};
+  if (path.size() < sizeof(sockaddr_un::sun_path)) return {path, Descriptor(-1)};
   Descriptor directory(open(dir.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  return {
-      absl::StrCat("/proc/self/fd/", directory.get(), "/", kOwnerSocketFile),
-      std::move(directory)};
+  return {absl::StrCat("/proc/self/fd/", directory.get(), "/", kOwnerSocketFile),
+          std::move(directory)};
 }
 
 }  // namespace vigil::c

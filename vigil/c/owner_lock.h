@@ -20,8 +20,7 @@ absl::StatusOr<std::string> MakeDataDir(const std::string& dir);
 class OwnerLock {
  public:
   // Does not wait. Null: somebody else has it.
-  static absl::StatusOr<std::unique_ptr<OwnerLock>> TryAcquire(
-      const std::string& dir);
+  static absl::StatusOr<std::unique_ptr<OwnerLock>> TryAcquire(const std::string& dir);
   ~OwnerLock();
 
   // False if somebody has removed or moved the directory.

@@ -12,8 +12,7 @@ namespace {
 // An owner that closes waits for the requests of attached processes.
 constexpr absl::Duration kRequestTimeoutMax = absl::Minutes(1);
 
-option_text::Allowed ParseFreshness(const std::string& text,
-                                    Freshness& freshness) {
+option_text::Allowed ParseFreshness(const std::string& text, Freshness& freshness) {
   absl::Duration age;
   if (const auto receipt = LogPosition::Parse(text)) {
     freshness = Freshness::AtLeast(*receipt);
@@ -27,30 +26,24 @@ option_text::Allowed ParseFreshness(const std::string& text,
   return std::nullopt;
 }
 
-option_text::Allowed ParseRequestOption(const std::string& name,
-                                        const std::string& text,
+option_text::Allowed ParseRequestOption(const std::string& name, const std::string& text,
                                         RequestOptions& options) {
   if (name == "database") return option_text::Parse(text, options.database);
   if (name == "ttl") return option_text::Parse(text, options.ttl.emplace());
-  if (name == "ack")
-    return option_text::Parse(text, options.ack.emplace(Ack::kDefault));
-  if (name == "freshness")
-    return ParseFreshness(text, options.freshness.emplace());
-  if (name != "timeout")
-    return "the options database, timeout, ack, ttl and freshness";
-  if (absl::ParseDuration(text, &options.timeout) &&
-      options.timeout >= absl::ZeroDuration() &&
+  if (name == "ack") return option_text::Parse(text, options.ack.emplace(Ack::kDefault));
+  if (name == "freshness") return ParseFreshness(text, options.freshness.emplace());
+  if (name != "timeout") return "the options database, timeout, ack, ttl and freshness";
+  if (absl::ParseDuration(text, &options.timeout) && options.timeout >= absl::ZeroDuration() &&
       options.timeout <= kRequestTimeoutMax)
     return std::nullopt;
   return "0s to 1m";
 }
 
-absl::Status ExecuteGet(Node& node, const ApiRequest& request,
-                        absl::Duration timeout, TakeResult take) {
+absl::Status ExecuteGet(Node& node, const ApiRequest& request, absl::Duration timeout,
+                        TakeResult take) {
   const RequestOptions& options = request.options;
   if (options.freshness) {
-    const auto found =
-        node.Get(request.key, *options.freshness, {options.database}, timeout);
+    const auto found = node.Get(request.key, *options.freshness, {options.database}, timeout);
     if (found.ok()) take(found->data);
     return found.status();
   }
@@ -61,12 +54,10 @@ absl::Status ExecuteGet(Node& node, const ApiRequest& request,
 
 }  // namespace
 
-absl::Status RequestOptions::Set(const std::string& name,
-                                 const std::string& text) {
+absl::Status RequestOptions::Set(const std::string& name, const std::string& text) {
   RequestOptions changed = *this;
   if (const auto allowed = ParseRequestOption(name, text, changed)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(name, " is '", text, "'; allowed: ", *allowed));
+    return absl::InvalidArgumentError(absl::StrCat(name, " is '", text, "'; allowed: ", *allowed));
   }
   changed.texts[name] = text;
   *this = std::move(changed);
@@ -85,27 +76,25 @@ absl::Status ApiRequest::Validate() const {
   return absl::OkStatus();
 }
 
-absl::Status Execute(Node& node, const ApiRequest& request,
-                     absl::Duration timeout, TakeResult take) {
+absl::Status Execute(Node& node, const ApiRequest& request, absl::Duration timeout,
+                     TakeResult take) {
   const RequestOptions& options = request.options;
   const Ack ack = options.ack.value_or(Ack::kDefault);
   switch (request.verb) {
     case ApiRequest::Verb::kGet:
       return ExecuteGet(node, request, timeout, take);
     case ApiRequest::Verb::kSet: {
-      const auto set =
-          node.Set(request.key, request.value,
-                   {.ttl = options.ttl.value_or(absl::InfiniteDuration()),
-                    .ack = ack,
-                    .timeout = timeout,
-                    .database = options.database});
+      const auto set = node.Set(request.key, request.value,
+                                {.ttl = options.ttl.value_or(absl::InfiniteDuration()),
+                                 .ack = ack,
+                                 .timeout = timeout,
+                                 .database = options.database});
       if (set.ok()) take(set->receipt.ToString());
       return set.status();
     }
     case ApiRequest::Verb::kDelete: {
-      const auto deleted = node.Delete(
-          request.key,
-          {.ack = ack, .timeout = timeout, .database = options.database});
+      const auto deleted =
+          node.Delete(request.key, {.ack = ack, .timeout = timeout, .database = options.database});
       if (deleted.ok()) take(deleted->receipt.ToString());
       if (!deleted.ok() || deleted->existed) return deleted.status();
       return absl::NotFoundError("there is no such key");

@@ -31,9 +31,7 @@ struct RequestOptions {
 
 struct ApiRequest {
   enum class Verb { kGet, kSet, kDelete, kWaitReady, kMetrics };
-  friend auto NamesOf(Verb) {
-    return std::array{"get", "set", "delete", "wait-ready", "metrics"};
-  }
+  friend auto NamesOf(Verb) { return std::array{"get", "set", "delete", "wait-ready", "metrics"}; }
 
   bool writes() const { return verb == Verb::kSet || verb == Verb::kDelete; }
   // If not, it may run on a thread that serves other clients, too.
@@ -51,8 +49,8 @@ struct ApiRequest {
 using TakeResult = absl::FunctionRef<void(std::string_view)>;
 
 // `timeout` is what is left of that of the request. kNotFound: there is no such key.
-absl::Status Execute(Node& node, const ApiRequest& request,
-                     absl::Duration timeout, TakeResult take);
+absl::Status Execute(Node& node, const ApiRequest& request, absl::Duration timeout,
+                     TakeResult take);
 
 }  // namespace vigil::c
 

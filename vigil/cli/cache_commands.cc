@@ -29,9 +29,8 @@ void AddTo(CacheStatus& sum, const CacheStatus& each) {
 Row RowOf(const std::string& name, const CacheStatus& sum) {
   const std::string mean_load_time =
       sum.loads == 0 ? "-"
-                     : absl::StrFormat(
-                           "%.1fms", absl::ToDoubleMilliseconds(sum.load_time) /
-                                         static_cast<double>(sum.loads));
+                     : absl::StrFormat("%.1fms", absl::ToDoubleMilliseconds(sum.load_time) /
+                                                     static_cast<double>(sum.loads));
   return {Printable(name),
           absl::StrCat(sum.hits),
           absl::StrCat(sum.stale_hits),
@@ -45,9 +44,9 @@ Row RowOf(const std::string& name, const CacheStatus& sum) {
 }
 
 Cache<std::string> CacheOf(Client& client, const Arguments& arguments) {
-  return Cache<std::string>(client, arguments.cache,
-                            {.timeout = arguments.client.timeout,
-                             .ack = arguments.ack.value_or(Ack::kDefault)});
+  return Cache<std::string>(
+      client, arguments.cache,
+      {.timeout = arguments.client.timeout, .ack = arguments.ack.value_or(Ack::kDefault)});
 }
 
 // A client keeps an invalidation that has failed, but this one ends before it can deliver that.
@@ -57,8 +56,7 @@ Answer Report(const absl::Status& status) {
   return absl::Status(
       status.code(),
       absl::StrCat(status.message(),
-                   "; vigil-cli keeps nothing for later delivery, so repeat "
-                   "the command"));
+                   "; vigil-cli keeps nothing for later delivery, so repeat the command"));
 }
 
 }  // namespace
@@ -69,17 +67,14 @@ Answer ListCaches(Client& client, const Arguments&) {
   bool complete = true;
   for (const auto& [name, status] : survey.nodes) {
     if (status.ok()) {
-      for (const CacheStatus& each : status->caches)
-        AddTo(sums[each.name], each);
+      for (const CacheStatus& each : status->caches) AddTo(sums[each.name], each);
     } else {
-      std::cerr << "'" << name << "' is left out: " << status.status().message()
-                << "\n";
+      std::cerr << "'" << name << "' is left out: " << status.status().message() << "\n";
       complete = false;
     }
   }
-  std::vector<Row> rows = {{"CACHE", "HITS", "STALE", "MISSES", "LOADS",
-                            "ERRORS", "MEAN-LOAD", "DROPPED", "PENDING",
-                            "UNDELIVERED"}};
+  std::vector<Row> rows = {{"CACHE", "HITS", "STALE", "MISSES", "LOADS", "ERRORS", "MEAN-LOAD",
+                            "DROPPED", "PENDING", "UNDELIVERED"}};
   for (const auto& [name, sum] : sums) rows.push_back(RowOf(name, sum));
   std::cout << Table(rows);
   return complete;
@@ -89,9 +84,8 @@ Answer InvalidateCache(Client& client, const Arguments& arguments) {
   if (arguments.cache_key.has_value() == arguments.tag.has_value())
     return absl::InvalidArgumentError("give either a KEY or --tag TAG");
   const Cache<std::string> cache = CacheOf(client, arguments);
-  return Report(arguments.tag
-                    ? cache.InvalidateTag(*arguments.tag).status()
-                    : cache.Invalidate(*arguments.cache_key).status());
+  return Report(arguments.tag ? cache.InvalidateTag(*arguments.tag).status()
+                              : cache.Invalidate(*arguments.cache_key).status());
 }
 
 Answer ClearCache(Client& client, const Arguments& arguments) {

@@ -26,8 +26,7 @@ Answer Done(const absl::Status& status, const std::string& what) {
 
 // Waits for a node that is starting, and returns what is left of `timeout`. The master
 // would wait, too, but in silence, and a misspelt name would hold up all other changes.
-absl::StatusOr<absl::Duration> AwaitFollower(const Client& client,
-                                             const std::string& name,
+absl::StatusOr<absl::Duration> AwaitFollower(const Client& client, const std::string& name,
                                              absl::Duration timeout) {
   const absl::Time end = SteadyNow() + timeout;
   for (bool first = true; timeout > absl::ZeroDuration(); first = false) {
@@ -36,25 +35,21 @@ absl::StatusOr<absl::Duration> AwaitFollower(const Client& client,
     if (master->server.node_id == name ||
         std::ranges::count(master->replicas, name, &ReplicaStatus::name) != 0)
       return timeout;
-    if (first)
-      std::cout << "waiting for '" << name << "' to start" << std::endl;
+    if (first) std::cout << "waiting for '" << name << "' to start" << std::endl;
     absl::SleepFor(absl::Milliseconds(100));
     timeout = end - SteadyNow();
   }
   return absl::UnavailableError(
       absl::StrCat("no node '", name,
-                   "' follows the master; nothing was changed; open it with "
-                   "Options::join first"));
+                   "' follows the master; nothing was changed; open it with Options::join first"));
 }
 
 // What `node` said of the last promotion that it led. No text: it has led none.
-absl::StatusOr<Event> LastPromotionBy(const Client& client,
-                                      const std::string& node) {
+absl::StatusOr<Event> LastPromotionBy(const Client& client, const std::string& node) {
   const auto events = client.RecentEvents(node);
   if (!events.ok()) return events.status();
-  const auto last =
-      std::ranges::find(events->rbegin(), events->rend(),
-                        sentinel::event_names::kNewMaster, &Event::name);
+  const auto last = std::ranges::find(events->rbegin(), events->rend(),
+                                      sentinel::event_names::kNewMaster, &Event::name);
   return last == events->rend() ? Event{} : *last;
 }
 
@@ -66,20 +61,17 @@ absl::StatusOr<std::string> AnyMemberInReach(const Client& client) {
       return node.name;
   }
   return absl::UnavailableError(
-      "no member with its data is in reach; nothing was changed; `vigil-cli "
-      "status` says for whom the group waits. If only read replicas are left, "
-      "back one up, and restore that");
+      "no member with its data is in reach; nothing was changed; `vigil-cli status` says for whom "
+      "the group waits. If only read replicas are left, back one up, and restore that");
 }
 
 void Print(const RecoveryReport& report) {
   std::cout << Table({{"survivors:", absl::StrJoin(report.survivors, ", ")},
                       {"removed:", absl::StrJoin(report.lost, ", ")},
-                      {"master:",
-                       absl::StrCat(report.master, ", with the data up to ",
-                                    report.epoch, "/", report.index)},
-                      {"loss:", report.possible_loss.empty()
-                                    ? "no write that a quorum held"
-                                    : report.possible_loss}})
+                      {"master:", absl::StrCat(report.master, ", with the data up to ",
+                                               report.epoch, "/", report.index)},
+                      {"loss:", report.possible_loss.empty() ? "no write that a quorum held"
+                                                             : report.possible_loss}})
             << std::flush;
 }
 
@@ -90,16 +82,14 @@ Answer AddMember(Client& client, const Arguments& arguments) {
   const auto left = AwaitFollower(client, name, MembersTimeout(arguments));
   if (!left.ok()) return left.status();
   if (arguments.read_replica)
-    return Done(client.admin().AddReadReplica(name, *left),
-                name + " is a read replica");
+    return Done(client.admin().AddReadReplica(name, *left), name + " is a read replica");
   return Done(client.admin().AddMember(name, *left), name + " is a member");
 }
 
 Answer RemoveMember(Client& client, const Arguments& arguments) {
   const std::string& name = arguments.node;
   const absl::Status agreed =
-      Confirm(absl::StrCat("Without '", name,
-                           "' the group has one copy of the data fewer."),
+      Confirm(absl::StrCat("Without '", name, "' the group has one copy of the data fewer."),
               arguments.yes);
   if (!agreed.ok()) return agreed;
   return Done(client.admin().RemoveMember(name, MembersTimeout(arguments)),
@@ -108,8 +98,7 @@ Answer RemoveMember(Client& client, const Arguments& arguments) {
 
 Answer ReplaceMember(Client& client, const Arguments& arguments) {
   const std::string& name = arguments.node;
-  const auto left =
-      AwaitFollower(client, arguments.other, MembersTimeout(arguments));
+  const auto left = AwaitFollower(client, arguments.other, MembersTimeout(arguments));
   if (!left.ok()) return left.status();
   return Done(client.admin().ReplaceMember(name, arguments.other, *left),
               absl::StrCat(arguments.other, " has replaced ", name));
@@ -121,32 +110,25 @@ Answer MoveMember(Client& client, const Arguments& arguments) {
   const TopologyNode* const node = before.Find(name);
   std::string warning;
   if (node != nullptr && node->kind == MemberKind::kMember &&
-      std::ranges::count(before.nodes, MemberKind::kMember,
-                         &TopologyNode::kind) == 2) {
-    warning = absl::StrCat(
-        "A group of two takes no writes, and no other move, until '", name,
-        "' runs at ", arguments.other, ".");
+      std::ranges::count(before.nodes, MemberKind::kMember, &TopologyNode::kind) == 2) {
+    warning = absl::StrCat("A group of two takes no writes, and no other move, until '", name,
+                           "' runs at ", arguments.other, ".");
   } else if (name != before.master && client.status(name).ok()) {
-    warning = absl::StrCat(
-        "'", name,
-        "' is running, and will count as down until you restart it at ",
-        arguments.other, ".");
+    warning =
+        absl::StrCat("'", name, "' is running, and will count as down until you restart it at ",
+                     arguments.other, ".");
   }
-  const absl::Status agreed =
-      Confirm(warning, arguments.yes || warning.empty());
+  const absl::Status agreed = Confirm(warning, arguments.yes || warning.empty());
   if (!agreed.ok()) return agreed;
-  return Done(client.admin().MoveMember(name, arguments.other,
-                                        MembersTimeout(arguments)),
+  return Done(client.admin().MoveMember(name, arguments.other, MembersTimeout(arguments)),
               absl::StrCat(name, " has the address ", arguments.other,
                            "; open it there, with Options::moved_from",
                            node == nullptr ? "" : " = " + node->address));
 }
 
 Answer FinishUpgrade(Client& client, const Arguments& arguments) {
-  return Done(client.admin().FinishUpgrade(
-                  arguments.timeout.value_or(absl::Seconds(10))),
-              "the upgrade is finished: the group uses the newest protocol "
-              "that its master knows");
+  return Done(client.admin().FinishUpgrade(arguments.timeout.value_or(absl::Seconds(10))),
+              "the upgrade is finished: the group uses the newest protocol that its master knows");
 }
 
 Answer Failover(Client& client, const Arguments& arguments) {
@@ -155,26 +137,22 @@ Answer Failover(Client& client, const Arguments& arguments) {
   const std::string& from = old->server.node_id;
   const absl::StatusOr<Event> earlier = LastPromotionBy(client, from);
   if (!earlier.ok()) return earlier.status();
-  const absl::Status moved = client.admin().Failover(
-      arguments.node, arguments.timeout.value_or(absl::Seconds(10)));
+  const absl::Status moved =
+      client.admin().Failover(arguments.node, arguments.timeout.value_or(absl::Seconds(10)));
   if (!moved.ok()) {
     return absl::Status(
         moved.code(),
-        absl::StrCat(moved.message(),
-                     "; `vigil-cli explain` shows who can be master"));
+        absl::StrCat(moved.message(), "; `vigil-cli explain` shows who can be master"));
   }
   // Only the old master knows that it has handed over, rather than failed meanwhile.
   for (const absl::Time end = SteadyNow() + arguments.client.timeout;
-       arguments.node != from && SteadyNow() < end;
-       absl::SleepFor(absl::Milliseconds(5))) {
+       arguments.node != from && SteadyNow() < end; absl::SleepFor(absl::Milliseconds(5))) {
     const absl::StatusOr<Event> last = LastPromotionBy(client, from);
     if (!last.ok()) break;
-    if (!last->text.empty() && last->time != earlier->time)
-      return Done(moved, last->text);
+    if (!last->text.empty() && last->time != earlier->time) return Done(moved, last->text);
   }
   return Done(moved,
-              (arguments.node.empty() ? "another member" : arguments.node) +
-                  " is the master");
+              (arguments.node.empty() ? "another member" : arguments.node) + " is the master");
 }
 
 Answer Recover(Client& client, const Arguments& arguments) {
@@ -182,26 +160,21 @@ Answer Recover(Client& client, const Arguments& arguments) {
       arguments.node.empty() ? AnyMemberInReach(client) : arguments.node;
   if (!node.ok()) return node.status();
   RecoverOptions options{.dry_run = true, .timeout = MembersTimeout(arguments)};
-  const absl::StatusOr<RecoveryReport> plan =
-      client.admin(*node).Recover(options);
+  const absl::StatusOr<RecoveryReport> plan = client.admin(*node).Recover(options);
   if (!plan.ok()) return plan.status();
   Print(*plan);
-  if (arguments.dry_run)
-    return Done(absl::OkStatus(), "dry run: nothing was changed");
-  const absl::Status agreed = Confirm(
-      "What only the removed members have is lost for good, and they must not "
-      "be running.",
-      arguments.yes);
+  if (arguments.dry_run) return Done(absl::OkStatus(), "dry run: nothing was changed");
+  const absl::Status agreed =
+      Confirm("What only the removed members have is lost for good, and they must not be running.",
+              arguments.yes);
   if (!agreed.ok()) return agreed;
   options.dry_run = false;
   options.confirmed = *plan;
-  const absl::StatusOr<RecoveryReport> made =
-      client.admin(*node).Recover(options);
+  const absl::StatusOr<RecoveryReport> made = client.admin(*node).Recover(options);
   if (!made.ok()) return made.status();
-  return Done(
-      absl::OkStatus(),
-      absl::StrCat("recovered: ", made->master,
-                   " is the master; add members to tolerate failures again"));
+  return Done(absl::OkStatus(),
+              absl::StrCat("recovered: ", made->master,
+                           " is the master; add members to tolerate failures again"));
 }
 
 }  // namespace vigil::cli

@@ -61,9 +61,7 @@ struct Arguments {
 using Answer = absl::StatusOr<bool>;
 
 // Of a command that has only a status.
-inline Answer Yes(const absl::Status& status) {
-  return status.ok() ? Answer(true) : status;
-}
+inline Answer Yes(const absl::Status& status) { return status.ok() ? Answer(true) : status; }
 
 // group_commands.cc
 Answer ShowStatus(Client& client, const Arguments& arguments);
@@ -76,8 +74,7 @@ Answer ServePage(Client& client, const Arguments& arguments);
 Answer Top(Client& client, const Arguments& arguments);
 Answer ShowEvents(Client& client, const Arguments& arguments);
 // The ClientOptions::on_event of these two.
-void CollectEvent(const Arguments& arguments, const std::string& node,
-                  const Event& event);
+void CollectEvent(const Arguments& arguments, const std::string& node, const Event& event);
 
 // key_commands.cc
 Answer GetKey(Client& client, const Arguments& arguments);

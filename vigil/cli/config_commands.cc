@@ -18,11 +18,9 @@ struct ChosenNodes {
 };
 
 // The one of --node, or else all. Says which of those are left out.
-absl::StatusOr<ChosenNodes> ChooseNodes(const Client& client,
-                                        const Arguments& arguments) {
+absl::StatusOr<ChosenNodes> ChooseNodes(const Client& client, const Arguments& arguments) {
   std::vector<std::string> names;
-  for (const TopologyNode& node : client.topology().nodes)
-    names.push_back(node.name);
+  for (const TopologyNode& node : client.topology().nodes) names.push_back(node.name);
   if (!arguments.node.empty()) names = {arguments.node};
   ChosenNodes chosen;
   for (const std::string& name : names) {
@@ -39,18 +37,15 @@ absl::StatusOr<ChosenNodes> ChooseNodes(const Client& client,
 }
 
 // What the node may then do that it would not have done; empty: nothing.
-std::string Consequence(const OptionChanges& changes,
-                        const MemoryStatus& memory) {
+std::string Consequence(const OptionChanges& changes, const MemoryStatus& memory) {
   const uint64_t limit = changes.max_memory.value_or(memory.limit_bytes);
   if (limit == 0) return "";
   const auto evicts_keys = [](const std::string& policy) {
     return policy != "noeviction" && policy != "cache-entries";
   };
-  const bool evicts =
-      evicts_keys(changes.eviction ? NameOf(*changes.eviction) : memory.policy);
+  const bool evicts = evicts_keys(changes.eviction ? NameOf(*changes.eviction) : memory.policy);
   if (changes.max_memory && limit < memory.used_bytes)
-    return evicts ? "evict keys"
-                  : "refuse writes (its eviction policy spares all keys)";
+    return evicts ? "evict keys" : "refuse writes (its eviction policy spares all keys)";
   return evicts && !evicts_keys(memory.policy) ? "evict keys" : "";
 }
 
@@ -63,8 +58,8 @@ Answer GetConfig(Client& client, const Arguments& arguments) {
   const OptionTexts known = FormatOptions({});
   for (const std::string& name : arguments.words) {
     if (!known.contains(name)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "'", name, "' is not an option; `vigil-cli config get` shows all"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("'", name, "' is not an option; `vigil-cli config get` shows all"));
     }
     rows.push_back({name});
   }
@@ -74,12 +69,10 @@ Answer GetConfig(Client& client, const Arguments& arguments) {
     if (arguments.words.empty()) rows.push_back({each.first});
   }
   for (const NodeStatus& node : nodes->in_reach) {
-    absl::StatusOr<OptionTexts> options =
-        client.admin(node.server.node_id).ConfigGet();
+    absl::StatusOr<OptionTexts> options = client.admin(node.server.node_id).ConfigGet();
     if (!options.ok()) return options.status();
     rows[0].push_back(node.server.node_id);
-    for (size_t i = 1; i < rows.size(); ++i)
-      rows[i].push_back((*options)[rows[i][0]]);
+    for (size_t i = 1; i < rows.size(); ++i) rows[i].push_back((*options)[rows[i][0]]);
   }
   // One value alone, for scripts.
   const bool alone = !arguments.node.empty() && arguments.words.size() == 1;
@@ -106,9 +99,8 @@ Answer SetConfig(Client& client, const Arguments& arguments) {
     const std::string consequence = Consequence(*changes, node.memory);
     if (consequence.empty()) continue;
     const absl::Status agreed =
-        Confirm(absl::StrCat("'", node.server.node_id, "' uses ",
-                             Bytes(node.memory.used_bytes), ", and may then ",
-                             consequence, "."),
+        Confirm(absl::StrCat("'", node.server.node_id, "' uses ", Bytes(node.memory.used_bytes),
+                             ", and may then ", consequence, "."),
                 arguments.yes);
     if (!agreed.ok()) return agreed;
     break;
@@ -118,8 +110,7 @@ Answer SetConfig(Client& client, const Arguments& arguments) {
     const absl::Status set = client.admin(node.server.node_id).ConfigSet(texts);
     // After the first node, the exit status must not say that nothing was changed.
     if (!set.ok() && &node == &nodes->in_reach.front()) return set;
-    std::cout << node.server.node_id << ": "
-              << (set.ok() ? "OK" : set.message()) << "\n";
+    std::cout << node.server.node_id << ": " << (set.ok() ? "OK" : set.message()) << "\n";
     complete &= set.ok();
   }
   std::cerr << "A node that restarts uses its program's options again"

@@ -32,15 +32,11 @@ Answer WithProgress(const char* done, const auto& work) {
     return work([&](const TaskStatus& status) { progress.Show(status); });
   }();
   if (!info.ok()) return info.status();
-  std::cout << done << ": "
-            << (info->group.empty() ? "a private store"
-                                    : "group " + info->group)
-            << (info->created_at == absl::InfinitePast()
-                    ? ""
-                    : ", made " + Clock(info->created_at))
-            << ", " << info->keys << " keys, epoch " << info->position.epoch
-            << ", index " << info->position.index << ", " << info->files
-            << " files, " << Bytes(info->bytes) << "\n";
+  std::cout << done << ": " << (info->group.empty() ? "a private store" : "group " + info->group)
+            << (info->created_at == absl::InfinitePast() ? "" : ", made " + Clock(info->created_at))
+            << ", " << info->keys << " keys, epoch " << info->position.epoch << ", index "
+            << info->position.index << ", " << info->files << " files, " << Bytes(info->bytes)
+            << "\n";
   return true;
 }
 
@@ -49,16 +45,15 @@ Answer WithRdbProgress(const char* done, const auto& work) {
   const absl::StatusOr<RdbProgress> total = [&] {
     ProgressLine progress;
     return work([&](const RdbProgress& so_far) {
-      progress.Show(
-          {.what = absl::StrCat(so_far.keys, " keys"), .bytes = so_far.bytes});
+      progress.Show({.what = absl::StrCat(so_far.keys, " keys"), .bytes = so_far.bytes});
       return absl::OkStatus();
     });
   }();
   if (!total.ok()) return total.status();
   std::cout << done << ": " << total->keys << " keys, " << Bytes(total->bytes);
   if (total->expired_keys + total->unsupported_keys > 0)
-    std::cout << "; left out: " << total->expired_keys << " expired, "
-              << total->unsupported_keys << " unsupported";
+    std::cout << "; left out: " << total->expired_keys << " expired, " << total->unsupported_keys
+              << " unsupported";
   std::cout << "\n";
   return true;
 }
@@ -72,57 +67,51 @@ const char* NameOf(DroppedWrite::Kind kind) {
 // What stands before the value: "put apple ".
 std::string TextOf(const ElementChange& change) {
   using Kind = ElementChange::Kind;
-  constexpr const char* kNames[] = {
-      "created", "replaced",     "key-expiry",   "put",           "insert",
-      "remove",  "remove-range", "field-expiry", "field-expired", "group"};
+  constexpr const char* kNames[] = {"created",       "replaced", "key-expiry",   "put",
+                                    "insert",        "remove",   "remove-range", "field-expiry",
+                                    "field-expired", "group"};
   std::string text = absl::StrCat(kNames[static_cast<int>(change.kind)], " ");
   if (change.kind == Kind::kRemoveRange)
     return absl::StrCat(text, change.position, " ", change.count);
   const bool puts = change.kind == Kind::kPut || change.kind == Kind::kInsert;
-  if (puts && change.type == ValueType::kList)
-    return absl::StrCat(text, change.position, " ");
+  if (puts && change.type == ValueType::kList) return absl::StrCat(text, change.position, " ");
   absl::StrAppend(&text, Printable(change.name), " ");
-  if (puts && change.type == ValueType::kSortedSet)
-    text += ScoreText(change.score);
+  if (puts && change.type == ValueType::kSortedSet) text += ScoreText(change.score);
   for (const auto& [field, value] : change.fields)
     absl::StrAppend(&text, Printable(field), "=", Printable(value), " ");
   return text;
 }
 
 // A row for each file of the node.
-absl::StatusOr<std::vector<Row>> DroppedBy(const Client& client,
-                                           const std::string& node) {
+absl::StatusOr<std::vector<Row>> DroppedBy(const Client& client, const std::string& node) {
   const absl::StatusOr<NodeStatus> status = client.status(node);
   if (!status.ok()) return status.status();
-  absl::StatusOr<std::vector<DroppedFile>> files =
-      client.ListDroppedFiles(node);
+  absl::StatusOr<std::vector<DroppedFile>> files = client.ListDroppedFiles(node);
   if (!files.ok()) return files.status();
   if (!status->persistent) {
-    files->push_back({"none: it has no data_dir", status->dropped_writes,
-                      status->dropped_bytes, status->dropped_records_unread});
+    files->push_back({"none: it has no data_dir", status->dropped_writes, status->dropped_bytes,
+                      status->dropped_records_unread});
   }
   if (files->empty()) files->emplace_back();
   std::vector<Row> rows;
   for (const DroppedFile& file : *files) {
-    rows.push_back({node, absl::StrCat(file.writes), Bytes(file.bytes),
-                    absl::StrCat(file.unread_records),
-                    file.error.ok() ? file.path
-                                    : absl::StrCat(file.path, " (",
-                                                   file.error.message(), ")")});
+    rows.push_back(
+        {node, absl::StrCat(file.writes), Bytes(file.bytes), absl::StrCat(file.unread_records),
+         file.error.ok() ? file.path : absl::StrCat(file.path, " (", file.error.message(), ")")});
   }
   return rows;
 }
 
 // Returns call(), and shows meanwhile how far `node` is with the work `what`.
 template <typename Call>
-auto WithRemoteProgress(Client& client, const std::string& node,
-                        std::string_view what, Call call) -> decltype(call()) {
+auto WithRemoteProgress(Client& client, const std::string& node, std::string_view what, Call call)
+    -> decltype(call()) {
   std::packaged_task<decltype(call())()> task(call);
   auto result = task.get_future();
   const auto thread = Thread::Start("vigil-call", std::ref(task));
   if (!thread.ok()) return thread.status();
-  for (ProgressLine progress; result.wait_for(std::chrono::milliseconds(250)) !=
-                              std::future_status::ready;) {
+  for (ProgressLine progress;
+       result.wait_for(std::chrono::milliseconds(250)) != std::future_status::ready;) {
     const NodeStatus status = client.status(node).value_or(NodeStatus{});
     for (const TaskStatus& work : status.tasks) {
       if (work.what == what) progress.Show(work);
@@ -164,11 +153,9 @@ Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
   if (std::error_code none; !fs::is_directory(arguments.path, none))
     return absl::FailedPreconditionError(
         arguments.path +
-        " is not a directory; create it, and run this command on the node's "
-        "machine");
+        " is not a directory; create it, and run this command on the node's machine");
   const fs::path dated =
-      fs::path(arguments.path) /
-      absl::FormatTime(kDatedBackup, absl::Now(), absl::UTCTimeZone());
+      fs::path(arguments.path) / absl::FormatTime(kDatedBackup, absl::Now(), absl::UTCTimeZone());
   Arguments single = arguments;
   single.keep = 0;
   single.path = dated.string() + ".unverified";
@@ -184,27 +171,23 @@ Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
 
 Answer CheckCopies(Client& client, const Arguments& arguments) {
   const absl::StatusOr<CheckReport> report = WithRemoteProgress(
-      client, /*node=*/"", "check",
-      [&] { return client.admin().Check(WorkOf(arguments)); });
+      client, /*node=*/"", "check", [&] { return client.admin().Check(WorkOf(arguments)); });
   if (!report.ok()) return report.status();
   std::vector<Row> rows = {{"NAME", "RESULT", "KEYS", "DIGEST"}};
   for (const CopyReport& copy : report->copies) {
     rows.push_back(copy.compared
-                       ? Row{copy.name, copy.differs ? "differs" : "ok",
-                             absl::StrCat(copy.keys),
+                       ? Row{copy.name, copy.differs ? "differs" : "ok", absl::StrCat(copy.keys),
                              absl::StrFormat("%016x", copy.digest)}
                        : Row{copy.name, "not compared", "-", "-"});
   }
   std::cout << Table(rows) << "\n" << ToString(*report) << "\n";
   if (DifferingCopies(*report).empty())
     return std::ranges::all_of(report->copies, &CopyReport::compared);
-  std::cout
-      << (report->majority
-              ? "A node that differs repairs itself, unless its auto_repair is "
-                "off, or it is master and has no successor."
-              : "Nothing is overwritten.")
-      << "\nTo mend a node by hand, see \"When copies differ\" in recovery.md. "
-         "Never empty the master's data_dir.\n";
+  std::cout << (report->majority ? "A node that differs repairs itself, unless its auto_repair is "
+                                   "off, or it is master and has no successor."
+                                 : "Nothing is overwritten.")
+            << "\nTo mend a node by hand, see \"When copies differ\" in recovery.md. "
+               "Never empty the master's data_dir.\n";
   return false;
 }
 
@@ -217,8 +200,7 @@ Answer MakeBackup(Client& client, const Arguments& arguments) {
     return client.admin(node).Backup(arguments.path, WorkOf(arguments));
   });
   if (!made.ok()) return made;
-  std::cout << "backed up to " << arguments.path << " on the machine of "
-            << node << "\n";
+  std::cout << "backed up to " << arguments.path << " on the machine of " << node << "\n";
   return true;
 }
 
@@ -229,16 +211,14 @@ Answer Verify(const Arguments& arguments) {
 }
 
 Answer Restore(const Arguments& arguments) {
-  Options node{.group = arguments.client.group,
-               .node_id = arguments.node,
-               .data_dir = arguments.other};
+  Options node{
+      .group = arguments.client.group, .node_id = arguments.node, .data_dir = arguments.other};
   for (const std::string& member : arguments.words) {
     const size_t equals = member.find('=');
     if (equals == std::string::npos)
       return absl::InvalidArgumentError(
           absl::StrCat("--member is '", member, "'; allowed: NAME=HOST:PORT"));
-    node.members.push_back(
-        {member.substr(0, equals), member.substr(equals + 1)});
+    node.members.push_back({member.substr(0, equals), member.substr(equals + 1)});
   }
   return WithProgress("restored", [&](const OnProgress& on_progress) {
     return RestoreBackup(arguments.path, node, on_progress, WorkOf(arguments));
@@ -252,17 +232,15 @@ Answer Import(Client& client, const Arguments& arguments) {
   options.on_unsupported = [](const RdbUnsupported& part) {
     std::cout << "unsupported: " << part.ToString() << std::endl;
   };
-  return WithRdbProgress(options.dry_run ? "checked" : "imported",
-                         [&](const OnRdbProgress& show) {
-                           options.on_progress = show;
-                           return ImportRdb(client, arguments.path, options);
-                         });
+  return WithRdbProgress(options.dry_run ? "checked" : "imported", [&](const OnRdbProgress& show) {
+    options.on_progress = show;
+    return ImportRdb(client, arguments.path, options);
+  });
 }
 
 Answer Export(Client& client, const Arguments& arguments) {
   return WithRdbProgress("exported", [&](const OnRdbProgress& show) {
-    return ExportRdb(client, arguments.path,
-                     {arguments.rdb_version, arguments.other, show});
+    return ExportRdb(client, arguments.path, {arguments.rdb_version, arguments.other, show});
   });
 }
 
@@ -273,8 +251,7 @@ Answer CountDropped(Client& client, const Arguments&) {
     if (dropped.ok()) {
       rows.insert(rows.end(), dropped->begin(), dropped->end());
     } else {
-      rows.push_back(
-          {node.name, "?", "?", "?", std::string(dropped.status().message())});
+      rows.push_back({node.name, "?", "?", "?", std::string(dropped.status().message())});
     }
   }
   std::cout << Table(rows);
@@ -283,16 +260,12 @@ Answer CountDropped(Client& client, const Arguments&) {
 
 Answer ShowDropped(const Arguments& arguments) {
   const auto print = [](const DroppedWrite& write) {
-    std::cout << write.position.epoch << "/" << write.position.index << "\t"
-              << NameOf(write.kind)
-              << (write.kind == DroppedWrite::Kind::kPatched
-                      ? "@" + std::to_string(write.offset)
-                      : "")
-              << (write.forwarded ? ",forwarded\t" : "\t") << write.database
-              << "\t" << Printable(write.key) << "\t"
-              << (write.kind == DroppedWrite::Kind::kElement
-                      ? TextOf(write.element)
-                      : "")
+    std::cout << write.position.epoch << "/" << write.position.index << "\t" << NameOf(write.kind)
+              << (write.kind == DroppedWrite::Kind::kPatched ? "@" + std::to_string(write.offset)
+                                                             : "")
+              << (write.forwarded ? ",forwarded\t" : "\t") << write.database << "\t"
+              << Printable(write.key) << "\t"
+              << (write.kind == DroppedWrite::Kind::kElement ? TextOf(write.element) : "")
               << Printable(write.value) << "\n";
   };
   return Yes(ReadDroppedWrites(arguments.path, print, WorkOf(arguments)));

@@ -33,46 +33,40 @@ using dashboard::Survey;
 
 std::string Rate(uint64_t before, uint64_t now, absl::Duration between) {
   if (now < before) return "-";  // it has restarted
-  return absl::StrFormat("%.0f", static_cast<double>(now - before) /
-                                     absl::ToDoubleSeconds(between));
+  return absl::StrFormat("%.0f",
+                         static_cast<double>(now - before) / absl::ToDoubleSeconds(between));
 }
 
 // With rates, if there is a survey `before`.
 std::vector<Row> NodeRows(const Survey& now, const Survey* before) {
-  std::vector<Row> rows = {{"NAME", "ADDRESS", "KIND", "ROLE", "STATE", "EPOCH",
-                            "INDEX", "LAG", "KEYS", "MEMORY", "VERSION"}};
+  std::vector<Row> rows = {{"NAME", "ADDRESS", "KIND", "ROLE", "STATE", "EPOCH", "INDEX", "LAG",
+                            "KEYS", "MEMORY", "VERSION"}};
   if (before != nullptr) rows[0].insert(rows[0].end(), {"WRITES/S", "READS/S"});
   for (const TopologyNode& node : now.topology.nodes) {
-    Row& row = rows.emplace_back(
-        Row{node.name, node.address, std::string(ToString(node.kind))});
+    Row& row = rows.emplace_back(Row{node.name, node.address, std::string(ToString(node.kind))});
     const NodeStatus* const s = now.Find(node.name);
     if (s == nullptr) {
       row.insert(row.end(), {"-", now.StateOf(node), ""});
       continue;
     }
     row.insert(row.end(),
-               {s->role.role == NodeRole::kMaster ? "master" : "replica",
-                now.StateOf(node), absl::StrCat(s->role.epoch),
-                absl::StrCat(s->last_index), absl::StrCat(s->lag),
-                absl::StrCat(s->keys), Bytes(s->memory.used_bytes),
-                s->server.version});
+               {s->role.role == NodeRole::kMaster ? "master" : "replica", now.StateOf(node),
+                absl::StrCat(s->role.epoch), absl::StrCat(s->last_index), absl::StrCat(s->lag),
+                absl::StrCat(s->keys), Bytes(s->memory.used_bytes), s->server.version});
     if (const NodeStatus* old = before ? before->Find(node.name) : nullptr) {
-      row.push_back(
-          Rate(old->last_index, s->last_index, now.time - before->time));
-      row.push_back(Rate(old->hits + old->misses, s->hits + s->misses,
-                         now.time - before->time));
+      row.push_back(Rate(old->last_index, s->last_index, now.time - before->time));
+      row.push_back(Rate(old->hits + old->misses, s->hits + s->misses, now.time - before->time));
     }
   }
   // Only the master knows those that wait to be added.
   if (const NodeStatus* master = now.Find(now.topology.master)) {
     for (const ReplicaStatus& each : master->replicas) {
       if (now.topology.Find(each.name) != nullptr) continue;
-      rows.push_back(
-          {each.name, each.address, std::string(ToString(each.kind)), "replica",
-           !each.linked   ? "unlinked"
-           : each.syncing ? "syncing"
-                          : "ok",
-           "-", absl::StrCat(each.match_index), absl::StrCat(each.lag), ""});
+      rows.push_back({each.name, each.address, std::string(ToString(each.kind)), "replica",
+                      !each.linked   ? "unlinked"
+                      : each.syncing ? "syncing"
+                                     : "ok",
+                      "-", absl::StrCat(each.match_index), absl::StrCat(each.lag), ""});
     }
   }
   return rows;
@@ -80,8 +74,7 @@ std::vector<Row> NodeRows(const Survey& now, const Survey* before) {
 
 // Leaves out the columns that matter least, until the table is narrow enough.
 std::string NarrowTable(std::vector<Row> rows, size_t width) {
-  for (const char* title :
-       {"VERSION", "ADDRESS", "KIND", "EPOCH", "INDEX", "KEYS", "MEMORY"}) {
+  for (const char* title : {"VERSION", "ADDRESS", "KIND", "EPOCH", "INDEX", "KEYS", "MEMORY"}) {
     if (Table(rows).find('\n') <= width) break;
     const auto column = std::ranges::find(rows[0], title) - rows[0].begin();
     for (Row& row : rows) {
@@ -95,8 +88,7 @@ std::string LabelsTable(const Topology& topology) {
   std::vector<Row> rows;
   for (const TopologyNode& node : topology.nodes) {
     if (node.labels.empty()) continue;
-    rows.push_back(
-        {node.name, absl::StrJoin(node.labels, " ", absl::PairFormatter("="))});
+    rows.push_back({node.name, absl::StrJoin(node.labels, " ", absl::PairFormatter("="))});
   }
   if (rows.empty()) return {};
   rows.insert(rows.begin(), {"NAME", "LABELS"});
@@ -112,15 +104,13 @@ std::string Paragraph(const std::vector<std::string>& lines) {
 std::string Headline(const Survey& survey, const std::string& trouble) {
   const Topology& group = survey.topology;
   if (trouble.empty()) {
-    return absl::StrCat("group ", group.group, ": master ", group.master,
-                        ", epoch ", group.epoch, "\n\n");
+    return absl::StrCat("group ", group.group, ": master ", group.master, ", epoch ", group.epoch,
+                        "\n\n");
   }
-  return absl::StrCat(
-      "group ", group.group,
-      survey.conclusive()
-          ? ": TAKES NO " + absl::AsciiStrToUpper(survey.Refused())
-          : ": STATE UNKNOWN",
-      ": ", absl::StrReplaceAll(trouble, {{". ", ".\n"}}), "\n\n");
+  return absl::StrCat("group ", group.group,
+                      survey.conclusive() ? ": TAKES NO " + absl::AsciiStrToUpper(survey.Refused())
+                                          : ": STATE UNKNOWN",
+                      ": ", absl::StrReplaceAll(trouble, {{". ", ".\n"}}), "\n\n");
 }
 
 // The reasons of single nodes come first. Those of a vigil-server name their own commands.
@@ -134,15 +124,13 @@ std::string RemediesText(const Survey& survey) {
   const std::vector<std::string> remedies = dashboard::Remedies(survey);
   if (!remedies.empty()) text += "What to do, if this lasts:\n";
   for (const std::string& remedy : remedies) {
-    absl::StrAppend(&text, "- ", absl::StrReplaceAll(remedy, {{". ", ".\n  "}}),
-                    "\n");
+    absl::StrAppend(&text, "- ", absl::StrReplaceAll(remedy, {{". ", ".\n  "}}), "\n");
   }
   return remedies.empty() ? text : text + "\n";
 }
 
 // Nodes keep their events in memory, so the node that has run longest knows the most.
-std::vector<std::string> LatestFailovers(const Client& client,
-                                         const Survey& survey) {
+std::vector<std::string> LatestFailovers(const Client& client, const Survey& survey) {
   constexpr size_t kFailoversShown = 3;
   const ServerStatus* oldest = nullptr;
   for (const auto& [name, status] : survey.nodes) {
@@ -158,9 +146,9 @@ std::vector<std::string> LatestFailovers(const Client& client,
     // "group old-host old-port new-host new-port". The first master has no predecessor.
     const std::vector<std::string> words = absl::StrSplit(event.text, ' ');
     if (words.size() != 5 || words[1] == "-") continue;
-    lines.push_back(absl::StrCat(
-        absl::FormatTime("  %F %T  ", event.time, absl::LocalTimeZone()),
-        "from ", words[1], ":", words[2], " to ", words[3], ":", words[4]));
+    lines.push_back(absl::StrCat(absl::FormatTime("  %F %T  ", event.time, absl::LocalTimeZone()),
+                                 "from ", words[1], ":", words[2], " to ", words[3], ":",
+                                 words[4]));
     if (lines.size() > kFailoversShown) lines.erase(lines.begin());
   }
   if (!lines.empty()) lines.insert(lines.begin(), "The latest failovers:");
@@ -173,25 +161,18 @@ std::string StatusText(const Client& client, const Survey& survey) {
          LabelsTable(survey.topology) + Paragraph(survey.Redundancy()) +
          (protocol.empty()
               ? ""
-              : "\n" +
-                    absl::StrReplaceAll(protocol,
-                                        {{": ", ":\n  "}, {"; ", "\n  "}}) +
-                    "\n") +
-         Paragraph(LatestFailovers(client, survey)) +
-         Paragraph(survey.Remarks());
+              : "\n" + absl::StrReplaceAll(protocol, {{": ", ":\n  "}, {"; ", "\n  "}}) + "\n") +
+         Paragraph(LatestFailovers(client, survey)) + Paragraph(survey.Remarks());
 }
 
 // The newest events get the rows that are left.
-std::string TopText(const Survey& now, const Survey& before,
-                    const std::deque<std::string>& events, Screen::Size size) {
+std::string TopText(const Survey& now, const Survey& before, const std::deque<std::string>& events,
+                    Screen::Size size) {
   std::string text = absl::StrCat(
-      absl::FormatTime("%H:%M:%S  ", now.time, absl::LocalTimeZone()),
-      Headline(now, now.Advice()),
-      NarrowTable(NodeRows(now, &before), size.columns),
-      Paragraph(now.Remarks()), "\n");
+      absl::FormatTime("%H:%M:%S  ", now.time, absl::LocalTimeZone()), Headline(now, now.Advice()),
+      NarrowTable(NodeRows(now, &before), size.columns), Paragraph(now.Remarks()), "\n");
   const size_t used = std::ranges::count(text, '\n');
-  const size_t shown =
-      std::min(events.size(), size.rows - std::min(used, size.rows));
+  const size_t shown = std::min(events.size(), size.rows - std::min(used, size.rows));
   return text + absl::StrJoin(events.end() - shown, events.end(), "");
 }
 
@@ -200,19 +181,16 @@ std::string StatusJson(const Survey& survey) {
   for (const auto& [name, status] : survey.nodes) {
     nodes.push_back(absl::StrCat(
         JsonString(name), ":",
-        status.ok()
-            ? InfoJson(*status)
-            : absl::StrCat("{\"error\":",
-                           JsonString(std::string(status.status().message())),
-                           "}")));
+        status.ok() ? InfoJson(*status)
+                    : absl::StrCat(
+                          "{\"error\":", JsonString(std::string(status.status().message())), "}")));
   }
   const Topology& group = survey.topology;
-  return absl::StrCat("{\"group\":", JsonString(group.group),
-                      ",\"master\":", JsonString(group.master),
-                      ",\"master_address\":", JsonString(group.master_address),
-                      ",\"epoch\":", group.epoch, ",\"unavailable_reason\":",
-                      JsonString(survey.unavailable_reason()), ",\"nodes\":{",
-                      absl::StrJoin(nodes, ","), "}}\n");
+  return absl::StrCat(
+      "{\"group\":", JsonString(group.group), ",\"master\":", JsonString(group.master),
+      ",\"master_address\":", JsonString(group.master_address), ",\"epoch\":", group.epoch,
+      ",\"unavailable_reason\":", JsonString(survey.unavailable_reason()), ",\"nodes\":{",
+      absl::StrJoin(nodes, ","), "}}\n");
 }
 
 bool IsShown(const Event& event, const Arguments& arguments) {
@@ -223,10 +201,7 @@ bool IsShown(const Event& event, const Arguments& arguments) {
 std::string LineOf(const std::string& node, const Event& event) {
   return absl::StrCat(
       Clock(event.time), " ", node, " ", event.name, " ", event.text,
-      event.missed == 0
-          ? ""
-          : absl::StrCat(" (after ", event.missed, " that were missed)"),
-      "\n");
+      event.missed == 0 ? "" : absl::StrCat(" (after ", event.missed, " that were missed)"), "\n");
 }
 
 // Lines of events, from the client's thread to the one that prints.
@@ -236,19 +211,16 @@ struct EventLines {
 } collected;
 
 // Of all nodes in reach, by their clocks.
-std::vector<std::string> RecentLines(const Client& client,
-                                     const Arguments& arguments) {
+std::vector<std::string> RecentLines(const Client& client, const Arguments& arguments) {
   std::multimap<absl::Time, std::string> by_time;
   for (const TopologyNode& node : client.topology().nodes) {
     const auto events = client.RecentEvents(node.name);
     if (!events.ok()) {
-      by_time.emplace(absl::InfiniteFuture(),
-                      absl::StrCat(events.status().message(), "\n"));
+      by_time.emplace(absl::InfiniteFuture(), absl::StrCat(events.status().message(), "\n"));
       continue;
     }
     for (const Event& event : *events) {
-      if (IsShown(event, arguments))
-        by_time.emplace(event.time, LineOf(node.name, event));
+      if (IsShown(event, arguments)) by_time.emplace(event.time, LineOf(node.name, event));
     }
   }
   std::vector<std::string> lines;
@@ -259,29 +231,25 @@ std::vector<std::string> RecentLines(const Client& client,
 // Those that were collected since, and are not among the `recent` ones.
 std::vector<std::string> NewLines(const std::vector<std::string>& recent) {
   const MutexLock lock(collected.mu);
-  std::erase_if(collected.lines, [&](const std::string& line) {
-    return std::ranges::count(recent, line) != 0;
-  });
+  std::erase_if(collected.lines,
+                [&](const std::string& line) { return std::ranges::count(recent, line) != 0; });
   return std::exchange(collected.lines, {});
 }
 
 Answer ShowRecipes(const std::vector<Row>& rows) {
   std::cout << Table(rows);
   if (rows.size() > NodeStatus::kMaxRecipes)
-    std::cerr << "Only the first " << NodeStatus::kMaxRecipes
-              << " are shown.\n";
+    std::cerr << "Only the first " << NodeStatus::kMaxRecipes << " are shown.\n";
   return true;
 }
 
-absl::StatusOr<dashboard::HttpServer> ListenForHttp(const Arguments& arguments,
-                                                    const char* what,
+absl::StatusOr<dashboard::HttpServer> ListenForHttp(const Arguments& arguments, const char* what,
                                                     const char* path) {
   const std::string& host = arguments.bind;
   auto http = dashboard::HttpServer::Listen(host, arguments.port);
   if (!http.ok()) return http;
-  std::cout << what << " at http://"
-            << (host.find(':') == host.npos ? host : "[" + host + "]") << ":"
-            << http->port() << path << std::endl;
+  std::cout << what << " at http://" << (host.find(':') == host.npos ? host : "[" + host + "]")
+            << ":" << http->port() << path << std::endl;
   return http;
 }
 
@@ -291,8 +259,7 @@ Answer ServeMetrics(Client& client, const Arguments& arguments) {
   if (!http.ok()) return http.status();
   // As the first process of a container, it would otherwise ignore the signal.
   std::signal(SIGTERM, [](int) { std::_Exit(0); });
-  const auto answer =
-      [&](const dashboard::HttpRequest& request) -> dashboard::HttpResponse {
+  const auto answer = [&](const dashboard::HttpRequest& request) -> dashboard::HttpResponse {
     if (request.path != "/metrics") return {.status = "404 Not Found"};
     const absl::StatusOr<NodeStatus> status = client.status(arguments.node);
     if (!status.ok())
@@ -305,8 +272,7 @@ Answer ServeMetrics(Client& client, const Arguments& arguments) {
 
 }  // namespace
 
-void CollectEvent(const Arguments& arguments, const std::string& node,
-                  const Event& event) {
+void CollectEvent(const Arguments& arguments, const std::string& node, const Event& event) {
   if (!IsShown(event, arguments)) return;
   const MutexLock lock(collected.mu);
   collected.lines.push_back(LineOf(node, event));
@@ -314,8 +280,7 @@ void CollectEvent(const Arguments& arguments, const std::string& node,
 
 Answer ShowStatus(Client& client, const Arguments& arguments) {
   const Survey survey(client);
-  std::cout << (arguments.json ? StatusJson(survey)
-                               : StatusText(client, survey));
+  std::cout << (arguments.json ? StatusJson(survey) : StatusText(client, survey));
   return dashboard::Remedies(survey).empty();
 }
 
@@ -325,8 +290,7 @@ Answer ShowInfo(Client& client, const Arguments& arguments) {
   const std::string text = InfoText(*status, arguments.other);
   if (text.empty()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("there is no section '", arguments.other,
-                     "'; leave it out to see all"));
+        absl::StrCat("there is no section '", arguments.other, "'; leave it out to see all"));
   }
   std::cout << text;
   return true;
@@ -342,12 +306,11 @@ Answer ShowMetrics(Client& client, const Arguments& arguments) {
 Answer ShowQueues(Client& client, const Arguments&) {
   const absl::StatusOr<NodeStatus> status = client.status();
   if (!status.ok()) return status.status();
-  std::vector<Row> rows = {
-      {"QUEUE", "READY", "RUNNING", "DELAYED", "DEAD", "OLDEST"}};
+  std::vector<Row> rows = {{"QUEUE", "READY", "RUNNING", "DELAYED", "DEAD", "OLDEST"}};
   for (const QueueStatus& each : status->queues) {
-    rows.push_back({Printable(each.name), absl::StrCat(each.ready),
-                    absl::StrCat(each.running), absl::StrCat(each.delayed),
-                    absl::StrCat(each.dead), dashboard::Age(each.oldest_age)});
+    rows.push_back({Printable(each.name), absl::StrCat(each.ready), absl::StrCat(each.running),
+                    absl::StrCat(each.delayed), absl::StrCat(each.dead),
+                    dashboard::Age(each.oldest_age)});
   }
   return ShowRecipes(rows);
 }
@@ -357,8 +320,7 @@ Answer ShowLocks(Client& client, const Arguments&) {
   if (!status.ok()) return status.status();
   std::vector<Row> rows = {{"LOCK", "TOKEN", "WAITERS", "HOLDER"}};
   for (const LockStatus& each : status->locks) {
-    rows.push_back({Printable(each.name), absl::StrCat(each.token),
-                    absl::StrCat(each.waiters),
+    rows.push_back({Printable(each.name), absl::StrCat(each.token), absl::StrCat(each.waiters),
                     Printable(dashboard::HolderOf(each))});
   }
   return ShowRecipes(rows);
@@ -373,38 +335,32 @@ Answer Explain(Client& client, const Arguments&) {
     if (!status.ok()) continue;
     if (judge == nullptr || judge->candidates.empty()) judge = &*status;
     const std::optional<FailoverReport>& report = status->last_failover;
-    if (report && (newest == nullptr || report->epoch > newest->epoch))
-      newest = &*report;
+    if (report && (newest == nullptr || report->epoch > newest->epoch)) newest = &*report;
   }
-  if (judge == nullptr)
-    return absl::UnavailableError(survey.unavailable_reason());
-  std::cout << Headline(survey, survey.unavailable_reason())
-            << RemediesText(survey);
+  if (judge == nullptr) return absl::UnavailableError(survey.unavailable_reason());
+  std::cout << Headline(survey, survey.unavailable_reason()) << RemediesText(survey);
   const Topology& group = survey.topology;
   if (newest == nullptr) {
     std::cout << "No reachable node has a record of a failover.\n";
   } else if (newest->epoch < group.epoch && !group.master.empty()) {
-    std::cout
-        << "No reachable node has a record of how " << group.master
-        << " became master. The old master may have handed its role over at a "
-           "shutdown: see its log messages.\n\nAn earlier failover, "
-        << ToString(*newest);
+    std::cout << "No reachable node has a record of how " << group.master
+              << " became master. The old master may have handed its role over at a "
+                 "shutdown: see its log messages.\n\nAn earlier failover, "
+              << ToString(*newest);
   } else {
     std::cout << "The last failover, " << ToString(*newest);
   }
   if (!judge->possible_loss.empty())
     std::cout << "\nPossible loss: " << judge->possible_loss << "\n";
   std::cout << "\nThe last check: " << ToString(survey.LastCheck()) << ".\n";
-  std::cout << "\nWho could be master next, according to "
-            << judge->server.node_id << ":\n";
+  std::cout << "\nWho could be master next, according to " << judge->server.node_id << ":\n";
   for (Candidate each : judge->candidates) {
     if (each.ineligible_reason.empty() && survey.FailoverLacksSentinels())
       each.ineligible_reason = "would not be promoted: sentinels are missing";
     std::cout << "  " << ToString(each) << "\n";
   }
   if (const std::string warning = survey.SentinelWarning();
-      !warning.empty() &&
-      !survey.VotesAwaitSentinels())  // else it is among the remedies
+      !warning.empty() && !survey.VotesAwaitSentinels())  // else it is among the remedies
     std::cout << "\n" << absl::StrReplaceAll(warning, {{". ", ".\n"}}) << "\n";
   return true;
 }
@@ -415,17 +371,14 @@ Answer Top(Client& client, const Arguments& arguments) {
   std::deque<std::string> events(recent.begin(), recent.end());
   Survey before(client);
   const Screen screen;
-  for (uint64_t shown = 0;
-       std::cout && (arguments.count == 0 || shown < arguments.count);
+  for (uint64_t shown = 0; std::cout && (arguments.count == 0 || shown < arguments.count);
        ++shown) {
     // The first picture comes soon, but late enough for rates.
     const absl::Duration pause =
-        shown == 0 ? std::min(arguments.interval, absl::Milliseconds(200))
-                   : arguments.interval;
+        shown == 0 ? std::min(arguments.interval, absl::Milliseconds(200)) : arguments.interval;
     if (!screen.Wait(pause)) break;
     Survey now(client);
-    for (std::string& line : NewLines(recent))
-      events.push_back(std::move(line));
+    for (std::string& line : NewLines(recent)) events.push_back(std::move(line));
     while (events.size() > kEventsShown) events.pop_front();
     screen.Draw(TopText(now, before, events, screen.size()));
     before = std::move(now);
@@ -441,11 +394,10 @@ Answer ServePage(Client& client, const Arguments& arguments) {
     // By name, so that it does not wait for a master that is down.
     if (const std::string master = client.topology().master; !master.empty())
       page.NoteFailover(client.status(master).value_or(NodeStatus{}));
-    http->ServeFor(absl::Seconds(1),
-                   [&](const dashboard::HttpRequest& request) {
-                     const auto refusal = RefuseRebinding(request);
-                     return refusal ? *refusal : page.Answer(request);
-                   });
+    http->ServeFor(absl::Seconds(1), [&](const dashboard::HttpRequest& request) {
+      const auto refusal = RefuseRebinding(request);
+      return refusal ? *refusal : page.Answer(request);
+    });
   }
 }
 

@@ -52,18 +52,17 @@ template <typename Scanned>
 absl::Status PrintByScan(const Scanned& handle) {
   uint64_t cursor = 0;
   bool done = false;
-  return PrintInSteps(
-      [&](uint32_t count) -> absl::StatusOr<decltype(handle.Scan()->items)> {
-        decltype(handle.Scan()->items) items;
-        while (!done && items.empty()) {
-          auto page = handle.Scan({.cursor = cursor, .count = count});
-          if (!page.ok()) return page.status();
-          items = std::move(page->items);
-          cursor = page->cursor;
-          done = cursor == 0;
-        }
-        return items;
-      });
+  return PrintInSteps([&](uint32_t count) -> absl::StatusOr<decltype(handle.Scan()->items)> {
+    decltype(handle.Scan()->items) items;
+    while (!done && items.empty()) {
+      auto page = handle.Scan({.cursor = cursor, .count = count});
+      if (!page.ok()) return page.status();
+      items = std::move(page->items);
+      cursor = page->cursor;
+      done = cursor == 0;
+    }
+    return items;
+  });
 }
 
 template <typename Range>
@@ -89,9 +88,8 @@ absl::Status PrintCollection(Client& client, const KeyName& key) {
     case ValueType::kSet:
       return PrintByScan(client.UnorderedSet(key));
     case ValueType::kList:
-      return PrintByRank([&](int64_t first, int64_t last) {
-        return client.List(key).Range(first, last);
-      });
+      return PrintByRank(
+          [&](int64_t first, int64_t last) { return client.List(key).Range(first, last); });
     case ValueType::kSortedSet:
       return PrintByRank([&](int64_t first, int64_t last) {
         return client.SortedSet(key).Range({.first = first, .last = last});
@@ -107,20 +105,17 @@ absl::Status PrintCollection(Client& client, const KeyName& key) {
 }
 
 void PrintDetails(uint64_t version, absl::Time expires_at) {
-  const absl::Duration ttl =
-      std::max(expires_at - absl::Now(), absl::ZeroDuration());
+  const absl::Duration ttl = std::max(expires_at - absl::Now(), absl::ZeroDuration());
   std::cout << "version " << version << ", ttl "
             << (ttl == absl::InfiniteDuration()
                     ? "none"
-                    : absl::FormatDuration(
-                          absl::Trunc(ttl, absl::Milliseconds(1))))
+                    : absl::FormatDuration(absl::Trunc(ttl, absl::Milliseconds(1))))
             << "\n";
 }
 
 // Without its heartbeat a lock is free at once, before its holder knows.
 absl::Status CheckNoHeartbeat(std::string_view key, int database) {
-  if (database != kProtectedDatabase || !key.starts_with("lock:beat:"))
-    return absl::OkStatus();
+  if (database != kProtectedDatabase || !key.starts_with("lock:beat:")) return absl::OkStatus();
   return absl::InvalidArgumentError(
       "to break a lock, delete only lock:owner:NAME; nothing was changed");
 }
@@ -129,16 +124,15 @@ absl::Status CheckNoHeartbeat(std::string_view key, int database) {
 
 Answer GetKey(Client& client, const Arguments& arguments) {
   const absl::StatusOr<FreshValue> value =
-      client.Get(arguments.key, Freshness{.level = arguments.freshness},
-                 {arguments.database}, arguments.client.timeout);
+      client.Get(arguments.key, Freshness{.level = arguments.freshness}, {arguments.database},
+                 arguments.client.timeout);
   if (absl::IsNotFound(value.status())) {
     std::cerr << "no such key\n";
     return false;
   }
-  if (absl::IsUnavailable(value.status()) &&
-      arguments.freshness != Freshness::kLocal) {
-    return absl::UnavailableError(absl::StrCat(
-        value.status().message(), "; --stale reads without a master"));
+  if (absl::IsUnavailable(value.status()) && arguments.freshness != Freshness::kLocal) {
+    return absl::UnavailableError(
+        absl::StrCat(value.status().message(), "; --stale reads without a master"));
   }
   if (ReasonOf(value.status()) == Reason::kWrongType && !arguments.raw) {
     if (arguments.details) {
@@ -151,14 +145,12 @@ Answer GetKey(Client& client, const Arguments& arguments) {
   if (!value.ok()) return value.status();
   if (arguments.details) PrintDetails(value->version, value->expires_at);
   const bool escaped = OutputIsTerminal() && !arguments.raw;
-  std::cout << (escaped ? Printable(value->data) : value->data)
-            << (arguments.raw ? "" : "\n");
+  std::cout << (escaped ? Printable(value->data) : value->data) << (arguments.raw ? "" : "\n");
   return true;
 }
 
 Answer SetKey(Client& client, const Arguments& arguments) {
-  if (auto s = CheckNoHeartbeat(arguments.key, arguments.database); !s.ok())
-    return s;
+  if (auto s = CheckNoHeartbeat(arguments.key, arguments.database); !s.ok()) return s;
   std::ostringstream input;
   if (!arguments.value) input << std::cin.rdbuf();
   const absl::StatusOr<SetResult> set =
@@ -176,32 +168,29 @@ Answer SetKey(Client& client, const Arguments& arguments) {
 Ack AckOf(Client& client, const Arguments& arguments) {
   if (arguments.ack) return *arguments.ack;
   const absl::StatusOr<NodeStatus> master = client.status();
-  return master.ok() && master->failover_mode == "available" ? Ack::kMemory
-                                                             : Ack::kQuorum;
+  return master.ok() && master->failover_mode == "available" ? Ack::kMemory : Ack::kQuorum;
 }
 
 Answer DeleteKeys(Client& client, const Arguments& arguments) {
   for (const std::string& key : arguments.words) {
     if (auto s = CheckNoHeartbeat(key, arguments.database); !s.ok()) return s;
   }
-  const absl::StatusOr<DeleteManyResult> deleted =
-      client.DeleteMany(std::vector<std::string_view>(arguments.words.begin(),
-                                                      arguments.words.end()),
-                        {.ack = AckOf(client, arguments),
-                         .timeout = arguments.client.timeout,
-                         .database = arguments.database});
+  const absl::StatusOr<DeleteManyResult> deleted = client.DeleteMany(
+      std::vector<std::string_view>(arguments.words.begin(), arguments.words.end()),
+      {.ack = AckOf(client, arguments),
+       .timeout = arguments.client.timeout,
+       .database = arguments.database});
   if (!deleted.ok()) return deleted.status();
   std::cout << deleted->deleted << "\n";
   return deleted->deleted != 0;
 }
 
 Answer ScanKeys(Client& client, const Arguments& arguments) {
-  return Yes(client.Scan(
-      {.pattern = arguments.key, .count = 1000, .database = arguments.database},
-      [](const std::vector<std::string>& keys) {
-        for (const std::string& key : keys) std::cout << Printable(key) << "\n";
-        return std::cout.good();
-      }));
+  return Yes(client.Scan({.pattern = arguments.key, .count = 1000, .database = arguments.database},
+                         [](const std::vector<std::string>& keys) {
+                           for (const std::string& key : keys) std::cout << Printable(key) << "\n";
+                           return std::cout.good();
+                         }));
 }
 
 }  // namespace vigil::cli

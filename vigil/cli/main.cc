@@ -17,15 +17,7 @@
 namespace vigil::cli {
 namespace {
 
-enum Exit {
-  kYes = 0,
-  kNo = 1,
-  kUsage = 2,
-  kNotNow = 3,
-  kRefused = 4,
-  kUnknown = 5,
-  kFailed = 6
-};
+enum Exit { kYes = 0, kNo = 1, kUsage = 2, kNotNow = 3, kRefused = 4, kUnknown = 5, kFailed = 6 };
 
 constexpr char kFooter[] =
     R"(The secret is in --secret-file or in VIGIL_SECRET. A DURATION is like 500ms, 10s or 1h.
@@ -43,8 +35,7 @@ Exit status:
 
 Exit Fail(const absl::Status& error) {
   const auto say = [&](Exit exit, const char* advice = "") {
-    std::cerr << "vigil-cli: "
-              << absl::StrReplaceAll(error.message(), {{"\n", " "}}) << advice
+    std::cerr << "vigil-cli: " << absl::StrReplaceAll(error.message(), {{"\n", " "}}) << advice
               << "\n";
     return exit;
   };
@@ -71,25 +62,22 @@ Exit Fail(const absl::Status& error) {
 absl::StatusOr<std::unique_ptr<Client>> Connect(const Arguments& arguments) {
   ClientOptions options = arguments.client;
   if (options.addresses.empty())
-    return absl::InvalidArgumentError(
-        "give --address HOST:PORT of any node, or set VIGIL_ADDRESS");
+    return absl::InvalidArgumentError("give --address HOST:PORT of any node, or set VIGIL_ADDRESS");
   if (const char* secret = std::getenv("VIGIL_SECRET")) options.secret = secret;
   if (!arguments.secret_file.empty()) {
     options.secret = ReadWholeFile(arguments.secret_file).value_or("");
     if (options.secret.empty())
-      return absl::InvalidArgumentError(absl::StrCat(
-          "--secret-file '", arguments.secret_file, "' cannot be read"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("--secret-file '", arguments.secret_file, "' cannot be read"));
     if (options.secret.ends_with('\n')) options.secret.pop_back();
   }
   if (!arguments.tls.ca_file.empty()) options.tls = arguments.tls;
   // An exporter may start before its node.
   auto client =
-      Client::Connect(options, arguments.serve ? Duration(absl::ZeroDuration())
-                                               : options.timeout);
+      Client::Connect(options, arguments.serve ? Duration(absl::ZeroDuration()) : options.timeout);
   if (!absl::IsUnavailable(client.status())) return client;
   return absl::UnavailableError(
-      absl::StrCat(client.status().message(),
-                   "; check --address, or give that of another node"));
+      absl::StrCat(client.status().message(), "; check --address, or give that of another node"));
 }
 
 // CLI11 takes "[a,b]" for a list, so `del` would delete other keys than the one that
@@ -111,8 +99,7 @@ void UnescapeIn(CLI::App& command) {
       return word;
     });
   }
-  for (CLI::App* const each :
-       command.get_subcommands([](CLI::App*) { return true; }))
+  for (CLI::App* const each : command.get_subcommands([](CLI::App*) { return true; }))
     UnescapeIn(*each);
 }
 
@@ -121,15 +108,13 @@ std::optional<std::string> Suggestion(const CLI::App& app) {
   const std::vector<std::string> unknown = app.remaining(/*recurse=*/true);
   if (unknown.empty()) return std::nullopt;
   const CLI::App* parent = &app;
-  while (!parent->get_subcommands().empty())
-    parent = parent->get_subcommands()[0];
+  while (!parent->get_subcommands().empty()) parent = parent->get_subcommands()[0];
   std::vector<std::string> names;
   for (const CLI::App* each : parent->get_subcommands(/*filter=*/nullptr))
     names.push_back(each->get_name());
   const std::string meant = Nearest(unknown[0], names);
   if (meant.empty()) return std::nullopt;
-  return absl::StrCat("there is no command '", unknown[0], "'; did you mean '",
-                      meant, "'?");
+  return absl::StrCat("there is no command '", unknown[0], "'; did you mean '", meant, "'?");
 }
 
 // Builds the command line, and remembers which command was chosen.
@@ -156,16 +141,14 @@ class CommandLine {
     } catch (const CLI::Success& help) {
       return app_.exit(help);
     } catch (const CLI::ParseError& error) {
-      return Fail(absl::InvalidArgumentError(Suggestion(app_).value_or(
-          absl::StrCat(error.what(), "; see --help"))));
+      return Fail(absl::InvalidArgumentError(
+          Suggestion(app_).value_or(absl::StrCat(error.what(), "; see --help"))));
     }
     if (!run_)
-      return Fail(absl::InvalidArgumentError(
-          "give a command, such as status; see --help"));
+      return Fail(absl::InvalidArgumentError("give a command, such as status; see --help"));
     if (a_.timeout) a_.client.timeout = *a_.timeout;
     const Answer answer = run_();
-    if (!std::cout.flush())
-      return Fail(absl::InternalError("cannot write to standard output"));
+    if (!std::cout.flush()) return Fail(absl::InternalError("cannot write to standard output"));
     return !answer.ok() ? Fail(answer.status()) : *answer ? kYes : kNo;
   }
 
@@ -178,30 +161,23 @@ class CommandLine {
     const auto client = Connect(a_);
     return client.ok() ? command(**client, a_) : client.status();
   }
-  CLI::App& Add(CLI::App& to, const char* name, const char* help,
-                std::function<Answer()> run) {
-    return *to.add_subcommand(name, help)->footer("")->callback([this, run] {
-      run_ = run;
-    });
+  CLI::App& Add(CLI::App& to, const char* name, const char* help, std::function<Answer()> run) {
+    return *to.add_subcommand(name, help)->footer("")->callback([this, run] { run_ = run; });
   }
-  CLI::App& Add(CLI::App& to, const char* name, const char* help,
-                Remote command) {
+  CLI::App& Add(CLI::App& to, const char* name, const char* help, Remote command) {
     return Add(to, name, help, [this, command] { return RunRemote(command); });
   }
   CLI::App& AddGroup(const char* name, const char* help) {
     return *app_.add_subcommand(name, help)->footer("")->require_subcommand(1);
   }
-  static void AddDuration(CLI::App& to, const std::string& name, auto& value,
-                          const char* help) {
+  static void AddDuration(CLI::App& to, const std::string& name, auto& value, const char* help) {
     const auto parse = [name, &value](const std::string& text) {
       absl::Duration parsed;
       if (!absl::ParseDuration(text, &parsed) || parsed <= absl::ZeroDuration())
-        throw CLI::ValidationError(
-            name, "'" + text + "' is no duration like 500ms, 10s or 1h");
+        throw CLI::ValidationError(name, "'" + text + "' is no duration like 500ms, 10s or 1h");
       value = parsed;
     };
-    to.add_option_function<std::string>(name, parse, help)
-        ->type_name("DURATION");
+    to.add_option_function<std::string>(name, parse, help)->type_name("DURATION");
   }
 
   void AddConnection() {
@@ -211,17 +187,14 @@ class CommandLine {
         ->delimiter(',')
         ->allow_extra_args(false)
         ->envname("VIGIL_ADDRESS");
-    app_.add_option("--group", a_.client.group,
-                    "Refuse nodes of any other group");
+    app_.add_option("--group", a_.client.group, "Refuse nodes of any other group");
     app_.add_option("--secret-file", a_.secret_file,
                     "Holds a client's secret; a last newline is dropped")
         ->type_name("FILE");
     CLI::Option* const authority =
-        app_.add_option("--tls-ca", a_.tls.ca_file,
-                        "Use TLS, and trust this authority")
+        app_.add_option("--tls-ca", a_.tls.ca_file, "Use TLS, and trust this authority")
             ->type_name("FILE");
-    app_.add_option("--tls-cert", a_.tls.certificate_file,
-                    "This client's certificate")
+    app_.add_option("--tls-cert", a_.tls.certificate_file, "This client's certificate")
         ->type_name("FILE")
         ->needs(authority);
     app_.add_option("--tls-key", a_.tls.key_file, "And its key")
@@ -236,56 +209,39 @@ class CommandLine {
   void AddViews() {
     Add(app_, "status", "Show all nodes, and what needs attention", ShowStatus)
         .add_flag("--json", a_.json, "Everything that each node reports");
-    CLI::App& top =
-        Add(app_, "top", "Watch roles, lag, rates and events; q quits", Top);
-    AddDuration(top, "--interval", a_.interval,
-                "Between two pictures; default: 1s");
+    CLI::App& top = Add(app_, "top", "Watch roles, lag, rates and events; q quits", Top);
+    AddDuration(top, "--interval", a_.interval, "Between two pictures; default: 1s");
     top.add_option("-n,--count", a_.count, "End after so many pictures");
-    CLI::App& web = Add(
-        app_, "web", "Serve a read-only status page, until Ctrl-C", ServePage);
+    CLI::App& web = Add(app_, "web", "Serve a read-only status page, until Ctrl-C", ServePage);
     web.add_option("--port", a_.port, "0: any free one")->capture_default_str();
-    web.add_option("--bind", a_.bind,
-                   "Whoever reaches this address can see the page")
+    web.add_option("--bind", a_.bind, "Whoever reaches this address can see the page")
         ->capture_default_str();
-    CLI::App& events =
-        Add(app_, "events", "Show the recent events of all nodes", ShowEvents);
+    CLI::App& events = Add(app_, "events", "Show the recent events of all nodes", ShowEvents);
     events.add_flag("--all", a_.all, "With each step of a failover");
-    events.add_flag("-f,--follow", a_.follow,
-                    "And those that follow, until Ctrl-C");
-    CLI::App& info = Add(
-        app_, "info", "Show one node in detail, as Redis' INFO does", ShowInfo);
-    info.add_option("SECTION", a_.other,
-                    "memory, replication, slowlog, ...; default: all");
+    events.add_flag("-f,--follow", a_.follow, "And those that follow, until Ctrl-C");
+    CLI::App& info = Add(app_, "info", "Show one node in detail, as Redis' INFO does", ShowInfo);
+    info.add_option("SECTION", a_.other, "memory, replication, slowlog, ...; default: all");
     info.add_option("--node", a_.node, "Default: the master");
     Add(app_, "queues", "Show the job queues that have jobs", ShowQueues);
     Add(app_, "locks", "Show who holds the locks, and who leads", ShowLocks);
-    Add(app_, "explain",
-        "Say what to do, why the last failover happened, and who could be next",
+    Add(app_, "explain", "Say what to do, why the last failover happened, and who could be next",
         Explain);
     CLI::App& metrics =
-        Add(app_, "metrics",
-            "Print a node's metrics in Prometheus' text format", ShowMetrics);
+        Add(app_, "metrics", "Print a node's metrics in Prometheus' text format", ShowMetrics);
     metrics.add_option("--node", a_.node, "Default: the master");
-    CLI::Option* const serve = metrics.add_flag(
-        "--serve", a_.serve, "Serve them over HTTP, until Ctrl-C");
-    metrics.add_option("--port", a_.port, "0: any free one")
-        ->capture_default_str()
-        ->needs(serve);
-    metrics
-        .add_option("--bind", a_.bind,
-                    "Whoever reaches this address can read them")
+    CLI::Option* const serve =
+        metrics.add_flag("--serve", a_.serve, "Serve them over HTTP, until Ctrl-C");
+    metrics.add_option("--port", a_.port, "0: any free one")->capture_default_str()->needs(serve);
+    metrics.add_option("--bind", a_.bind, "Whoever reaches this address can read them")
         ->capture_default_str()
         ->needs(serve);
   }
 
   void AddKeys() {
-    CLI::App& get = Add(
-        app_, "get", "Print a value, or the elements of a collection", GetKey);
+    CLI::App& get = Add(app_, "get", "Print a value, or the elements of a collection", GetKey);
     get.add_option("KEY", a_.key)->required();
-    get.add_flag("--raw", a_.raw,
-                 "Exactly the bytes of a string, without a newline");
-    get.add_flag("--details", a_.details,
-                 "First a line with the key's version and time to live")
+    get.add_flag("--raw", a_.raw, "Exactly the bytes of a string, without a newline");
+    get.add_flag("--details", a_.details, "First a line with the key's version and time to live")
         ->excludes("--raw");
     get.add_flag_callback(
         "--stale", [this] { a_.freshness = Freshness::kLocal; },
@@ -293,19 +249,14 @@ class CommandLine {
     CLI::App& set = Add(app_, "set", "Set a key", SetKey);
     set.add_option("KEY", a_.key)->required();
     set.add_option_function<std::string>(
-        "VALUE", [this](const std::string& value) { a_.value = value; },
-        "Default: standard input");
+        "VALUE", [this](const std::string& value) { a_.value = value; }, "Default: standard input");
     AddDuration(set, "--ttl", a_.ttl, "The key expires after this time");
     set.add_flag("--if-absent", a_.if_absent, "Only if the key does not exist");
-    CLI::App& del =
-        Add(app_, "del", "Delete keys, and print how many existed", DeleteKeys);
+    CLI::App& del = Add(app_, "del", "Delete keys, and print how many existed", DeleteKeys);
     del.add_option("KEY", a_.words)->required();
-    CLI::App& scan =
-        Add(app_, "scan",
-            "Print keys, one a line, with C's escapes; some may come twice",
-            ScanKeys);
-    scan.add_option("PATTERN", a_.key,
-                    "As in Redis, with * ? [a-z]; default: all keys");
+    CLI::App& scan = Add(app_, "scan",
+                         "Print keys, one a line, with C's escapes; some may come twice", ScanKeys);
+    scan.add_option("PATTERN", a_.key, "As in Redis, with * ? [a-z]; default: all keys");
 
     for (CLI::App* const each : {&get, &set, &del, &scan})
       each->add_option("--db", a_.database, "The database; default: 0");
@@ -313,11 +264,10 @@ class CommandLine {
   }
 
   void AddAck(CLI::App& to) {
-    static const std::map<std::string, Ack::Level> acks = {
-        {"memory", Ack::kMemory},
-        {"disk", Ack::kDisk},
-        {"quorum", Ack::kQuorum},
-        {"quorum-durable", Ack::kQuorumDurable}};
+    static const std::map<std::string, Ack::Level> acks = {{"memory", Ack::kMemory},
+                                                           {"disk", Ack::kDisk},
+                                                           {"quorum", Ack::kQuorum},
+                                                           {"quorum-durable", Ack::kQuorumDurable}};
     to.add_option_function<std::string>(
           "--ack", [this](const std::string& name) { a_.ack = acks.at(name); },
           "What to wait for; default: quorum, or memory in the available mode")
@@ -326,13 +276,10 @@ class CommandLine {
 
   void AddCaches() {
     CLI::App& cache = AddGroup("cache", "List caches, or invalidate entries");
-    Add(cache, "list",
-        "Show the statistics of each cache, summed over all nodes", ListCaches);
+    Add(cache, "list", "Show the statistics of each cache, summed over all nodes", ListCaches);
     CLI::App& invalidate =
-        Add(cache, "invalidate", "Discard one entry, or all entries with a tag",
-            InvalidateCache);
-    CLI::App& clear =
-        Add(cache, "clear", "Discard all entries of a cache", ClearCache);
+        Add(cache, "invalidate", "Discard one entry, or all entries with a tag", InvalidateCache);
+    CLI::App& clear = Add(cache, "clear", "Discard all entries of a cache", ClearCache);
     for (CLI::App* const each : {&invalidate, &clear}) {
       each->add_option("NAME", a_.cache, "Of the cache")->required();
       AddAck(*each);
@@ -340,100 +287,77 @@ class CommandLine {
     invalidate.add_option_function<std::string>(
         "KEY", [this](const std::string& key) { a_.cache_key = key; });
     invalidate.add_option_function<std::string>(
-        "--tag", [this](const std::string& tag) { a_.tag = tag; },
-        "In place of a KEY");
+        "--tag", [this](const std::string& tag) { a_.tag = tag; }, "In place of a KEY");
   }
 
   void AddChanges() {
-    Add(app_, "failover", "Have the master hand over; no write is lost",
-        Failover)
-        .add_option("NAME", a_.node,
-                    "The new master; default: the best member");
-    CLI::App& recover = Add(
-        app_, "recover",
-        "Make the survivors the whole group, when a majority is gone for good",
-        Recover);
+    Add(app_, "failover", "Have the master hand over; no write is lost", Failover)
+        .add_option("NAME", a_.node, "The new master; default: the best member");
+    CLI::App& recover =
+        Add(app_, "recover", "Make the survivors the whole group, when a majority is gone for good",
+            Recover);
     recover.add_flag("--dry-run", a_.dry_run, "Only say what would be lost");
-    recover.add_option("--node", a_.node,
-                       "The member to ask; default: any in reach");
+    recover.add_option("--node", a_.node, "The member to ask; default: any in reach");
     CLI::App& member = AddGroup("member", "Change the members");
-    CLI::App& add =
-        Add(member, "add", "Add a node that was opened with Options::join",
-            AddMember);
+    CLI::App& add = Add(member, "add", "Add a node that was opened with Options::join", AddMember);
     add.add_option("NAME", a_.node)->required();
-    add.add_flag("--read-replica", a_.read_replica,
-                 "It never votes, and never becomes master");
-    Add(member, "remove", "Remove a member or a read replica; it may be down",
-        RemoveMember)
+    add.add_flag("--read-replica", a_.read_replica, "It never votes, and never becomes master");
+    Add(member, "remove", "Remove a member or a read replica; it may be down", RemoveMember)
         .add_option("NAME", a_.node)
         ->required();
     CLI::App& replace =
-        Add(member, "replace",
-            "Replace a member by a node that was opened with Options::join",
+        Add(member, "replace", "Replace a member by a node that was opened with Options::join",
             ReplaceMember);
     replace.add_option("NAME", a_.node)->required();
     replace.add_option("NEWCOMER", a_.other)->required();
     CLI::App& move =
-        Add(member, "move",
-            "Give a member another address; it keeps its data, and may be down",
+        Add(member, "move", "Give a member another address; it keeps its data, and may be down",
             MoveMember);
     move.add_option("NAME", a_.node)->required();
     move.add_option("ADDRESS", a_.other)->type_name("HOST:PORT")->required();
     Add(AddGroup("upgrade", "End an upgrade of Vigil"), "finish",
-        "Move to the new protocol now; afterwards no node can be rolled back",
-        FinishUpgrade);
+        "Move to the new protocol now; afterwards no node can be rolled back", FinishUpgrade);
   }
 
   void AddConfig() {
-    CLI::App& config =
-        AddGroup("config", "Show or change the options of running nodes");
+    CLI::App& config = AddGroup("config", "Show or change the options of running nodes");
     CLI::App& get = Add(config, "get", "Show options", GetConfig);
     get.add_option("NAME", a_.words, "As in vigil/options.h; default: all");
-    CLI::App& set = Add(
-        config, "set",
-        "Change options until the nodes restart; each node takes all or none",
-        SetConfig);
-    set.add_option("PAIRS", a_.words,
-                   "NAME VALUE ..., such as: max_memory 2gb down_after 3s")
+    CLI::App& set =
+        Add(config, "set", "Change options until the nodes restart; each node takes all or none",
+            SetConfig);
+    set.add_option("PAIRS", a_.words, "NAME VALUE ..., such as: max_memory 2gb down_after 3s")
         ->required();
     for (CLI::App* const each : {&get, &set})
       each->add_option("--node", a_.node, "Default: all that are in reach");
   }
 
   void AddRdbFiles() {
-    CLI::App& in =
-        Add(app_, "import",
-            "Load Redis' RDB file, *.aof or *.manifest; it replaces keys of "
-            "the same names",
-            [this] {
-              if constexpr (VIGIL_HAS_REDIS) {
-                if (a_.path.ends_with(".aof") || a_.path.ends_with(".manifest"))
-                  return RunRemote(ImportAof);
-              }
-              return RunRemote(Import);
-            });
-    in.add_flag("--dry-run", a_.dry_run,
-                "Only check the file, and list what Vigil cannot take");
+    CLI::App& in = Add(app_, "import",
+                       "Load Redis' RDB file, *.aof or *.manifest; it replaces keys of "
+                       "the same names",
+                       [this] {
+                         if constexpr (VIGIL_HAS_REDIS) {
+                           if (a_.path.ends_with(".aof") || a_.path.ends_with(".manifest"))
+                             return RunRemote(ImportAof);
+                         }
+                         return RunRemote(Import);
+                       });
+    in.add_flag("--dry-run", a_.dry_run, "Only check the file, and list what Vigil cannot take");
     in.add_flag("--skip-unsupported", a_.skip_unsupported,
                 "Leave such keys out; default: import nothing");
-    CLI::App& out =
-        Add(app_, "export", "Write all data to an RDB file, which Redis loads",
-            Export);
+    CLI::App& out = Add(app_, "export", "Write all data to an RDB file, which Redis loads", Export);
     out.add_option("--via-backup", a_.other,
                    "Needed while the group is written: a new scratch "
                    "directory. Run it on the master's machine, as its user")
         ->type_name("DIR");
-    static const std::map<std::string, RdbVersion> versions = {
-        {"redis-6.2", RdbVersion::kRedis62},
-        {"redis-7.0", RdbVersion::kRedis70},
-        {"redis-7.4", RdbVersion::kRedis74},
-        {"redis-8.8", RdbVersion::kRedis88},
-        {"valkey-9", RdbVersion::kValkey9}};
+    static const std::map<std::string, RdbVersion> versions = {{"redis-6.2", RdbVersion::kRedis62},
+                                                               {"redis-7.0", RdbVersion::kRedis70},
+                                                               {"redis-7.4", RdbVersion::kRedis74},
+                                                               {"redis-8.8", RdbVersion::kRedis88},
+                                                               {"valkey-9", RdbVersion::kValkey9}};
     out.add_option_function<std::string>(
-           "--for",
-           [this](const std::string& name) {
-             a_.rdb_version = versions.at(name);
-           },
+           "--for", [this](const std::string& name) { a_.rdb_version = versions.at(name); },
            "Default: redis-7.0, or redis-7.4 if hash fields expire")
         ->check(CLI::IsMember(&versions));
     for (CLI::App* const each : {&in, &out})
@@ -441,14 +365,10 @@ class CommandLine {
   }
 
   void AddFiles() {
-    Add(app_, "check", "Compare the data of all nodes, while they serve",
-        CheckCopies);
+    Add(app_, "check", "Compare the data of all nodes, while they serve", CheckCopies);
     CLI::App& backup =
-        Add(app_, "backup", "Have a node back itself up while it serves",
-            MakeBackup);
-    backup
-        .add_option("DIR", a_.path,
-                    "A new directory on the node's machine; absolute")
+        Add(app_, "backup", "Have a node back itself up while it serves", MakeBackup);
+    backup.add_option("DIR", a_.path, "A new directory on the node's machine; absolute")
         ->required();
     backup.add_option("--node", a_.node, "Default: the master");
     backup
@@ -462,24 +382,20 @@ class CommandLine {
         .add_option("DIR", a_.path)
         ->required();
     CLI::App& restore =
-        Add(app_, "restore",
-            "Make a data_dir of a backup on this machine, for a new group",
+        Add(app_, "restore", "Make a data_dir of a backup on this machine, for a new group",
             [this] { return Restore(a_); });
     restore.footer(
         "Give --group, --node and --member as in the Options that will open "
         "DATA_DIR;\nnone of them for a private store.");
     restore.add_option("DIR", a_.path, "The backup")->required();
-    restore.add_option("DATA_DIR", a_.other, "Must be missing or empty")
-        ->required();
+    restore.add_option("DATA_DIR", a_.other, "Must be missing or empty")->required();
     restore.add_option("--node", a_.node, "The node that will open it");
     restore.add_option("--member", a_.words, "Each member of the new group")
         ->type_name("NAME=HOST:PORT")
         ->delimiter(',')
         ->allow_extra_args(false);
     Add(app_, "dropped", "Show the writes that failovers have lost",
-        [this] {
-          return a_.path.empty() ? RunRemote(CountDropped) : ShowDropped(a_);
-        })
+        [this] { return a_.path.empty() ? RunRemote(CountDropped) : ShowDropped(a_); })
         .add_option("FILE", a_.path,
                     "On this machine: print position, kind, database, key and "
                     "value of each write. "
@@ -488,8 +404,7 @@ class CommandLine {
 
   void AddMigration() {
     CLI::App& migrate =
-        Add(app_, "migrate",
-            "Have Redis' Sentinels promote a vigil-server; no write is lost",
+        Add(app_, "migrate", "Have Redis' Sentinels promote a vigil-server; no write is lost",
             [this] { return Migrate(a_); });
     migrate.footer(
         "The servers' password is in REDISCLI_AUTH, the Sentinel's in "
@@ -497,8 +412,7 @@ class CommandLine {
     migrate.add_option("SENTINEL", a_.node, "Any of Redis' Sentinels")
         ->type_name("HOST:PORT")
         ->required();
-    migrate.add_option("NAME", a_.other, "As in `sentinel monitor`")
-        ->required();
+    migrate.add_option("NAME", a_.other, "As in `sentinel monitor`")->required();
     migrate.add_option("--user", a_.user, "An administrator of the servers");
     migrate.add_flag("--dry-run", a_.dry_run, "Only compare the data");
   }

@@ -19,8 +19,7 @@
 namespace vigil::cli {
 namespace {
 
-absl::Status ConvertToRdb(const std::string& aof, const std::string& rdb,
-                          OptionTexts group) {
+absl::Status ConvertToRdb(const std::string& aof, const std::string& rdb, OptionTexts group) {
   Options alone;
   if (!absl::SimpleAtoi(group["databases"], &alone.databases) ||
       !absl::SimpleAtoi(group["max_value_bytes"], &alone.max_value_bytes))
@@ -39,8 +38,8 @@ absl::Status ConvertToRdb(const std::string& aof, const std::string& rdb,
   const absl::StatusOr<AofReport> report = LoadAof(**store, aof, options);
   if (!report.ok()) return report.status();
   if (report->torn_bytes > 0)
-    std::cout << "left out: an unfinished command of "
-              << Bytes(report->torn_bytes) << " at the end\n";
+    std::cout << "left out: an unfinished command of " << Bytes(report->torn_bytes)
+              << " at the end\n";
   // An export fails if keys are deleted meanwhile. An external replica deletes none.
   const auto freeze = [](Transaction& data) {
     return SetExternalReplica(data, {ExternalReplicaState::Phase::kFollowing});
@@ -54,22 +53,16 @@ absl::Status ConvertToRdb(const std::string& aof, const std::string& rdb,
 Answer ImportAof(Client& client, const Arguments& arguments) {
   if (arguments.skip_unsupported)
     return absl::InvalidArgumentError(
-        "--skip-unsupported needs an RDB file, because later commands may "
-        "depend on any key");
+        "--skip-unsupported needs an RDB file, because later commands may depend on any key");
   const absl::StatusOr<OptionTexts> group = client.admin().ConfigGet();
   if (!group.ok()) return group.status();
   std::error_code ignored;
-  std::string folder =
-      std::filesystem::temp_directory_path(ignored) / "vigil-import-XXXXXX";
-  if (mkdtemp(folder.data()) == nullptr)
-    return absl::InternalError("cannot create " + folder);
-  const absl::Cleanup remove = [&] {
-    std::filesystem::remove_all(folder, ignored);
-  };
+  std::string folder = std::filesystem::temp_directory_path(ignored) / "vigil-import-XXXXXX";
+  if (mkdtemp(folder.data()) == nullptr) return absl::InternalError("cannot create " + folder);
+  const absl::Cleanup remove = [&] { std::filesystem::remove_all(folder, ignored); };
   Arguments converted = arguments;
   converted.path = folder + "/dump.rdb";
-  if (auto s = ConvertToRdb(arguments.path, converted.path, *group); !s.ok())
-    return s;
+  if (auto s = ConvertToRdb(arguments.path, converted.path, *group); !s.ok()) return s;
   return Import(client, converted);
 }
 

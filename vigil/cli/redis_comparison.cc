@@ -49,8 +49,7 @@ std::string WithoutEncoding(const std::string& value) {
 // Each page of a hash is followed by the expiries of its fields.
 class DigestReader {
  public:
-  DigestReader(const std::string& key, KeyDigest& digest)
-      : key_(&key), digest_(&digest) {}
+  DigestReader(const std::string& key, KeyDigest& digest) : key_(&key), digest_(&digest) {}
 
   bool done() const { return step_ == kDone && fields_.empty(); }
 
@@ -67,12 +66,9 @@ class DigestReader {
     if (step_ == kExpiry) return {"PTTL", *key_};
     if (step_ == kGroups) return {"XINFO", "GROUPS", *key_};
     if (type == "list")
-      return {"LRANGE", *key_, absl::StrCat(rank_),
-              absl::StrCat(rank_ + kPageSize - 1)};
-    if (type == "stream")
-      return {"XRANGE", *key_, cursor_, "+", "COUNT", count};
-    if (is_scanned())
-      return {type.substr(0, 1) + "scan", *key_, cursor_, "COUNT", count};
+      return {"LRANGE", *key_, absl::StrCat(rank_), absl::StrCat(rank_ + kPageSize - 1)};
+    if (type == "stream") return {"XRANGE", *key_, cursor_, "+", "COUNT", count};
+    if (is_scanned()) return {type.substr(0, 1) + "scan", *key_, cursor_, "COUNT", count};
     return {"GET", *key_};
   }
 
@@ -84,8 +80,7 @@ class DigestReader {
       if (const auto ms = redis::ParseInteger(response.text()); ms >= 0)
         digest_->expires_at = absl::Now() + absl::Milliseconds(*ms);
     }
-    if (step_ == kValue && !response.words.empty() && TakePage(response))
-      return;
+    if (step_ == kValue && !response.words.empty() && TakePage(response)) return;
     for (size_t i = 1; step_ == kGroups && i < response.words.size(); i += 2) {
       const std::string& field = response.words[i - 1];
       if (field == "name" || field == "pending" || field == "last-delivered-id")
@@ -99,16 +94,12 @@ class DigestReader {
   static constexpr size_t kPageSize = 256;
 
   bool is_scanned() const {
-    return digest_->type == "hash" || digest_->type == "set" ||
-           digest_->type == "zset";
+    return digest_->type == "hash" || digest_->type == "set" || digest_->type == "zset";
   }
   void Add(const std::string& name, const std::string& value) {
-    digest_->elements.insert(
-        std::hash<std::string>()(absl::StrCat(name.size(), ":", name, value)));
+    digest_->elements.insert(std::hash<std::string>()(absl::StrCat(name.size(), ":", name, value)));
   }
-  void AddInOrder(const std::string& value) {
-    Add(absl::StrCat(rank_++), value);
-  }
+  void AddInOrder(const std::string& value) { Add(absl::StrCat(rank_++), value); }
 
   // The key has changed its type meanwhile, or may not be read. It matches nothing.
   void Fail() {
@@ -122,8 +113,7 @@ class DigestReader {
     if (times.text().starts_with("ERR unknown command")) return;
     if (times.is_error || times.words.size() != fields.size()) return Fail();
     for (size_t i = 0; i < fields.size(); ++i) {
-      if (times.words[i] != "-1")
-        Add(fields[i], "expires at " + times.words[i]);
+      if (times.words[i] != "-1") Add(fields[i], "expires at " + times.words[i]);
     }
   }
 
@@ -137,9 +127,7 @@ class DigestReader {
         if (type == "hash") fields_.push_back(words[i - 1]);
         // Versions of Redis differ in the digits of a score, and in the sign of zero.
         Add(words[i + 1 - width],
-            type == "zset"
-                ? ScoreText(std::strtod(words[i].c_str(), nullptr) + 0.0)
-                : words[i]);
+            type == "zset" ? ScoreText(std::strtod(words[i].c_str(), nullptr) + 0.0) : words[i]);
       }
       cursor_ = words[0];
       return cursor_ != "0";
@@ -160,32 +148,28 @@ class DigestReader {
 };
 
 // Reads all `keys` together, a page of each in every round trip.
-absl::StatusOr<std::vector<KeyDigest>> ReadDigests(
-    redis::RespClient& server, std::span<const std::string> keys) {
+absl::StatusOr<std::vector<KeyDigest>> ReadDigests(redis::RespClient& server,
+                                                   std::span<const std::string> keys) {
   std::vector<KeyDigest> digests(keys.size());
   std::vector<DigestReader> readers;
-  for (size_t i = 0; i < keys.size(); ++i)
-    readers.emplace_back(keys[i], digests[i]);
+  for (size_t i = 0; i < keys.size(); ++i) readers.emplace_back(keys[i], digests[i]);
   while (!readers.empty()) {
     std::string requests;
-    for (const DigestReader& reader : readers)
-      requests += redis::EncodeRequest(reader.Request());
+    for (const DigestReader& reader : readers) requests += redis::EncodeRequest(reader.Request());
     if (absl::Status s = server.Send(requests); !s.ok()) return s;
     for (DigestReader& reader : readers) {
       const absl::StatusOr<redis::Response> response = server.ReadResponse();
       if (!response.ok()) return response.status();
       reader.Take(*response);
     }
-    std::erase_if(readers,
-                  [](const DigestReader& each) { return each.done(); });
+    std::erase_if(readers, [](const DigestReader& each) { return each.done(); });
   }
   return digests;
 }
 
 using InfoLines = std::map<std::string, std::string>;
 
-absl::StatusOr<InfoLines> ReadInfo(redis::RespClient& server,
-                                   const std::string& section) {
+absl::StatusOr<InfoLines> ReadInfo(redis::RespClient& server, const std::string& section) {
   const auto info = server.Ask({"INFO", section});
   if (!info.ok()) return info.status();
   InfoLines lines;
@@ -202,16 +186,14 @@ absl::StatusOr<InfoLines> ReadKeyCounts(redis::RespClient& server) {
   if (!lines.ok()) return lines;
   InfoLines counts;
   for (const auto& [name, value] : *lines) {
-    if (name.starts_with("db"))
-      counts[name.substr(2)] = value.substr(0, value.find(','));
+    if (name.starts_with("db")) counts[name.substr(2)] = value.substr(0, value.find(','));
   }
   return counts;
 }
 
 }  // namespace
 
-absl::StatusOr<std::string> InfoField(redis::RespClient& server,
-                                      const std::string& name) {
+absl::StatusOr<std::string> InfoField(redis::RespClient& server, const std::string& name) {
   auto lines = ReadInfo(server, "default");
   if (!lines.ok()) return lines.status();
   return (*lines)[name];
@@ -226,8 +208,7 @@ absl::StatusOr<uint64_t> RedisComparison::CompareAll() {
     if (auto s = master_.Ask({"SELECT", database}).status(); !s.ok()) return s;
     std::string cursor = "0";
     do {
-      const auto page = master_.Ask(
-          {"SCAN", cursor, "COUNT", absl::StrCat(kKeysPerRoundTrip)});
+      const auto page = master_.Ask({"SCAN", cursor, "COUNT", absl::StrCat(kKeysPerRoundTrip)});
       if (!page.ok()) return page.status();
       cursor = page->text();
       const auto names = std::span(page->words).subspan(page->last_array);
@@ -255,8 +236,7 @@ absl::Status RedisComparison::Compare(const std::string& database,
     const auto copies = ReadDigests(replica_, some);
     if (!copies.ok()) return copies.status();
     for (size_t i = 0; i < some.size(); ++i) {
-      if (!(*originals)[i].Matches((*copies)[i]))
-        suspects_[database].push_back(some[i]);
+      if (!(*originals)[i].Matches((*copies)[i])) suspects_[database].push_back(some[i]);
     }
   }
   return absl::OkStatus();
@@ -270,8 +250,7 @@ absl::Status RedisComparison::AwaitReplica() {
     auto info = ReadInfo(replica_, "replication");
     if (!info.ok()) return info.status();
     if ((*info)["master_link_status"] == "up" &&
-        redis::ParseInteger((*info)["slave_repl_offset"]) >=
-            redis::ParseInteger(*wanted))
+        redis::ParseInteger((*info)["slave_repl_offset"]) >= redis::ParseInteger(*wanted))
       return absl::OkStatus();
   }
   return absl::UnavailableError(replica_.server().ToString() +
@@ -324,13 +303,10 @@ absl::StatusOr<std::string> RedisComparison::FindDifference() {
 
 absl::Status RedisComparison::Conclude() {
   if (absl::Status s = Recheck(); !s.ok()) return s;
-  const std::string differs =
-      replica_.server().ToString() + " differs from Redis in ";
-  if (!suspects_.empty())
-    return absl::DataLossError(differs + DescribeSuspects());
+  const std::string differs = replica_.server().ToString() + " differs from Redis in ";
+  if (!suspects_.empty()) return absl::DataLossError(differs + DescribeSuspects());
   // This finds the keys that only the replica has.
-  const auto originals = ReadKeyCounts(master_),
-             copies = ReadKeyCounts(replica_);
+  const auto originals = ReadKeyCounts(master_), copies = ReadKeyCounts(replica_);
   if (!originals.ok()) return originals.status();
   if (!copies.ok() || *originals == *copies) return copies.status();
   return absl::DataLossError(differs + "its number of keys");
@@ -339,9 +315,8 @@ absl::Status RedisComparison::Conclude() {
 std::string RedisComparison::DescribeSuspects() const {
   std::string text;
   for (const auto& [database, keys] : suspects_) {
-    absl::StrAppend(&text, text.empty() ? "" : "; ", keys.size(),
-                    " of the keys of database ", database, ", such as ",
-                    redis::Quoted(keys[0]));
+    absl::StrAppend(&text, text.empty() ? "" : "; ", keys.size(), " of the keys of database ",
+                    database, ", such as ", redis::Quoted(keys[0]));
   }
   return text;
 }

@@ -19,8 +19,7 @@
 namespace vigil::cli {
 
 // The value of a line of the server's INFO; empty if there is none.
-absl::StatusOr<std::string> InfoField(redis::RespClient& server,
-                                      const std::string& name);
+absl::StatusOr<std::string> InfoField(redis::RespClient& server, const std::string& name);
 
 class RedisComparison {
  public:
@@ -47,8 +46,7 @@ class RedisComparison {
   absl::Status AwaitReplica();
   absl::Status Select(const std::string& database);
   absl::StatusOr<bool> DiffersAtRest(const std::string& key);
-  absl::Status Compare(const std::string& database,
-                       std::span<const std::string> keys);
+  absl::Status Compare(const std::string& database, std::span<const std::string> keys);
 
   redis::RespClient& master_;
   redis::RespClient& replica_;

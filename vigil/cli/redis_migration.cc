@@ -33,8 +33,7 @@ using redis::RespClient;
 
 class Migration {
  public:
-  explicit Migration(const Arguments& arguments)
-      : arguments_(arguments), name_(arguments.other) {}
+  explicit Migration(const Arguments& arguments) : arguments_(arguments), name_(arguments.other) {}
 
   Answer Run() {
     if (absl::Status s = FindMaster(); !s.ok()) return s;
@@ -42,37 +41,31 @@ class Migration {
     const Answer alike = Compare();
     WarnOfFunctions();
     if (!alike.ok() || arguments_.dry_run) return alike;
-    if (absl::Status s = Confirm("Redis at " + master_->server().ToString() +
-                                     " will get no further writes.",
-                                 arguments_.yes);
+    if (absl::Status s =
+            Confirm("Redis at " + master_->server().ToString() + " will get no further writes.",
+                    arguments_.yes);
         !s.ok())
       return s;
     // Or Redis would stay paused. Each step has a time-out.
-    for (const int number : {SIGINT, SIGHUP, SIGTERM})
-      std::signal(number, SIG_IGN);
+    for (const int number : {SIGINT, SIGHUP, SIGTERM}) std::signal(number, SIG_IGN);
     return Yes(Switch());
   }
 
  private:
-  using Instance =
-      std::map<std::string, std::string>;  // as a Sentinel describes it
+  using Instance = std::map<std::string, std::string>;  // as a Sentinel describes it
 
   static Endpoint AddressOf(Instance& instance) {
     return Endpoint::Of(instance["ip"], instance["port"]).value_or(Endpoint{});
   }
 
-  absl::StatusOr<RespClient> Open(const Endpoint& server,
-                                  bool is_sentinel = false) const {
-    redis::ServerCredentials credentials{.user = is_sentinel ? ""
-                                                             : arguments_.user};
-    if (const char* password =
-            std::getenv(is_sentinel ? "SENTINEL_AUTH" : "REDISCLI_AUTH"))
+  absl::StatusOr<RespClient> Open(const Endpoint& server, bool is_sentinel = false) const {
+    redis::ServerCredentials credentials{.user = is_sentinel ? "" : arguments_.user};
+    if (const char* password = std::getenv(is_sentinel ? "SENTINEL_AUTH" : "REDISCLI_AUTH"))
       credentials.password = password;
     if (!arguments_.tls.ca_file.empty()) credentials.tls = arguments_.tls;
     return RespClient::Open(
         server, credentials,
-        {.timeout = arguments_.timeout.value_or(absl::Seconds(10)),
-         .response_bytes_max = 1 << 30});
+        {.timeout = arguments_.timeout.value_or(absl::Seconds(10)), .response_bytes_max = 1 << 30});
   }
 
   // At least one.
@@ -85,16 +78,13 @@ class Migration {
       instances.back()[response->words[i - 1]] = response->words[i];
     }
     if (instances.empty())
-      return absl::UnavailableError("the Sentinel knows no " + about + " of " +
-                                    name_);
+      return absl::UnavailableError("the Sentinel knows no " + about + " of " + name_);
     return instances;
   }
 
   absl::Status FindMaster() {
     const std::optional<Endpoint> address = Endpoint::Parse(arguments_.node);
-    if (!address)
-      return absl::InvalidArgumentError(
-          "give a Sentinel's address as HOST:PORT");
+    if (!address) return absl::InvalidArgumentError("give a Sentinel's address as HOST:PORT");
     sentinel_ = Open(*address, /*is_sentinel=*/true);
     if (!sentinel_.ok()) return sentinel_.status();
     auto masters = AskSentinel("master");
@@ -103,8 +93,7 @@ class Migration {
     if (!master_.ok()) return master_.status();
     const auto version = InfoField(*master_, "vigil_version");
     if (!version.ok() || version->empty()) return version.status();
-    return absl::FailedPreconditionError(
-        "the master is a vigil-server already");
+    return absl::FailedPreconditionError("the master is a vigil-server already");
   }
 
   // The Sentinel chooses, so each replica that it could choose must be fit.
@@ -113,8 +102,8 @@ class Migration {
     if (!replicas.ok()) return replicas.status();
     for (Instance& replica : *replicas) {
       auto connection = Open(AddressOf(replica));
-      if (!connection.ok() && (replica["slave-priority"] == "0" ||
-                               replica["flags"].starts_with("s_down")))
+      if (!connection.ok() &&
+          (replica["slave-priority"] == "0" || replica["flags"].starts_with("s_down")))
         continue;
       if (!connection.ok()) return connection.status();
       // The Sentinel's knowledge may be ten seconds old.
@@ -129,8 +118,7 @@ class Migration {
             " could be promoted, but is no vigil-server that follows Redis. "
             "Replace it, or give it replica-priority 0");
       }
-      comparisons_.emplace_back(
-          *master_, candidates_.emplace_back(*std::move(connection)));
+      comparisons_.emplace_back(*master_, candidates_.emplace_back(*std::move(connection)));
     }
     if (!candidates_.empty()) return absl::OkStatus();
     return absl::UnavailableError(
@@ -149,8 +137,7 @@ class Migration {
     };
     for (RespClient& candidate : candidates_) {
       if (functions(candidate) == functions(*master_)) continue;
-      std::cerr << "vigil-cli: warning: FUNCTION LIST differs on "
-                << candidate.server().ToString()
+      std::cerr << "vigil-cli: warning: FUNCTION LIST differs on " << candidate.server().ToString()
                 << ", so FCALL may fail after the switch. Its log says why.\n";
     }
   }
@@ -163,21 +150,18 @@ class Migration {
       if (!keys.ok()) return keys.status();
       if (absl::Status s = comparison.Recheck(); !s.ok()) return s;
       const std::string suspects = comparison.DescribeSuspects();
-      const absl::StatusOr<std::string> difference =
-          comparison.FindDifference();
+      const absl::StatusOr<std::string> difference = comparison.FindDifference();
       if (!difference.ok()) return difference.status();
       alike &= difference->empty();
-      std::cout << (candidate++)->server().ToString() << ": compared " << *keys
-                << " keys. ";
+      std::cout << (candidate++)->server().ToString() << ": compared " << *keys << " keys. ";
       if (suspects.empty()) {
         std::cout << "All are equal.";
       } else if (difference->empty()) {
-        std::cout
-            << "None differs. The switch compares those that keep changing: "
-            << suspects << ".";
+        std::cout << "None differs. The switch compares those that keep changing: " << suspects
+                  << ".";
       } else {
-        std::cout << "The key " << *difference
-                  << " differs. Different or changing: " << suspects << ".";
+        std::cout << "The key " << *difference << " differs. Different or changing: " << suspects
+                  << ".";
       }
       std::cout << std::endl;
     }
@@ -189,23 +173,19 @@ class Migration {
       return absl::UnavailableError("the Sentinels are replacing the master");
     // For a day: if this process dies, Redis must not take writes beside a new master.
     const absl::Time began = SteadyNow();
-    const absl::Status paused =
-        master_->Ask({"CLIENT", "PAUSE", "86400000", "WRITE"}).status();
-    if (!paused.ok())
-      return absl::IsFailedPrecondition(paused) ? paused : Abandon(paused);
+    const absl::Status paused = master_->Ask({"CLIENT", "PAUSE", "86400000", "WRITE"}).status();
+    if (!paused.ok()) return absl::IsFailedPrecondition(paused) ? paused : Abandon(paused);
     for (RedisComparison& comparison : comparisons_) {
       if (absl::Status s = comparison.Conclude(); !s.ok()) return Abandon(s);
     }
-    const absl::Status asked =
-        sentinel_->Ask({"SENTINEL", "FAILOVER", name_}).status();
+    const absl::Status asked = sentinel_->Ask({"SENTINEL", "FAILOVER", name_}).status();
     // Without an answer, or if a failover had begun by itself, a promotion may follow.
     if (absl::IsFailedPrecondition(asked) && IsMasterUndisputed())
       return Abandon(absl::UnavailableError(asked.message()));
     const absl::StatusOr<Endpoint> successor = AwaitSuccessor();
     if (!successor.ok()) return StaysPaused(successor.status());
     if (absl::Status s = Demote(*successor); !s.ok()) return StaysPaused(s);
-    std::cout << successor->ToString()
-              << " is the master. Writes were paused for "
+    std::cout << successor->ToString() << " is the master. Writes were paused for "
               << absl::ToInt64Milliseconds(SteadyNow() - began) << " ms.\n";
     return absl::OkStatus();
   }
@@ -219,8 +199,7 @@ class Migration {
   absl::StatusOr<Endpoint> AwaitSuccessor() {
     const absl::Time deadline = SteadyNow() + sentinel_->timeout();
     for (; SteadyNow() < deadline; absl::SleepFor(absl::Milliseconds(10))) {
-      const auto named =
-          sentinel_->Ask({"SENTINEL", "get-master-addr-by-name", name_});
+      const auto named = sentinel_->Ask({"SENTINEL", "get-master-addr-by-name", name_});
       if (!named.ok()) return named.status();
       for (const RespClient& each : candidates_) {
         if (named->words.size() == 2 &&
@@ -228,25 +207,22 @@ class Migration {
           return each.server();
       }
     }
-    return absl::DeadlineExceededError(
-        "the Sentinel has not promoted a vigil-server in time");
+    return absl::DeadlineExceededError("the Sentinel has not promoted a vigil-server in time");
   }
 
   // Vigil refuses its PSYNC, so Redis keeps its data, and must never be promoted with them.
   absl::Status Demote(const Endpoint& successor) {
-    const auto demoted = master_->Ask(
-        {"REPLICAOF", successor.host, absl::StrCat(successor.port)});
+    const auto demoted = master_->Ask({"REPLICAOF", successor.host, absl::StrCat(successor.port)});
     if (!demoted.ok()) return demoted.status();
-    const std::vector<std::string> steps[] = {
-        {"CONFIG", "SET", "replica-priority", "0"},
-        {"CONFIG", "REWRITE"},
-        {"CLIENT", "KILL", "TYPE", "normal"},
-        {"CLIENT", "KILL", "TYPE", "pubsub"},
-        {"CLIENT", "UNPAUSE"}};
+    const std::vector<std::string> steps[] = {{"CONFIG", "SET", "replica-priority", "0"},
+                                              {"CONFIG", "REWRITE"},
+                                              {"CLIENT", "KILL", "TYPE", "normal"},
+                                              {"CLIENT", "KILL", "TYPE", "pubsub"},
+                                              {"CLIENT", "UNPAUSE"}};
     for (const std::vector<std::string>& step : steps) {
       if (const absl::Status s = master_->Ask(step).status(); !s.ok())
-        std::cerr << "vigil-cli: " << step[0] << " " << step[1] << " failed ("
-                  << s.message() << "). Stop this Redis now.\n";
+        std::cerr << "vigil-cli: " << step[0] << " " << step[1] << " failed (" << s.message()
+                  << "). Stop this Redis now.\n";
     }
     return absl::OkStatus();
   }
@@ -254,11 +230,9 @@ class Migration {
   // On a new connection, because the old one may be what has failed.
   absl::Status Abandon(const absl::Status& why) {
     auto master = Open(master_->server());
-    if (!master.ok() || !IsMasterUndisputed() ||
-        !master->Ask({"CLIENT", "UNPAUSE"}).ok())
+    if (!master.ok() || !IsMasterUndisputed() || !master->Ask({"CLIENT", "UNPAUSE"}).ok())
       return StaysPaused(why);
-    return {why.code(),
-            absl::StrCat(why.message(), "; Redis is still the master")};
+    return {why.code(), absl::StrCat(why.message(), "; Redis is still the master")};
   }
 
   static absl::Status StaysPaused(const absl::Status& why) {

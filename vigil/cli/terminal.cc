@@ -33,8 +33,7 @@ size_t EditDistance(const std::string& from, const std::string& to) {
   for (const char c : from) {
     size_t diagonal = row[0]++;
     for (size_t i = 1; i < row.size(); ++i) {
-      const size_t replaced =
-          std::exchange(diagonal, row[i]) + (c != to[i - 1]);
+      const size_t replaced = std::exchange(diagonal, row[i]) + (c != to[i - 1]);
       row[i] = std::min({replaced, row[i] + 1, row[i - 1] + 1});
     }
   }
@@ -47,8 +46,7 @@ std::string Table(const std::vector<Row>& rows) {
   std::vector<size_t> widths;
   for (const Row& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
-    for (size_t i = 0; i + 1 < row.size(); ++i)
-      widths[i] = std::max(widths[i], row[i].size());
+    for (size_t i = 0; i + 1 < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
   }
   std::string text;
   for (const Row& row : rows) {
@@ -66,14 +64,11 @@ std::string Clock(absl::Time time) {
   return absl::FormatTime("%Y-%m-%d %H:%M:%E3S", time, absl::LocalTimeZone());
 }
 
-std::string Printable(const std::string& bytes) {
-  return absl::Utf8SafeCHexEscape(bytes);
-}
+std::string Printable(const std::string& bytes) { return absl::Utf8SafeCHexEscape(bytes); }
 
 bool OutputIsTerminal() { return isatty(STDOUT_FILENO) == 1; }
 
-std::string Nearest(const std::string& typed,
-                    const std::vector<std::string>& names) {
+std::string Nearest(const std::string& typed, const std::vector<std::string>& names) {
   std::string nearest;
   size_t least = 3;  // two swapped letters are two edits
   for (const std::string& name : names) {
@@ -88,8 +83,7 @@ std::string Nearest(const std::string& typed,
 absl::Status Confirm(const std::string& warning, bool yes) {
   if (yes) return absl::OkStatus();
   if (isatty(STDIN_FILENO) != 1)
-    return absl::InvalidArgumentError(
-        warning + " Nothing was changed; add --yes to go ahead");
+    return absl::InvalidArgumentError(warning + " Nothing was changed; add --yes to go ahead");
   std::cerr << warning << " Go ahead? [y/N] ";
   std::string answer;
   std::getline(std::cin, answer);
@@ -106,12 +100,10 @@ void ProgressLine::Show(const TaskStatus& work) {
   if (!in_place_ && SteadyNow() - shown_ < absl::Seconds(1)) return;
   shown_ = SteadyNow();
   std::string line = absl::StrCat(work.what, ": ", Bytes(work.bytes));
-  if (work.total_bytes != 0)
-    absl::StrAppend(&line, " of ", Bytes(work.total_bytes));
+  if (work.total_bytes != 0) absl::StrAppend(&line, " of ", Bytes(work.total_bytes));
   if (work.eta != absl::InfiniteDuration())
-    absl::StrAppend(
-        &line, ", ",
-        absl::FormatDuration(absl::Ceil(work.eta, absl::Seconds(1))), " left");
+    absl::StrAppend(&line, ", ", absl::FormatDuration(absl::Ceil(work.eta, absl::Seconds(1))),
+                    " left");
   std::cerr << (in_place_ ? "\r" + line + "\033[K" : line + "\n");
 }
 
@@ -154,26 +146,22 @@ void Screen::Draw(const std::string& picture) const {
     return;
   }
   const Size bounds = size();
-  std::vector<std::string> lines =
-      absl::StrSplit(absl::StripSuffix(picture, "\n"), '\n');
+  std::vector<std::string> lines = absl::StrSplit(absl::StripSuffix(picture, "\n"), '\n');
   lines.resize(std::min(lines.size(), bounds.rows));
   for (std::string& line : lines) {
     // So that each byte takes one column.
     std::ranges::replace_if(
         line, [](char c) { return !absl::ascii_isprint(c); }, '?');
-    if (line.size() > bounds.columns)
-      line = line.substr(0, bounds.columns - 1) + ">";
+    if (line.size() > bounds.columns) line = line.substr(0, bounds.columns - 1) + ">";
   }
   std::cout << "\033[H\033[J" + absl::StrJoin(lines, "\n") << std::flush;
 }
 
 bool Screen::Wait(absl::Duration time) const {
   const MonoTime end = SystemClock().Mono() + time;
-  for (; time > absl::ZeroDuration() && !screen_interrupted;
-       time = end - SystemClock().Mono()) {
+  for (; time > absl::ZeroDuration() && !screen_interrupted; time = end - SystemClock().Mono()) {
     // In slices, since another thread may get the signal.
-    const timespec slice =
-        absl::ToTimespec(std::min(time, absl::Milliseconds(100)));
+    const timespec slice = absl::ToTimespec(std::min(time, absl::Milliseconds(100)));
     pollfd keyboard{.fd = saved_ ? STDIN_FILENO : -1, .events = POLLIN};
     if (ppoll(&keyboard, 1, &slice, nullptr) != 1) continue;
     char key = 0;

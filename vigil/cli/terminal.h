@@ -29,8 +29,7 @@ std::string Printable(const std::string& bytes);
 bool OutputIsTerminal();
 
 // The one of `names` that `typed` most likely stands for. Empty: none is like it.
-std::string Nearest(const std::string& typed,
-                    const std::vector<std::string>& names);
+std::string Nearest(const std::string& typed, const std::vector<std::string>& names);
 
 // OK if `yes`, or if the user at a terminal agrees after reading `warning`.
 absl::Status Confirm(const std::string& warning, bool yes);

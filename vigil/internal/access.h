@@ -21,23 +21,19 @@ namespace vigil::internal {
 struct Access {
   // --- The entry point of all blocking commands.
 
-  static Ack Resolve(const WriteCommands& target, Ack ack,
-                     Ack minimum = Ack::kMemory) {
+  static Ack Resolve(const WriteCommands& target, Ack ack, Ack minimum = Ack::kMemory) {
     return internal::Resolve(ack, target.default_ack_, minimum);
   }
   // It resolves the Ack of `command`. `outcome` means something only if it returns OK.
-  static absl::Status ExecuteInPlace(WriteCommands& target, Command& command,
-                                     Outcome& outcome) {
+  static absl::Status ExecuteInPlace(WriteCommands& target, Command& command, Outcome& outcome) {
     command.ack = Resolve(target, command.ack);
     return target.ExecuteCommand(command, outcome);
   }
-  static absl::Status Execute(WriteCommands& target, Command command,
-                              Outcome& outcome) {
+  static absl::Status Execute(WriteCommands& target, Command command, Outcome& outcome) {
     return ExecuteInPlace(target, command, outcome);
   }
   template <typename Result>
-  static absl::StatusOr<Result> Execute(WriteCommands& target,
-                                        Request&& request) {
+  static absl::StatusOr<Result> Execute(WriteCommands& target, Request&& request) {
     Outcome outcome;
     absl::Status status = ExecuteInPlace(target, request.command(), outcome);
     if (!status.ok()) return status;
@@ -51,8 +47,7 @@ struct Access {
     operation.status_ = std::move(status);
     return operation;
   }
-  static AsyncOperation Operation(std::weak_ptr<Cancellable> waits,
-                                  uint64_t number) {
+  static AsyncOperation Operation(std::weak_ptr<Cancellable> waits, uint64_t number) {
     AsyncOperation operation;
     operation.waits_ = std::move(waits);
     operation.number_ = number;
@@ -71,19 +66,13 @@ struct Access {
   static Command CommandOf(const Batch& batch, const WriteOptions& options) {
     return internal::CommandOf(kBatchRule, options, {}, batch.commands_);
   }
-  static auto& FenceAck(MaybeConst<Batch> auto& batch) {
-    return batch.fence_ack_;
-  }
+  static auto& FenceAck(MaybeConst<Batch> auto& batch) { return batch.fence_ack_; }
 
-  static WriteCommands& BlockingTarget(const Handle& handle) {
-    return *handle.blocking_;
-  }
+  static WriteCommands& BlockingTarget(const Handle& handle) { return *handle.blocking_; }
   static Async& AsyncTarget(const Handle& handle) { return *handle.async_; }
 
   static Values NewValues(size_t size) { return Values(size); }
-  static void Put(Values& values, size_t i, const ValueView& found) {
-    values.Put(i, found);
-  }
+  static void Put(Values& values, size_t i, const ValueView& found) { values.Put(i, found); }
 };
 
 }  // namespace vigil::internal

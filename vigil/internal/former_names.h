@@ -28,8 +28,7 @@ inline void UpdateSpelling(std::string& name, std::string& value) {
   for (const auto& [former, current] : kRenamedOptions) {
     if (name == former) name = current;
   }
-  if (name == "on_storage_failure" &&
-      absl::AsciiStrToLower(value) == "go-on-in-memory")
+  if (name == "on_storage_failure" && absl::AsciiStrToLower(value) == "go-on-in-memory")
     value = "continue-in-memory";
 }
 

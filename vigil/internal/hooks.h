@@ -47,16 +47,15 @@ class HookedNode : public Node {
   // As Transact. `manual_flush`: the caller will soon call PersistLog, perhaps once for many
   // transactions, so the node need not wake a thread to do that (RocksDB's manual_wal_flush).
   // If nobody does, a write with Ack::kMemory reaches the operating system after some 200 ms.
-  virtual absl::StatusOr<CommitResult> TransactInLoop(
-      Items<KeyName> keys, Transaction::Body body,
-      const TransactOptions& options, bool manual_flush) = 0;
+  virtual absl::StatusOr<CommitResult> TransactInLoop(Items<KeyName> keys, Transaction::Body body,
+                                                      const TransactOptions& options,
+                                                      bool manual_flush) = 0;
 
   // As Async::Wait, without the detour through the callback thread: `done` runs on any
   // thread, perhaps under locks. It must only signal, and must not call a node. After an
   // error it is not called.
-  virtual absl::Status WaitInline(
-      const Receipt& receipt, Ack ack, Duration timeout,
-      absl::AnyInvocable<void(absl::Status)> done) = 0;
+  virtual absl::Status WaitInline(const Receipt& receipt, Ack ack, Duration timeout,
+                                  absl::AnyInvocable<void(absl::Status)> done) = 0;
 
   // PopOptions::wait for an event loop. Calls `wake` whenever the caller should look at `keys`
   // on this node: at once, and when one of them, or the role, may have changed. Of those who
@@ -64,16 +63,16 @@ class HookedNode : public Node {
   // subscription. Handles use "list", "zset", and "group NAME" for a consumer group; ""
   // is no queue. `wake` runs on any thread, under locks: it must only signal, and must not
   // throw, call a node or end a subscription.
-  [[nodiscard]] virtual Subscription WakeOnChange(
-      absl::Span<const KeyName> keys, std::string_view queue,
-      std::function<void()> wake) = 0;
+  [[nodiscard]] virtual Subscription WakeOnChange(absl::Span<const KeyName> keys,
+                                                  std::string_view queue,
+                                                  std::function<void()> wake) = 0;
 
   // A Watch without delay: `listener` is told of each key that changes on this node, before
   // anybody can read the change. No `key`: any may have changed. `by_command`: it does not
   // expire, and is neither evicted nor rewound. It runs on the thread that applies the change,
   // and has the limits of `wake` above. `of_cache`: the key is the name of a CacheKey, or engine::kAnyCacheEntry.
-  using KeyListener = std::function<void(std::optional<std::string_view> key,
-                                         bool by_command, bool of_cache)>;
+  using KeyListener =
+      std::function<void(std::optional<std::string_view> key, bool by_command, bool of_cache)>;
   [[nodiscard]] virtual Subscription ListenToKeys(KeyListener listener) = 0;
 
   // As Update with all_keys, but never forwarded. The body may write to an external replica, may read one
@@ -98,8 +97,8 @@ class HookedNode : public Node {
   // the Redis port, which starts after its node. An application uses Options::procedures, which a
   // node has before it can become master.
   // kAlreadyExists: the name is taken. kInvalidArgument: `procedure` is empty.
-  virtual absl::StatusOr<Subscription> RegisterProcedure(
-      std::string_view name, Procedure procedure) = 0;
+  virtual absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
+                                                         Procedure procedure) = 0;
 
   // Whether Options::fsync is kAlways now. Unlike GetOptions, it is cheap.
   virtual bool SyncsEachWrite() const = 0;
@@ -130,9 +129,8 @@ inline Options OptionsInForce(Node& node) {
 
 // As Async::Call, for an argument that has versions of keys. They were read at `read_at`. The
 // call is kAborted if a failover or SwapDatabases may have given them to other values.
-Deferred<CallResult> CallAt(Async& async, const LogPosition& read_at,
-                            std::string_view name, Items<KeyName> keys,
-                            std::string_view argument,
+Deferred<CallResult> CallAt(Async& async, const LogPosition& read_at, std::string_view name,
+                            Items<KeyName> keys, std::string_view argument,
                             const CallOptions& options);
 
 // ThisThreadSlot() of engine/concurrency/thread_slot.h, whose state only libvigil has.
@@ -190,8 +188,7 @@ struct ExternalReplicaState {
 // The new state is in the same record as the writes, so after any crash or failover the
 // position tells exactly what the data contain. REQUIRES: a transaction of UpdateFromSource.
 ExternalReplicaState GetExternalReplica(Transaction& transaction);
-absl::Status SetExternalReplica(Transaction& transaction,
-                                const ExternalReplicaState& state);
+absl::Status SetExternalReplica(Transaction& transaction, const ExternalReplicaState& state);
 
 // Whether a node would start with these certificates. Reads the files.
 absl::Status CheckCertificates(const TlsOptions& tls);
@@ -201,11 +198,10 @@ absl::Status CheckCertificates(const TlsOptions& tls);
 // time delays those of all. Errors as for Witness::Start.
 absl::StatusOr<std::shared_ptr<ClientRuntime>> StartClientRuntime();
 // As Client::Connect and Witness::Start, which are these with a null `runtime`: one of their own.
-absl::StatusOr<std::unique_ptr<Client>> ConnectOn(
-    std::shared_ptr<ClientRuntime> runtime, const ClientOptions& options,
-    Duration wait);
-absl::StatusOr<std::unique_ptr<Witness>> StartWitnessOn(
-    std::shared_ptr<ClientRuntime> runtime, const WitnessOptions& options);
+absl::StatusOr<std::unique_ptr<Client>> ConnectOn(std::shared_ptr<ClientRuntime> runtime,
+                                                  const ClientOptions& options, Duration wait);
+absl::StatusOr<std::unique_ptr<Witness>> StartWitnessOn(std::shared_ptr<ClientRuntime> runtime,
+                                                        const WitnessOptions& options);
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -31,12 +31,10 @@ struct NodeFacts {
   std::string address = {};
   uint64_t id = 0;
   bool votes = false;
-  bool listed =
-      false;  // as a voter or as a read replica, under its present identity
+  bool listed = false;  // as a voter or as a read replica, under its present identity
   bool promotable = false;
-  bool is_founder = false;  // of its group, under its present identity
-  std::pair<uint64_t, uint64_t> position =
-      {};  // the epoch and index of its last record
+  bool is_founder = false;                      // of its group, under its present identity
+  std::pair<uint64_t, uint64_t> position = {};  // the epoch and index of its last record
 
   // The name of the node itself, or of the master to which its link is up. Empty: it has none.
   std::string master = {};
@@ -54,20 +52,17 @@ struct NodeFacts {
   std::string note = {};  // SharedPort::note; empty for version 0.4
 
   // The rest is known only of the own node.
-  bool syncing = false;    // it has no `master` until the full sync ends
-  bool chained = false;    // it observes through a replica
-  bool retired = false;    // see NodeStatus
-  bool watched = false;    // a sentinel has pinged it since its start
-  bool witnessed = false;  // the sentinels agree on its group
-  std::vector<std::string> replicas =
-      {};  // the addresses of those that are linked
+  bool syncing = false;                    // it has no `master` until the full sync ends
+  bool chained = false;                    // it observes through a replica
+  bool retired = false;                    // see NodeStatus
+  bool watched = false;                    // a sentinel has pinged it since its start
+  bool witnessed = false;                  // the sentinels agree on its group
+  std::vector<std::string> replicas = {};  // the addresses of those that are linked
 
   bool has_group() const { return lineage != 0; }
   bool has_master() const { return !master.empty(); }
   bool is_master() const { return has_master() && master == name; }
-  int voters() const {
-    return static_cast<int>(std::ranges::count(members, true, &Member::votes));
-  }
+  int voters() const { return static_cast<int>(std::ranges::count(members, true, &Member::votes)); }
   // Whether the node is one of several voters.
   bool shares_votes() const { return votes && voters() > 1; }
   // Returns nullptr if the group has no voter or read replica of that name.

@@ -30,11 +30,9 @@ inline constexpr int kPriorityMax = 1000;
 template <typename Member>
 struct OptionRow {
   // Member, without a std::optional around it.
-  using Value =
-      typename decltype(std::optional(std::declval<Member>()))::value_type;
+  using Value = typename decltype(std::optional(std::declval<Member>()))::value_type;
 
-  OptionRow(std::string_view its_path, Member& its_member)
-      : path(its_path), member(its_member) {}
+  OptionRow(std::string_view its_path, Member& its_member) : path(its_path), member(its_member) {}
 
   // The value is wrong unless it `holds`. The error then says what is `wanted`.
   OptionRow& Where(bool holds, std::string wanted) {
@@ -74,9 +72,7 @@ struct OptionRow {
   }
 
   // In OptionTexts: "down_after".
-  std::string name() const {
-    return std::string(path.substr(path.rfind('.') + 1));
-  }
+  std::string name() const { return std::string(path.substr(path.rfind('.') + 1)); }
 
   std::string_view path;  // in errors: "sentinel.down_after"
   Member& member;
@@ -192,9 +188,7 @@ void ForEachOption(Options& o, OptionChanges& c, auto visit, int members = 1) {
 Options WithChanges(Options options, OptionChanges changes);
 
 // The name of Redis' maxmemory-policy. Redis does not have the last two.
-inline std::string NameOf(Eviction policy) {
-  return option_text::Format(policy);
-}
+inline std::string NameOf(Eviction policy) { return option_text::Format(policy); }
 
 }  // namespace vigil
 

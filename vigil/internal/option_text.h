@@ -25,20 +25,15 @@ namespace vigil::option_text {
 // --- The names of enumerators, in the order of their values.
 
 inline auto NamesOf(Eviction) {
-  return std::array{"noeviction",      "allkeys-lru",  "allkeys-lfu",
-                    "allkeys-random",  "volatile-lru", "volatile-lfu",
-                    "volatile-random", "volatile-ttl", "s3-fifo",
-                    "cache-entries"};
+  return std::array{"noeviction",   "allkeys-lru",  "allkeys-lfu",     "allkeys-random",
+                    "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
+                    "s3-fifo",      "cache-entries"};
 }
 inline auto NamesOf(Ack::Level) {
   return std::array{"memory", "disk", "replicas", "quorum", "quorum-durable"};
 }
-inline auto NamesOf(Fsync) {
-  return std::array{"never", "every-second", "always"};
-}
-inline auto NamesOf(OnStorageFailure) {
-  return std::array{"refuse-writes", "continue-in-memory"};
-}
+inline auto NamesOf(Fsync) { return std::array{"never", "every-second", "always"}; }
+inline auto NamesOf(OnStorageFailure) { return std::array{"refuse-writes", "continue-in-memory"}; }
 
 template <typename T>
 concept Enumeration = std::is_enum_v<T>;
@@ -48,17 +43,14 @@ concept Enumeration = std::is_enum_v<T>;
 inline std::string Format(const std::string& text) { return text; }
 inline std::string Format(bool value) { return value ? "yes" : "no"; }
 std::string Format(std::integral auto number) { return absl::StrCat(number); }
-inline std::string Format(absl::Duration time) {
-  return absl::FormatDuration(time);
-}
+inline std::string Format(absl::Duration time) { return absl::FormatDuration(time); }
 std::string Format(Enumeration auto value) {
   const auto names = NamesOf(value);
   const auto i = static_cast<size_t>(value);
   return i < names.size() ? names[i] : Format(static_cast<int>(value));
 }
 inline std::string Format(Ack ack) {
-  return ack.level() == Ack::kReplicas ? Format(ack.replicas())
-                                       : Format(ack.level());
+  return ack.level() == Ack::kReplicas ? Format(ack.replicas()) : Format(ack.level());
 }
 inline std::string Format(const Labels& labels) {
   return absl::StrJoin(labels, ",", absl::PairFormatter("="));
@@ -91,9 +83,8 @@ template <std::integral Number>
 Allowed Parse(const std::string& text, Number& value) {
   // The units of redis.conf, and those of the IEC.
   constexpr std::pair<const char*, Number> kUnits[] = {
-      {"", 1},          {"k", 1'000},    {"kb", 1 << 10},  {"kib", 1 << 10},
-      {"m", 1'000'000}, {"mb", 1 << 20}, {"mib", 1 << 20}, {"g", 1'000'000'000},
-      {"gb", 1 << 30},  {"gib", 1 << 30}};
+      {"", 1},         {"k", 1'000},     {"kb", 1 << 10},      {"kib", 1 << 10}, {"m", 1'000'000},
+      {"mb", 1 << 20}, {"mib", 1 << 20}, {"g", 1'000'000'000}, {"gb", 1 << 30},  {"gib", 1 << 30}};
   const char* const end = text.data() + text.size();
   const auto [rest, error] = std::from_chars(text.data(), end, value);
   const std::string unit = absl::AsciiStrToLower(std::string(rest, end));
@@ -135,8 +126,7 @@ inline Allowed Parse(const std::string& text, Ack& ack) {
 }
 
 inline Allowed Parse(const std::string& text, Labels& labels) {
-  const std::vector<std::string> pairs =
-      absl::StrSplit(text, ',', absl::SkipEmpty());
+  const std::vector<std::string> pairs = absl::StrSplit(text, ',', absl::SkipEmpty());
   for (const std::string& pair : pairs) {
     const size_t equals = pair.find('=');
     if (equals == std::string::npos) return "name=value,name=value,...";

@@ -49,18 +49,19 @@ class SharedPort {
 //
 // Such a node is a server. With SentinelOptions::takeover_after, the nodes that join it are read
 // replicas until a Witness watches the group, as Redis does not fail over without sentinels.
-absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
-    std::shared_ptr<SharedPort> port, const Options& options,
-    const TaskOptions& work);
+absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(std::shared_ptr<SharedPort> port,
+                                                       const Options& options,
+                                                       const TaskOptions& work);
 
 NodeFacts FactsOf(const Node& node);
 
 // Pings the nodes at `addresses`, all at once, and waits for up to `timeout`. Returns the answers
 // of those that have proved that they know the secret of `node`. Unless `claimer` is empty, each of
 // them reports the event +claimed with that address.
-std::map<std::string, NodeFacts> ProbeNodes(
-    const Node& node, const std::set<std::string>& addresses,
-    absl::Duration timeout, const std::string& claimer = {});
+std::map<std::string, NodeFacts> ProbeNodes(const Node& node,
+                                            const std::set<std::string>& addresses,
+                                            absl::Duration timeout,
+                                            const std::string& claimer = {});
 
 // Makes `node` the master of a new group, with the data that it has. Its former group goes on
 // without it. If the node must first load its data after an interrupted full sync, it becomes
@@ -74,14 +75,13 @@ bool MayHaveWrites(const Node& node);
 
 // What a directory holds that `node` does not have on its own disk.
 enum class ExtraWrites {
-  kNoLog,  // the directory has no record at all
-  kNone,   // its log has no write that `node` lacks
-  kTail,  // both logs begin alike, and then the directory has writes of its own
+  kNoLog,    // the directory has no record at all
+  kNone,     // its log has no write that `node` lacks
+  kTail,     // both logs begin alike, and then the directory has writes of its own
   kUnknown,  // it has other data, or is damaged, or a node has it open
 };
 // Does not load the keys. A null `node` stands for one without data.
-ExtraWrites ExtraWritesIn(const std::string& data_dir,
-                          const Node* node = nullptr);
+ExtraWrites ExtraWritesIn(const std::string& data_dir, const Node* node = nullptr);
 
 }  // namespace vigil
 #pragma GCC visibility pop

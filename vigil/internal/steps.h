@@ -43,8 +43,7 @@ struct CallStep {
   Kind kind = kEnd;
   SharedCommand command = nullptr;
   MonoTime until = {};
-  MonoTime since =
-      {};  // the call began; this decides its place among those who wait
+  MonoTime since = {};  // the call began; this decides its place among those who wait
   bool cancellable = true;
   // It is sent first, and nobody waits for it. It takes back what an earlier step may have done.
   SharedCommand undo = nullptr;
@@ -55,8 +54,7 @@ class StepMachine {
  public:
   virtual ~StepMachine() = default;
   virtual CallStep Start(MonoTime now) = 0;
-  virtual CallStep OnOutcome(absl::StatusOr<internal::Outcome> outcome,
-                             MonoTime now) = 0;
+  virtual CallStep OnOutcome(absl::StatusOr<internal::Outcome> outcome, MonoTime now) = 0;
   // `ready` is false if the time of a kAwait is up.
   virtual CallStep OnWaited(bool ready, MonoTime now) = 0;
   // Instead of the step that it has asked for, or of the end of a wait. Returns a kEnd.
@@ -81,8 +79,7 @@ class Cancellable {
 inline AsyncOperation OperationOf(absl::Status status) {
   return internal::Access::Operation(std::move(status));
 }
-inline AsyncOperation OperationOf(std::weak_ptr<Cancellable> waits,
-                                  uint64_t number) {
+inline AsyncOperation OperationOf(std::weak_ptr<Cancellable> waits, uint64_t number) {
   return internal::Access::Operation(std::move(waits), number);
 }
 
@@ -94,30 +91,26 @@ class HookedAsync : public Async {
   Ack Resolve(Ack ack) const { return internal::Resolve(ack, default_ack_); }
 
   // The entry point of all asynchronous commands: one attempt, whatever command.wait says.
-  AsyncOperation Execute(internal::Command command,
-                         Done<internal::Outcome> done, AckDelivery delivery) {
+  AsyncOperation Execute(internal::Command command, Done<internal::Outcome> done,
+                         AckDelivery delivery) {
     command.ack = Resolve(command.ack);
     return Begin(command, std::move(done), delivery);
   }
   // As many attempts as command.wait asks for.
-  AsyncOperation Call(const internal::Command& command,
-                      Done<internal::Outcome> done);
+  AsyncOperation Call(const internal::Command& command, Done<internal::Outcome> done);
 
   // These begin the calls Update and Read.
-  virtual AsyncOperation BeginUpdate(Items<KeyName> keys, Body body,
-                                     const TransactOptions& options,
+  virtual AsyncOperation BeginUpdate(Items<KeyName> keys, Body body, const TransactOptions& options,
                                      Done<Receipt> done) = 0;
-  virtual AsyncOperation BeginRead(const Freshness& freshness,
-                                   std::function<void()> read, Duration timeout,
-                                   Done<ReadPoint> done) = 0;
+  virtual AsyncOperation BeginRead(const Freshness& freshness, std::function<void()> read,
+                                   Duration timeout, Done<ReadPoint> done) = 0;
 
   // For a kAwait or a kPause. kUnavailable: no node could be asked until the end.
   AsyncOperation Await(CallStep step, Done<bool> done, AckDelivery delivery);
   // Takes a permit for an operation that is answered by a call of the result, from any thread.
   // That call has `done` run on the callback thread. Errors: those of AsyncOperation::status.
   using Answer = std::function<void(absl::Status)>;
-  virtual absl::StatusOr<Answer> Accept(
-      absl::AnyInvocable<void(absl::Status)> done) = 0;
+  virtual absl::StatusOr<Answer> Accept(absl::AnyInvocable<void(absl::Status)> done) = 0;
   // The state of the store's caches.
   virtual std::shared_ptr<CacheService> caches() const = 0;
   // Of the node; empty: it has none.
@@ -126,8 +119,7 @@ class HookedAsync : public Async {
   // Runs `machine` to its end, without the callback thread. `cancel` ends it with kCancelled.
   void Run(StepMachine& machine, const std::stop_token& cancel);
   // Likewise, but returns at once. If the call is accepted, `ended` runs on the callback thread.
-  AsyncOperation Start(std::shared_ptr<StepMachine> machine,
-                       absl::AnyInvocable<void()> ended);
+  AsyncOperation Start(std::shared_ptr<StepMachine> machine, absl::AnyInvocable<void()> ended);
   // Executes `command`, and blocks. After `cancel` it waits only for a moment, but the
   // command stays under way.
   absl::StatusOr<internal::Outcome> Finish(const internal::Command& command,
@@ -140,8 +132,7 @@ class HookedAsync : public Async {
   explicit HookedAsync(Ack default_ack) : default_ack_(default_ack) {}
 
  private:
-  virtual AsyncOperation Begin(const internal::Command& command,
-                               Done<internal::Outcome> done,
+  virtual AsyncOperation Begin(const internal::Command& command, Done<internal::Outcome> done,
                                AckDelivery delivery) = 0;
   virtual AsyncOperation BeginAwait(const CallStep& step, Done<bool> done,
                                     AckDelivery delivery) = 0;
@@ -149,9 +140,7 @@ class HookedAsync : public Async {
   const Ack default_ack_;
 };
 
-inline HookedAsync& Hooks(Async& async) {
-  return static_cast<HookedAsync&>(async);
-}
+inline HookedAsync& Hooks(Async& async) { return static_cast<HookedAsync&>(async); }
 
 }  // namespace vigil
 

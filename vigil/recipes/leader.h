@@ -26,8 +26,7 @@ class LeaderElection {
  public:
   using Job = std::function<absl::Status(std::stop_token stop, uint64_t token)>;
 
-  LeaderElection(Store& store, std::string_view name,
-                 const LockOptions& options = {})
+  LeaderElection(Store& store, std::string_view name, const LockOptions& options = {})
       : store_(&store), lock_(store, name, options) {}
 
   // Waits until the caller is the leader, and runs `job` on this thread, with the fencing
@@ -41,14 +40,11 @@ class LeaderElection {
   //   kCancelled  `cancel` was requested, or the store was closed
   //   others      the error of a job that was not stopped; or those errors of
   //               Lock::Acquire that waiting does not cure
-  absl::Status WhileLeader(const Job& job,
-                           const std::stop_token& cancel = {}) const;
+  absl::Status WhileLeader(const Job& job, const std::stop_token& cancel = {}) const;
   // For a job that returns nothing.
   template <typename Function>
-  requires std::is_void_v<
-      std::invoke_result_t<Function&, std::stop_token, uint64_t>>
-      absl::Status WhileLeader(Function&& job,
-                               const std::stop_token& cancel = {})
+  requires std::is_void_v<std::invoke_result_t<Function&, std::stop_token, uint64_t>> absl::Status
+  WhileLeader(Function&& job, const std::stop_token& cancel = {})
   const {
     const auto run = [&job](const std::stop_token& stop, uint64_t token) {
       job(stop, token);

@@ -85,8 +85,7 @@ class [[nodiscard]] LockGuard {
   friend class AsyncLock;
   friend class recipes::Holder;
 
-  explicit LockGuard(std::shared_ptr<recipes::Holder> holder)
-      : holder_(std::move(holder)) {}
+  explicit LockGuard(std::shared_ptr<recipes::Holder> holder) : holder_(std::move(holder)) {}
 
   std::shared_ptr<recipes::Holder> holder_;
 };
@@ -105,8 +104,7 @@ class Lock {
   //   kCancelled  `cancel` was requested, or the store was closed
   //   others      those of all writes. If the outcome is unknown, the next
   //               caller may have to wait as for a dead holder
-  absl::StatusOr<LockGuard> Acquire(Duration wait = {},
-                                    const std::stop_token& cancel = {}) const;
+  absl::StatusOr<LockGuard> Acquire(Duration wait = {}, const std::stop_token& cancel = {}) const;
   // Acquire without a wait: kAborted if somebody else holds it.
   absl::StatusOr<LockGuard> TryAcquire() const { return Acquire(); }
   // Who holds it, and how many wait, as the master sees it.

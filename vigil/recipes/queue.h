@@ -91,11 +91,9 @@ class Queue {
  public:
   static constexpr size_t kMaxJobBytes = 256 << 10;
   using Job = vigil::Job;
-  using Handler =
-      std::function<absl::Status(const Job& job, std::stop_token stop)>;
+  using Handler = std::function<absl::Status(const Job& job, std::stop_token stop)>;
 
-  Queue(StoreOrTransaction target, std::string_view name,
-        const QueueOptions& options = {});
+  Queue(StoreOrTransaction target, std::string_view name, const QueueOptions& options = {});
 
   // --- Transactions and procedures. Declare key(), and call Push, PushMany, Done, Retry or Release on
   // In(transaction). They take effect with its other writes, or not at all, and never make it run
@@ -105,12 +103,10 @@ class Queue {
   KeyName key() const;  // Lifetime: this queue's
 
   // kAlreadyExists: a job with this id waits. kInvalidArgument: `data` is larger than kMaxJobBytes.
-  absl::Status Push(std::string_view data,
-                    const PushOptions& options = {}) const;
+  absl::Status Push(std::string_view data, const PushOptions& options = {}) const;
   // Pushes all jobs or none, in this order, as one batch (WriteCommands::Write). Each gets a
   // random id, so `options.id` must be empty.
-  absl::Status PushMany(Items<std::string_view> jobs,
-                        const PushOptions& options = {}) const;
+  absl::Status PushMany(Items<std::string_view> jobs, const PushOptions& options = {}) const;
 
   // Runs `handler` on this thread for job after job, and extends the lease meanwhile. For more
   // workers, call it on more threads. If the handler returns OK, the job is done. If it returns an
@@ -120,23 +116,18 @@ class Queue {
   // and when the store closes, which waits for the handler for up to five seconds. An error after
   // one of the last two releases the job. Returns kCancelled then; or an error of Pop that
   // waiting does not cure.
-  absl::Status Work(const Handler& handler,
-                    const std::stop_token& cancel = {}) const;
+  absl::Status Work(const Handler& handler, const std::stop_token& cancel = {}) const;
   // For a handler that is never stopped.
   template <std::invocable<const Job&> Function>
-  absl::Status Work(Function&& handler,
-                    const std::stop_token& cancel = {}) const {
-    return Work(
-        Handler([&](const Job& job, std::stop_token) { return handler(job); }),
-        cancel);
+  absl::Status Work(Function&& handler, const std::stop_token& cancel = {}) const {
+    return Work(Handler([&](const Job& job, std::stop_token) { return handler(job); }), cancel);
   }
 
   // Begins an attempt at the first job. `wait` may be infinite, and outlasts a failover. While it
   // waits, it writes nothing. If its outcome is unknown, it releases the job if it can.
   // kNotFound: no job came in that time. kCancelled: `cancel` was requested, which ends the call
   // at once; or the store was closed.
-  absl::StatusOr<Job> Pop(Duration wait = {},
-                          const std::stop_token& cancel = {}) const;
+  absl::StatusOr<Job> Pop(Duration wait = {}, const std::stop_token& cancel = {}) const;
 
   // These four are kNotFound, and change nothing, if the attempt is over: it was ended or
   // cancelled, or its lease ran out.
@@ -147,8 +138,7 @@ class Queue {
   absl::Status Retry(const Job& job, const RetryOptions& options = {}) const {
     return Retry(job, options.delay, options.error);
   }
-  absl::Status Retry(const Job& job, Duration delay,
-                     std::string_view error = {}) const;
+  absl::Status Retry(const Job& job, Duration delay, std::string_view error = {}) const;
   // Makes the job ready again. This attempt does not count.
   absl::Status Release(const Job& job) const;
   // Begins the lease anew, for a job that takes long.
@@ -161,8 +151,7 @@ class Queue {
   absl::Status Clear() const;
 
   // The jobs that have failed too often, the oldest first. A read, as Store::Get.
-  absl::StatusOr<std::vector<Job>> DeadLetters(size_t count = 100,
-                                               size_t skip = 0) const;
+  absl::StatusOr<std::vector<Job>> DeadLetters(size_t count = 100, size_t skip = 0) const;
   // Queues one dead letter again, or without an id all, with new attempts. Returns how many. It
   // takes a write for every few dozen, so after an error some may be left.
   absl::StatusOr<uint64_t> Redrive(std::string_view id = {}) const;
@@ -185,18 +174,14 @@ class AsyncQueue {
  public:
   explicit AsyncQueue(Queue queue) : queue_(std::move(queue)) {}
 
-  Deferred<Receipt> Push(std::string_view data,
-                         const PushOptions& options = {}) const;
-  Deferred<Receipt> PushMany(Items<std::string_view> jobs,
-                             const PushOptions& options = {}) const;
+  Deferred<Receipt> Push(std::string_view data, const PushOptions& options = {}) const;
+  Deferred<Receipt> PushMany(Items<std::string_view> jobs, const PushOptions& options = {}) const;
   Deferred<Job> Pop(Duration wait = {}) const;
   Deferred<Receipt> Done(const Job& job) const;
-  Deferred<Receipt> Retry(const Job& job,
-                          const RetryOptions& options = {}) const {
+  Deferred<Receipt> Retry(const Job& job, const RetryOptions& options = {}) const {
     return Retry(job, options.delay, options.error);
   }
-  Deferred<Receipt> Retry(const Job& job, Duration delay,
-                          std::string_view error = {}) const;
+  Deferred<Receipt> Retry(const Job& job, Duration delay, std::string_view error = {}) const;
   Deferred<Receipt> Release(const Job& job) const;
   Deferred<Receipt> Extend(const Job& job) const;
 

@@ -48,8 +48,7 @@ class RateLimiter {
     absl::Duration retry_after;  // until the window ends; zero only if allowed
   };
 
-  RateLimiter(Store& store, std::string_view name,
-              const RateLimiterOptions& options)
+  RateLimiter(Store& store, std::string_view name, const RateLimiterOptions& options)
       : store_(&store), name_(name), options_(options) {}
 
   // Takes `cost` from the limit of the key; if less remains, nothing. It is one write.
@@ -70,18 +69,14 @@ class RateLimiter {
 // The call of a limiter for event loops.
 class AsyncRateLimiter {
  public:
-  explicit AsyncRateLimiter(RateLimiter limiter)
-      : limiter_(std::move(limiter)) {}
-  Deferred<RateLimiter::Decision> Take(std::string_view key,
-                                       int64_t cost = 1) const;
+  explicit AsyncRateLimiter(RateLimiter limiter) : limiter_(std::move(limiter)) {}
+  Deferred<RateLimiter::Decision> Take(std::string_view key, int64_t cost = 1) const;
 
  private:
   RateLimiter limiter_;
 };
 
-inline AsyncRateLimiter RateLimiter::async() const {
-  return AsyncRateLimiter(*this);
-}
+inline AsyncRateLimiter RateLimiter::async() const { return AsyncRateLimiter(*this); }
 
 }  // namespace vigil
 #pragma GCC visibility pop

@@ -48,8 +48,8 @@ struct TableOptions {
 
 namespace internal {
 // Renews a key that was just read with the expiry `expires_at`, if a renewal is due.
-void RenewTtl(const StoreOrTransaction& target, std::string_view name,
-              absl::Time expires_at, const TableOptions& options);
+void RenewTtl(const StoreOrTransaction& target, std::string_view name, absl::Time expires_at,
+              const TableOptions& options);
 }  // namespace internal
 
 template <typename T, typename Codec = DefaultCodec<T>>
@@ -64,31 +64,25 @@ class Table {
     int database;
   };
 
-  Table(StoreOrTransaction target, std::string_view prefix,
-        const TableOptions& options = {})
+  Table(StoreOrTransaction target, std::string_view prefix, const TableOptions& options = {})
       : target_(target), prefix_(prefix), options_(options) {}
 
   // For a transaction or procedure, which must declare the key() of each value that it uses.
   // Get, Set, Modify and Delete work there.
   Table In(Transaction& transaction) const {
     Table table(transaction, prefix_, options_);
-    table.options_.timeout =
-        TableOptions().timeout;  // that of the transaction counts
+    table.options_.timeout = TableOptions().timeout;  // that of the transaction counts
     return table;
   }
   Key key(std::string_view id) const { return {NameOf(id), options_.database}; }
 
   // kNotFound: no such key.
-  absl::StatusOr<T> Get(std::string_view key) const {
-    return Read(NameOf(key), options_.sliding);
-  }
+  absl::StatusOr<T> Get(std::string_view key) const { return Read(NameOf(key), options_.sliding); }
   // As fresh as `freshness` asks for. It renews no ttl.
-  absl::StatusOr<T> Get(std::string_view key,
-                        const Freshness& freshness) const {
+  absl::StatusOr<T> Get(std::string_view key, const Freshness& freshness) const {
     if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
     const std::string name = NameOf(key);
-    const auto value = target_.store->Get(name, freshness, {options_.database},
-                                          options_.timeout);
+    const auto value = target_.store->Get(name, freshness, {options_.database}, options_.timeout);
     if (!value.ok()) return value.status();
     return Decode(name, value->data);
   }
@@ -122,25 +116,22 @@ class Table {
       if (absl::Status s = body(*target_.transaction); !s.ok()) return s;
       return value;
     }
-    const auto updated = target_.store->Update(
-        {KeyName(name, {options_.database})}, body,
-        {.ack = options_.ack, .timeout = options_.timeout});
+    const auto updated = target_.store->Update({KeyName(name, {options_.database})}, body,
+                                               {.ack = options_.ack, .timeout = options_.timeout});
     if (!updated.ok()) return updated.status();
     return value;
   }
 
   absl::StatusOr<DeleteResult> Delete(std::string_view key) const {
-    return target_.commands().Delete(NameOf(key),
-                                     {.ack = options_.ack,
-                                      .timeout = options_.timeout,
-                                      .database = options_.database});
+    return target_.commands().Delete(
+        NameOf(key),
+        {.ack = options_.ack, .timeout = options_.timeout, .database = options_.database});
   }
 
   // Visits the values in the order of their keys, which lack the prefix. It is Store::Keys
   // and a read of each, so it is no snapshot, and renews no ttl. `visit` may use the table.
   // Collections and values that do not parse are passed over, and reported at the end.
-  absl::Status ForEach(
-      absl::FunctionRef<void(std::string_view key, const T&)> visit) const {
+  absl::Status ForEach(absl::FunctionRef<void(std::string_view key, const T&)> visit) const {
     if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
     const auto names = target_.store->Keys(prefix_, {options_.database});
     if (!names.ok()) return names.status();
@@ -163,23 +154,18 @@ class Table {
  private:
   static absl::Status NoSuchKey() { return absl::NotFoundError("no such key"); }
 
-  static absl::StatusOr<T> Decode(const std::string& name,
-                                  std::string_view bytes) {
+  static absl::StatusOr<T> Decode(const std::string& name, std::string_view bytes) {
     if (auto value = Codec::Decode(bytes)) return *std::move(value);
     return absl::DataLossError("the value of " + name + " does not parse");
   }
 
-  std::string NameOf(std::string_view key) const {
-    return std::string(prefix_).append(key);
-  }
+  std::string NameOf(std::string_view key) const { return std::string(prefix_).append(key); }
 
-  static absl::StatusOr<std::string> Encode(const std::string& name,
-                                            const T& value) {
+  static absl::StatusOr<std::string> Encode(const std::string& name, const T& value) {
     absl::StatusOr<std::string> bytes = Codec::Encode(value);
     if (!bytes.ok() || Codec::Decode(*bytes)) return bytes;
-    return absl::InvalidArgumentError(
-        "the value for " + name +
-        " would not parse again; is a string not UTF-8?");
+    return absl::InvalidArgumentError("the value for " + name +
+                                      " would not parse again; is a string not UTF-8?");
   }
 
   absl::StatusOr<T> Read(const std::string& name, bool slides = false) const {

@@ -24,8 +24,7 @@ class StoreOrTransaction {
   }
   absl::Status RequireStore() const {
     if (store != nullptr) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        "this call of a recipe does not work in a transaction");
+    return absl::FailedPreconditionError("this call of a recipe does not work in a transaction");
   }
 
   Store* store = nullptr;  // one of the two is null

@@ -68,8 +68,8 @@ struct RedisFollowerStatus {
 
 class RedisFollower {
  public:
-  static std::unique_ptr<RedisFollower> Attach(
-      Node& node, const RedisFollowerOptions& options = {});
+  static std::unique_ptr<RedisFollower> Attach(Node& node,
+                                               const RedisFollowerOptions& options = {});
 
   virtual ~RedisFollower() = default;
   RedisFollower(const RedisFollower&) = delete;

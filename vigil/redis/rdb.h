@@ -83,8 +83,7 @@ absl::StatusOr<RdbProgress> ImportRdb(Client& client, const std::string& path,
 
 // The oldest server that can load a file. The numbers are those of the format's versions.
 enum class RdbVersion {
-  kRedis62 =
-      9,  // loses the counters of streams: entries added, read and deleted
+  kRedis62 = 9,   // loses the counters of streams: entries added, read and deleted
   kRedis70 = 10,  // Valkey loads these two, too
   kRedis74 = 12,  // has hash fields that expire; no Valkey loads it
   kRedis88 = 14,  // needed only for rare streams: see docs/migrating.md
@@ -116,8 +115,7 @@ absl::StatusOr<RdbProgress> ExportRdb(Client& client, const std::string& path,
 // The value without the key's expiry, in the oldest version that loses nothing (DUMP).
 // kNotFound: there is no such key.
 absl::StatusOr<std::string> DumpKey(Store& store, const KeyName& key);
-absl::StatusOr<std::string> DumpKey(Transaction& transaction,
-                                    const KeyName& key);
+absl::StatusOr<std::string> DumpKey(Transaction& transaction, const KeyName& key);
 
 struct RestoreKeyOptions {
   absl::Time expires_at = absl::InfiniteFuture();
@@ -129,11 +127,9 @@ struct RestoreKeyOptions {
 //   kAlreadyExists  the key exists, and is not to be replaced
 //   kDataLoss       the payload is damaged, or has an unsupported version or type
 // After any other error the body of the transaction must fail: a part may be written.
-absl::StatusOr<Receipt> RestoreKey(Store& store, const KeyName& key,
-                                   std::string_view payload,
+absl::StatusOr<Receipt> RestoreKey(Store& store, const KeyName& key, std::string_view payload,
                                    const RestoreKeyOptions& options = {});
-absl::Status RestoreKey(Transaction& transaction, const KeyName& key,
-                        std::string_view payload,
+absl::Status RestoreKey(Transaction& transaction, const KeyName& key, std::string_view payload,
                         const RestoreKeyOptions& options = {});
 
 }  // namespace vigil

@@ -20,20 +20,17 @@ struct LoadingPort::Progress {
   // Whichever sections are asked for. Without a role, so that no sentinel acts on it.
   std::string Info() {
     const MutexLock lock(mutex);
-    const uint64_t total =
-        std::max({step.total_bytes, step.bytes, uint64_t{1}});
+    const uint64_t total = std::max({step.total_bytes, step.bytes, uint64_t{1}});
     return absl::StrFormat(
         "# Server\r\nredis_version:%s\r\nredis_mode:standalone\r\n"
         "process_id:%d\r\n\r\n# Persistence\r\nloading:1\r\nasync_loading:0\r\n"
         "loading_start_time:%d\r\nloading_total_bytes:%d\r\n"
         "loading_loaded_bytes:%d\r\nloading_loaded_perc:%.2f\r\n"
         "loading_eta_seconds:%d\r\n",
-        std::string(kRedisVersion), getpid(), absl::ToUnixSeconds(began), total,
-        step.bytes,
+        std::string(kRedisVersion), getpid(), absl::ToUnixSeconds(began), total, step.bytes,
         100 * static_cast<double>(step.bytes) / static_cast<double>(total),
         // As in Redis, 1 while it is not known.
-        step.eta == absl::InfiniteDuration() ? 1
-                                             : absl::ToInt64Seconds(step.eta));
+        step.eta == absl::InfiniteDuration() ? 1 : absl::ToInt64Seconds(step.eta));
   }
 
   const absl::Time began = absl::Now();
@@ -57,22 +54,18 @@ absl::Status LoadingPort::OpenFor(uint64_t bytes) {
   options.threads = 1;
   options.ack = Ack::kMemory;
   auto service = std::make_unique<Service>(nullptr, options);
-  static constexpr char kError[] =
-      "LOADING Redis is loading the dataset in memory";
+  static constexpr char kError[] = "LOADING Redis is loading the dataset in memory";
   const auto refuse = [](Call& call) { call.reply.Error(kError); };
-  const auto info = [progress = progress_](Call& call) {
-    call.reply.Verbatim(progress->Info());
-  };
+  const auto info = [progress = progress_](Call& call) { call.reply.Verbatim(progress->Info()); };
   const auto shutdown = [end = host_.shutdown](Call& call) {
     end();
     call.reply.Ok();
   };
   CommandTable& table = service->commands();
   AddConnectionCommands(table);
-  table.Add("connection", {{"ping", -1, kFast, refuse},
-                           {"hello", -1, kNoAuth | kSensitive, refuse}});
-  table.Add(
-      "", {{"info", -1, kDangerous, info}, {"shutdown", -1, kAdmin, shutdown}});
+  table.Add("connection",
+            {{"ping", -1, kFast, refuse}, {"hello", -1, kNoAuth | kSensitive, refuse}});
+  table.Add("", {{"info", -1, kDangerous, info}, {"shutdown", -1, kAdmin, shutdown}});
   table.RefuseAll(kError);
   if (absl::Status s = Restrict(*service, config_); !s.ok()) return s;
   auto server = Serve(std::move(service), *sockets);

@@ -56,8 +56,7 @@ absl::StatusOr<Config> ReadConfig(const ConfigLines& lines, bool sentinel) {
         "port is 0, and there is neither a tls-port nor a unixsocket");
   if (config->Text("aclfile").empty()) return config;
   port.acl_file = std::filesystem::path(config->Text("dir")) / port.acl_file;
-  const auto users =
-      LoadUsers(port, DialectOf(table, config->grants_all_channels()));
+  const auto users = LoadUsers(port, DialectOf(table, config->grants_all_channels()));
   if (!users.ok()) return users.status();
   config->users = *users;
   return config;
@@ -77,8 +76,7 @@ absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
     files.host.config_file = path;
     if (path != "/dev/stdin") {
       files.host.rewrite = std::bind_front(
-          RewriteFile,
-          ConfigSource{{path, ""}, {}, command.lines, command.sentinel},
+          RewriteFile, ConfigSource{{path, ""}, {}, command.lines, command.sentinel},
           fs::current_path(error).string());
     }
     if (!command.sentinel && fs::exists(beside, error)) {
@@ -99,8 +97,7 @@ void LimitMallocArenas([[maybe_unused]] size_t max_memory) {
   constexpr size_t kBytesPerArena = 128 << 20;
   const size_t most = 8 * Thread::Cores();  // glibc's default
   if (max_memory == 0 || std::getenv("MALLOC_ARENA_MAX") != nullptr) return;
-  mallopt(M_ARENA_MAX, static_cast<int>(std::clamp<size_t>(
-                           max_memory / kBytesPerArena, 1, most)));
+  mallopt(M_ARENA_MAX, static_cast<int>(std::clamp<size_t>(max_memory / kBytesPerArena, 1, most)));
 #endif
 }
 
@@ -115,8 +112,7 @@ void HideDirectives(std::span<char*> arguments) {
       continue;
     }
     hides |= word.starts_with("--");
-    if (hides && word != "--sentinel")
-      std::fill_n(arguments[i], word.size(), '\0');
+    if (hides && word != "--sentinel") std::fill_n(arguments[i], word.size(), '\0');
   }
 }
 
@@ -125,12 +121,10 @@ int Refuse(const absl::Status& why) {
   return 1;
 }
 
-int Main(const std::string& program,
-         const std::vector<std::string>& arguments) {
+int Main(const std::string& program, const std::vector<std::string>& arguments) {
   const std::string first = arguments.empty() ? "" : arguments[0];
-  const std::string version = absl::StrCat("Vigil server v=" VIGIL_VERSION
-                                           ", for the clients of Redis ",
-                                           std::string(kRedisVersion));
+  const std::string version = absl::StrCat(
+      "Vigil server v=" VIGIL_VERSION ", for the clients of Redis ", std::string(kRedisVersion));
   if (first == "-h" || first == "--help") return !(std::cout << kUsage);
   if (first == "-v" || first == "--version") {
     // Scripts take the third word to choose their directives.
@@ -146,16 +140,14 @@ int Main(const std::string& program,
   if (!files.ok()) return Refuse(files.status());
   ServerHost& host = files->host;
   if (command->sentinel && host.config.Number("metrics-port") != 0)
-    return Refuse(absl::InvalidArgumentError(
-        "a sentinel has no metrics-port; only servers have"));
+    return Refuse(absl::InvalidArgumentError("a sentinel has no metrics-port; only servers have"));
   if (absl::Status s = SetTlsPolicy(host.config); !s.ok()) return Refuse(s);
   LimitMallocArenas(host.config.NodeOptions().max_memory);
   auto started = Process::Start(host.config, command->sentinel);
   if (!started.ok()) return Refuse(started.status());
   Process& process = **started;
   // CONFIG GET shows it in full. Any text is a value of it.
-  host.config.Set(*FindDirective("dir"), {std::filesystem::current_path()})
-      .IgnoreError();
+  host.config.Set(*FindDirective("dir"), {std::filesystem::current_path()}).IgnoreError();
   host.stopping = process.stopping();
   host.shutdown = [&] { process.Stop(); };
 
@@ -166,9 +158,8 @@ int Main(const std::string& program,
     for (const std::string& line : files->sentinel.without_effect)
       process.Notice("Without effect: " + line);
   }
-  const absl::Status ran = command->sentinel
-                               ? RunSentinel(host, files->sentinel, process)
-                               : RunServer(host, files->sentinel, process);
+  const absl::Status ran = command->sentinel ? RunSentinel(host, files->sentinel, process)
+                                             : RunServer(host, files->sentinel, process);
   if (ran.ok()) return 0;
   if (absl::IsCancelled(ran)) {
     // The node's thread may be in RocksDB's recovery, which cannot be interrupted. exit() would
@@ -176,8 +167,7 @@ int Main(const std::string& program,
     started->reset();
     std::_Exit(0);
   }
-  if (!host.config.Text("logfile").empty() ||
-      host.config.Flag("syslog-enabled"))
+  if (!host.config.Text("logfile").empty() || host.config.Flag("syslog-enabled"))
     process.Warn(std::string(ran.message()));
   return Refuse(ran);
 }
@@ -196,6 +186,5 @@ int main(int argc, char** argv) {
 #endif
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   vigil::redis::HideDirectives({argv + 1, argv + argc});
-  return vigil::redis::Main(std::filesystem::path(argv[0]).filename(),
-                            arguments);
+  return vigil::redis::Main(std::filesystem::path(argv[0]).filename(), arguments);
 }

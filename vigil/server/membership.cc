@@ -17,15 +17,12 @@ constexpr absl::Duration kProbeTimeout = absl::Milliseconds(800);
 constexpr absl::Duration kStepTimeout = absl::Seconds(5);
 
 // `announced`: the address that the server at `dialled` gives itself.
-absl::Status CheckAnnouncedAddress(const Endpoint& dialled,
-                                   const std::string& announced) {
+absl::Status CheckAnnouncedAddress(const Endpoint& dialled, const std::string& announced) {
   const auto node = Endpoint::Parse(announced);
-  if (!node || !IsLoopback(node->host) || IsThisMachine(dialled.host))
-    return absl::OkStatus();
+  if (!node || !IsLoopback(node->host) || IsThisMachine(dialled.host)) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "it takes replicas only on its own machine. If it was started before "
-      "that machine had an address, restart it; or give it "
-      "replica-announce-ip");
+      "it takes replicas only on its own machine. If it was started before that machine had an "
+      "address, restart it; or give it replica-announce-ip");
 }
 
 }  // namespace
@@ -37,8 +34,7 @@ Membership::Membership(const ServerHost& as_read, const SentinelConfig& beside,
       open_(std::move(open)),
       files_(as_read, beside),
       folder_(files_.addresses().port()),
-      port_(std::make_shared<PortSwitch>(as_read.config.PortOptions(),
-                                         files_.addresses().port())),
+      port_(std::make_shared<PortSwitch>(as_read.config.PortOptions(), files_.addresses().port())),
       access_(as_read.config, *port_, process) {}
 
 // --- Opening
@@ -48,20 +44,16 @@ absl::Status Membership::Place(const Config& config) {
     return absl::FailedPreconditionError("a replica needs a TCP port");
   if (absl::Status s = folder_.Acquire(config); !s.ok()) return s;
   const bool stores = !folder_.data_dir().empty();
-  if (!stores)
-    process_.Notice(
-        "With save \"\" and appendonly no, this server stores nothing");
+  if (!stores) process_.Notice("With save \"\" and appendonly no, this server stores nothing");
   const absl::StatusOr<PlacementState> saved = folder_.Load();
   if (!saved.ok() && !absl::IsNotFound(saved.status())) return saved.status();
-  const PlacementState placement_state =
-      files_.PlacementStateNow(saved.value_or(PlacementState{}));
+  const PlacementState placement_state = files_.PlacementStateNow(saved.value_or(PlacementState{}));
   // It may be a copy, which must not log in with a password that its file lacks.
   if (saved.ok() && saved->address != placement_state.address)
     std::remove(folder_.secret_file().c_str());
-  driver_.emplace(
-      static_cast<Host&>(*this), placement_state,
-      files_.SettingsFor(placement_state.address, folder_.data_dir()),
-      files_.known(), /*is_new=*/folder_.DataBytes() == 0);
+  driver_.emplace(static_cast<Host&>(*this), placement_state,
+                  files_.SettingsFor(placement_state.address, folder_.data_dir()), files_.known(),
+                  /*is_new=*/folder_.DataBytes() == 0);
   return absl::OkStatus();
 }
 
@@ -80,15 +72,13 @@ Options Membership::OptionsFor(const Config& config) {
     claimers_.insert(event.text);
   };
   files_.AddGroupOptions(driver_->placement(), options);
-  options.labels =
-      files_.LabelsFor(config, driver_->placement().state().address);
+  options.labels = files_.LabelsFor(config, driver_->placement().state().address);
   return options;
 }
 
 absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   const MutexLock lock(mutex_);
-  if (absl::Status s = driver_ ? absl::OkStatus() : Place(config); !s.ok())
-    return s;
+  if (absl::Status s = driver_ ? absl::OkStatus() : Place(config); !s.ok()) return s;
   if (absl::Status s = driver_->BeforeOpen(); !s.ok()) return s;
   const PlacementState& placement_state = driver_->placement().state();
   const Options options = OptionsFor(config);
@@ -97,8 +87,7 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   const LoadContext loading{config, process_, port};
   std::string dump;
   if (!options.data_dir.empty()) {
-    if (auto s = AdoptRedisFiles(options, placement_state, loading); !s.ok())
-      return s;
+    if (auto s = AdoptRedisFiles(options, placement_state, loading); !s.ok()) return s;
   } else if (options.join.empty() && placement_state.master.empty()) {
     dump = config.Text("dbfilename");
   }
@@ -109,12 +98,11 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::Open(const Config& config) {
   return replaced.ok() ? OpenWith(options, dump, loading) : replaced;
 }
 
-absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(
-    Options options, const std::string& dump, const LoadContext& loading) {
+absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(Options options, const std::string& dump,
+                                                           const LoadContext& loading) {
   options.on_progress = loading.port.on_progress();
   if (!is_private())
-    options.security =
-        access_.Prepare(driver_->placement().state(), folder_.secret_file());
+    options.security = access_.Prepare(driver_->placement().state(), folder_.secret_file());
   NodeRoute route = driver_->placement().route();
   route.accepts_calls = !access_.has_open_master();
   port_->Set(route, ServerFacts{.loading = true}.ToNote());
@@ -127,9 +115,8 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(
   }
   // Until access_.Start, so that no replica gets a part of the keys.
   if (!dump.empty()) port_->Admit(PortSwitch::Hosts::kNone);
-  auto node = open_(
-      port_, options,
-      {.timeout = absl::InfiniteDuration(), .cancel = process_.stopping()});
+  auto node =
+      open_(port_, options, {.timeout = absl::InfiniteDuration(), .cancel = process_.stopping()});
   if (!node.ok()) return node;
   absl::Status started;
   if (!dump.empty()) started = LoadIntoMemory(**node, dump, loading);
@@ -152,8 +139,7 @@ void Membership::BeforeExit() {
 
 void Membership::Attach(Service& service) {
   service_ = &service;
-  certificate_ = {service.options()->tls,
-                  service.node()->status().certificate_expiry};
+  certificate_ = {service.options()->tls, service.node()->status().certificate_expiry};
   const MutexLock lock(mutex_);
   if (!is_private()) driver_->Refresh(SystemClock().Mono());
 }
@@ -170,15 +156,13 @@ void Membership::Tick() {
       node.admin().SyncLog({.timeout = kStepTimeout}).ok()) {
     has_moved_ = false;
     for (const std::string& removed : RemoveReplaced(folder_.path(), &node))
-      process_.Notice("The former data in " + removed +
-                      " are outdated, and have been removed");
+      process_.Notice("The former data in " + removed + " are outdated, and have been removed");
   }
 }
 
 bool Membership::Sleep(absl::Duration time) {
   const MonoTime end = SystemClock().Mono() + time;
-  while (service_->refusal() == Reason::kNoReplicas &&
-         SystemClock().Mono() < end) {
+  while (service_->refusal() == Reason::kNoReplicas && SystemClock().Mono() < end) {
     bool expects_vote = false;
     {
       const MutexLock lock(mutex_);
@@ -187,8 +171,7 @@ bool Membership::Sleep(absl::Duration time) {
       if (!own.is_master()) break;
       expects_vote = std::ssize(own.replicas) >= own.voters();
     }
-    if (!process_.Sleep(absl::Milliseconds(expects_vote ? 1 : 20)))
-      return false;
+    if (!process_.Sleep(absl::Milliseconds(expects_vote ? 1 : 20))) return false;
   }
   return process_.Sleep(end - SystemClock().Mono());
 }
@@ -202,10 +185,8 @@ void Membership::Review() {
   std::optional<PlacementDriver::Query> query;
   {
     const MutexLock lock(mutex_);
-    driver_->SetDownAfter(
-        service_->node()->admin().GetOptions().sentinel.down_after);
-    for (const std::string& claimer : claimers)
-      driver_->OnClaimed(claimer, SystemClock().Mono());
+    driver_->SetDownAfter(service_->node()->admin().GetOptions().sentinel.down_after);
+    for (const std::string& claimer : claimers) driver_->OnClaimed(claimer, SystemClock().Mono());
     query = driver_->Plan(SystemClock().Mono());
   }
   if (!query) return;
@@ -222,25 +203,21 @@ void Membership::Review() {
 // The node reads renewed certificates by itself, and the metrics show when its own end. So the
 // Redis port must not keep older ones. The options count, too: a CONFIG SET may be under way.
 void Membership::FollowRenewal(const NodeStatus& status) {
-  const Certificate present{service_->options()->tls,
-                            status.certificate_expiry};
+  const Certificate present{service_->options()->tls, status.certificate_expiry};
   if (!service_->load_tls || present == certificate_) return;
-  if (WarnOnce("Redis clients still get the old certificate",
-               service_->load_tls(present.first))
+  if (WarnOnce("Redis clients still get the old certificate", service_->load_tls(present.first))
           .ok())
     certificate_ = present;
 }
 
 absl::Status Membership::ReplicaOf(const std::optional<Endpoint>& master) {
   const std::string target = master ? master->ToString() : "";
-  if (is_private())
-    return absl::FailedPreconditionError("a replica needs a TCP port");
+  if (is_private()) return absl::FailedPreconditionError("a replica needs a TCP port");
   // Or the node could not be opened again.
   if (master && !ClientOptions{.addresses = {target}}.Validate().ok())
     return absl::InvalidArgumentError("Invalid master host");
   const MutexLock lock(mutex_);
-  if (wants_reopen_)
-    return absl::UnavailableError("this server is changing its role already");
+  if (wants_reopen_) return absl::UnavailableError("this server is changing its role already");
   const absl::Status done = driver_->Request(target, SystemClock().Mono());
   if (driver_->wants_reopen()) wants_reopen_ = true;
   return done;
@@ -250,17 +227,14 @@ absl::Status Membership::Announce(Node& node, const Config& changed) const {
   const Options options = node.admin().GetOptions();
   if (options.is_private()) return absl::OkStatus();
   Labels labels = files_.LabelsFor(changed, options.members[0].address);
-  if (labels.empty() && !options.labels.contains(kAnnouncedByLabel))
-    return absl::OkStatus();
+  if (labels.empty() && !options.labels.contains(kAnnouncedByLabel)) return absl::OkStatus();
   for (const auto& other : options.labels) {
-    if (other.first != kRedisLabel && other.first != kAnnouncedByLabel)
-      labels.insert(other);
+    if (other.first != kRedisLabel && other.first != kAnnouncedByLabel) labels.insert(other);
   }
   return node.admin().SetOptions({.labels = labels});
 }
 
-absl::Status Membership::WarnOnce(const std::string& what,
-                                  absl::Status status) {
+absl::Status Membership::WarnOnce(const std::string& what, absl::Status status) {
   absl::Status last;
   {
     const MutexLock lock(events_mutex_);
@@ -280,8 +254,7 @@ ServerFacts Membership::ReadFacts() {
   facts.source = following.source;
   facts.source_lost = !following.linked;
   // The status is costly, and the keys matter only to a pending request.
-  facts.has_keys =
-      service_->refusal() != Reason::kNotMaster || node.status().keys != 0;
+  facts.has_keys = service_->refusal() != Reason::kNotMaster || node.status().keys != 0;
   return facts;
 }
 
@@ -298,9 +271,8 @@ Probes Membership::Probe(const PlacementDriver::Query& query) {
       NodeFacts node = answer->second;
       // Version 0.4 has the rest of its facts only in INFO. A stranger at the dialled address could
       // have relayed the proof, so the password goes to the address that the server gives itself.
-      const auto trusted = address == query.operators_master
-                               ? server
-                               : Endpoint::Parse(node.address);
+      const auto trusted =
+          address == query.operators_master ? server : Endpoint::Parse(node.address);
       if (node.note.empty())
         node.note = (trusted ? LogIn(*trusted) : std::nullopt)
                         .value_or(ServerFacts{.loading = true})
@@ -311,9 +283,8 @@ Probes Membership::Probe(const PlacementDriver::Query& query) {
     } else if (!own.has_group() && access_.IsLoading(*server)) {
       facts = {.loading = true, .proven = false};
     }
-    if (facts && !WarnOnce("Cannot follow " + address,
-                           CheckAnnouncedAddress(*server, facts->address))
-                      .ok())
+    if (facts &&
+        !WarnOnce("Cannot follow " + address, CheckAnnouncedAddress(*server, facts->address)).ok())
       facts.reset();
   }
   return probes;
@@ -321,23 +292,19 @@ Probes Membership::Probe(const PlacementDriver::Query& query) {
 
 std::optional<ServerFacts> Membership::LogIn(const Endpoint& server) {
   const absl::StatusOr<ServerInfo> info = access_.Ask(server);
-  if (absl::IsUnimplemented(info.status()))
-    return ServerFacts{.proven = false, .is_redis = true};
-  if (!WarnOnce("Cannot work with " + server.ToString(), info.status()).ok())
-    return std::nullopt;
+  if (absl::IsUnimplemented(info.status())) return ServerFacts{.proven = false, .is_redis = true};
+  if (!WarnOnce("Cannot work with " + server.ToString(), info.status()).ok()) return std::nullopt;
   return info->Facts();
 }
 
 void Membership::Publish(const Placement& placement, const ServerFacts& own) {
   Node& node = *service_->node();
   std::string why = placement.Refusal(own);
-  WarnOnce("This server takes no writes",
-           why.empty() || placement.state().requested
-               ? absl::OkStatus()
-               : absl::FailedPreconditionError(why))
+  WarnOnce("This server takes no writes", why.empty() || placement.state().requested
+                                              ? absl::OkStatus()
+                                              : absl::FailedPreconditionError(why))
       .IgnoreError();
-  if (why.empty() && access_.is_shut_out())
-    why = "most servers of the group have another password";
+  if (why.empty() && access_.is_shut_out()) why = "most servers of the group have another password";
   Hooks(node).SetAlarm(placement.alarm());
   service_->SetStandby({.master = own.replicaof,
                         .refusal = own.pending   ? Reason::kNotMaster
@@ -348,8 +315,7 @@ void Membership::Publish(const Placement& placement, const ServerFacts& own) {
   NodeRoute route = placement.route();
   route.accepts_calls = !access_.has_open_master();
   // No option changes, but the node reads its route again.
-  if (port_->Set(route, own.ToNote()))
-    node.admin().SetOptions({}).IgnoreError();
+  if (port_->Set(route, own.ToNote())) node.admin().SetOptions({}).IgnoreError();
 }
 
 absl::Status Membership::Execute(const Placement::Step& step) {
@@ -370,10 +336,8 @@ absl::Status Membership::Execute(const Placement::Step& step) {
       return node.admin().RemoveMember(step.text, kProbeTimeout);
     case kDetach:
       if (absl::Status s = Detach(node, kStepTimeout); !s.ok()) return s;
-      process_.Notice(
-          "This server has left its group, and is the master of its data");
-      WarnOnce("Replicas cannot log in", access_.OnDetached(node))
-          .IgnoreError();
+      process_.Notice("This server has left its group, and is the master of its data");
+      WarnOnce("Replicas cannot log in", access_.OnDetached(node)).IgnoreError();
       break;
     case kFollowRedis:
       return service_->follower->Follow(step.text);
@@ -387,13 +351,11 @@ absl::Status Membership::Save(const PlacementState& state) {
   return WarnOnce("Cannot remember the present master", folder_.Save(state));
 }
 
-absl::Status Membership::RewriteConfig(const std::string& replicaof,
-                                       const KnownServers& known) {
-  if (as_read_.config_file.empty())
-    return absl::NotFoundError("there is no config file");
-  return WarnOnce("The config file does not name the present master",
-                  as_read_.rewrite(std::bind_front(
-                      RewriteRole, Endpoint::Parse(replicaof), known)));
+absl::Status Membership::RewriteConfig(const std::string& replicaof, const KnownServers& known) {
+  if (as_read_.config_file.empty()) return absl::NotFoundError("there is no config file");
+  return WarnOnce(
+      "The config file does not name the present master",
+      as_read_.rewrite(std::bind_front(RewriteRole, Endpoint::Parse(replicaof), known)));
 }
 
 absl::Status Membership::SetDataAside() {
@@ -404,8 +366,8 @@ absl::Status Membership::SetDataAside() {
   RemoveReplaced(folder_.path(), nullptr);
   if (std::error_code none; std::filesystem::exists(*aside, none)) {
     has_moved_ = true;
-    process_.Warn("This server has left its group. Its former data are in " +
-                  aside->string() + ", which you may remove");
+    process_.Warn("This server has left its group. Its former data are in " + aside->string() +
+                  ", which you may remove");
   }
   return absl::OkStatus();
 }

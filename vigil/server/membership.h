@@ -33,8 +33,8 @@ namespace vigil::redis {
 class Membership final : private PlacementDriver::Host {
  public:
   // `beside` is the sentinel.conf beside the server's file.
-  Membership(const ServerHost& as_read, const SentinelConfig& beside,
-             const Process& process, OpenNode open);
+  Membership(const ServerHost& as_read, const SentinelConfig& beside, const Process& process,
+             OpenNode open);
 
   // With the options of `config`, which CONFIG SET may have changed.
   absl::StatusOr<std::unique_ptr<Node>> Open(const Config& config);
@@ -58,17 +58,13 @@ class Membership final : private PlacementDriver::Host {
   PortSwitch& port() { return *port_; }
 
  private:
-  using Certificate =
-      std::pair<TlsOptions, std::optional<absl::Time>>;  // and its end
+  using Certificate = std::pair<TlsOptions, std::optional<absl::Time>>;  // and its end
 
   bool is_private() const { return files_.addresses().port() == 0; }
-  absl::Status Place(const Config& config)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  Options OptionsFor(const Config& config)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status Place(const Config& config) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  Options OptionsFor(const Config& config) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // `dump`: for a node without a data_dir, the RDB file to begin with; empty: none.
-  absl::StatusOr<std::unique_ptr<Node>> OpenWith(Options options,
-                                                 const std::string& dump,
+  absl::StatusOr<std::unique_ptr<Node>> OpenWith(Options options, const std::string& dump,
                                                  const LoadContext& loading)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Review();
@@ -84,8 +80,7 @@ class Membership final : private PlacementDriver::Host {
   void Publish(const Placement& placement, const ServerFacts& own) override;
   absl::Status Execute(const Placement::Step& step) override;
   absl::Status Save(const PlacementState& state) override;
-  absl::Status RewriteConfig(const std::string& replicaof,
-                             const KnownServers& known) override;
+  absl::Status RewriteConfig(const std::string& replicaof, const KnownServers& known) override;
   absl::Status SetDataAside() override;
 
   const ServerHost& as_read_;
@@ -96,18 +91,16 @@ class Membership final : private PlacementDriver::Host {
   const std::shared_ptr<PortSwitch> port_;
   NodeAccess access_;
   std::atomic<bool> wants_reopen_ = false;
-  Certificate certificate_;     // that the Redis port has read
-  Service* service_ = nullptr;  // since Attach
-  std::atomic<bool> has_moved_ =
-      false;  // since the last RemoveReplaced with a node
+  Certificate certificate_;              // that the Redis port has read
+  Service* service_ = nullptr;           // since Attach
+  std::atomic<bool> has_moved_ = false;  // since the last RemoveReplaced with a node
 
   Mutex mutex_;
   std::optional<PlacementDriver> driver_ ABSL_GUARDED_BY(mutex_);
 
   Mutex events_mutex_;  // never held during a wait
   std::set<std::string> claimers_ ABSL_GUARDED_BY(events_mutex_);
-  std::map<std::string, absl::Status> last_errors_
-      ABSL_GUARDED_BY(events_mutex_);
+  std::map<std::string, absl::Status> last_errors_ ABSL_GUARDED_BY(events_mutex_);
 };
 
 }  // namespace vigil::redis

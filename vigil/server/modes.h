@@ -17,12 +17,10 @@ using OpenNode = std::function<decltype(OpenOnSharedPort)>;
 
 // `beside` is the sentinel.conf in the folder of the server's file.
 // kCancelled: the process was stopped while a node was being opened.
-absl::Status RunServer(ServerHost host, const SentinelConfig& beside,
-                       const Process& process,
+absl::Status RunServer(ServerHost host, const SentinelConfig& beside, const Process& process,
                        const OpenNode& open = OpenOnSharedPort);
 
-absl::Status RunSentinel(ServerHost host, const SentinelConfig& config,
-                         const Process& process);
+absl::Status RunSentinel(ServerHost host, const SentinelConfig& config, const Process& process);
 
 // Gives a service, whose table is filled, the users and the names of `config`.
 inline absl::Status Restrict(Service& service, const Config& config) {
@@ -31,8 +29,7 @@ inline absl::Status Restrict(Service& service, const Config& config) {
 }
 
 // Those of `config`, with the process' log.
-inline RedisServerOptions PortOptionsOf(const Config& config,
-                                        const Process& process) {
+inline RedisServerOptions PortOptionsOf(const Config& config, const Process& process) {
   RedisServerOptions options = config.PortOptions();
   options.logger = process.logger();
   return options;

@@ -23,8 +23,7 @@ Config NodeAccess::Completed(const Config& from) const {
 
 SecurityOptions NodeAccess::SecurityOf(const Config& from) const {
   SecurityOptions security =
-      open_master_ ? OpenSecurityOf(from)
-                   : GroupSecurityOf(Completed(from), is_replica_);
+      open_master_ ? OpenSecurityOf(from) : GroupSecurityOf(Completed(from), is_replica_);
   if (!security.tls) security.tls = optional_tls();
   return security;
 }
@@ -40,15 +39,12 @@ std::optional<TlsOptions> NodeAccess::optional_tls() const {
   return optional_tls_;
 }
 
-ClientOptions NodeAccess::ClientCredentials() const {
-  return ClientOf(SecurityOf(config()));
-}
+ClientOptions NodeAccess::ClientCredentials() const { return ClientOf(SecurityOf(config())); }
 
 std::string NodeAccess::witness_secret() const {
   const MutexLock lock(mutex_);
   if (common_secret_ == kPublicSecret) return kPublicSecret;
-  return config_.Text("group-secret").empty() ? WitnessSecret(common_secret_)
-                                              : "";
+  return config_.Text("group-secret").empty() ? WitnessSecret(common_secret_) : "";
 }
 
 void NodeAccess::Refresh(const std::vector<MemberStatus>& members) {
@@ -57,12 +53,11 @@ void NodeAccess::Refresh(const std::vector<MemberStatus>& members) {
   };
   const std::string common = secret_.CommonSecret();
   // A first password ends protected mode, but the node does not ask for it yet.
-  const bool is_exposed =
-      common == kPublicSecret && std::ranges::all_of(members, is_local);
+  const bool is_exposed = common == kPublicSecret && std::ranges::all_of(members, is_local);
   const MutexLock lock(mutex_);
   common_secret_ = common;
-  const bool is_protected = Addresses(config_).is_protected() ||
-                            (is_exposed && config_.Flag("protected-mode"));
+  const bool is_protected =
+      Addresses(config_).is_protected() || (is_exposed && config_.Flag("protected-mode"));
   using enum PortSwitch::Hosts;
   port_.Admit(open_master_ ? kNone : is_protected ? kLocal : kAll);
 }
@@ -73,43 +68,34 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
   auto connection = ServerConnection::Open(server, login);
   if (!connection.ok()) return connection.status();
   if (connection->has_no_password() && !present.Text("masterauth").empty() &&
-      present.Text("group-secret").empty() &&
-      witness_secret() != kPublicSecret &&
+      present.Text("group-secret").empty() && witness_secret() != kPublicSecret &&
       connection->Call({"REPLCONF", "WITNESS"}).value_or("") == kPublicSecret)
     return absl::FailedPreconditionError(
-        "it asks for no password, and this server has a masterauth. Give both "
-        "the same masterauth, or group-secret");
+        "it asks for no password, and this server has a masterauth. Give both the same masterauth, "
+        "or group-secret");
   auto info = connection->Info();
   if (absl::IsFailedPrecondition(info.status()) && connection->IsRedis())
     return absl::UnimplementedError(server.ToString() + " is a Redis");
   // It has just had the same in AUTH.
-  if (info.ok() && !present.Text("masterauth").empty() &&
-      present.Text("group-secret").empty())
-    connection->Call({"REPLCONF", "MASTERAUTH", login.user, login.password})
-        .IgnoreError();
+  if (info.ok() && !present.Text("masterauth").empty() && present.Text("group-secret").empty())
+    connection->Call({"REPLCONF", "MASTERAUTH", login.user, login.password}).IgnoreError();
   return info;
 }
 
 // HELLO needs no login, and LoadingPort refuses it.
 bool NodeAccess::IsLoading(const Endpoint& server) const {
-  auto connection =
-      ServerConnection::Open(server, {.tls = LoginOf(config()).tls});
-  if (!connection.ok() || !connection->Send(EncodeRequest({"HELLO"})).ok())
-    return false;
+  auto connection = ServerConnection::Open(server, {.tls = LoginOf(config()).tls});
+  if (!connection.ok() || !connection->Send(EncodeRequest({"HELLO"})).ok()) return false;
   const absl::StatusOr<Response> response = connection->ReadResponse();
-  return response.ok() && response->is_error &&
-         response->text().starts_with("LOADING");
+  return response.ok() && response->is_error && response->text().starts_with("LOADING");
 }
 
 std::optional<bool> NodeAccess::AskIfMasterIsOpen() const {
   const Config present = config();
-  if (!is_replica_ || !operators_master_ ||
-      present.Text("requirepass").empty() ||
-      !present.Text("masterauth").empty() ||
-      !present.Text("group-secret").empty())
+  if (!is_replica_ || !operators_master_ || present.Text("requirepass").empty() ||
+      !present.Text("masterauth").empty() || !present.Text("group-secret").empty())
     return false;
-  const auto connection =
-      ServerConnection::Open(*operators_master_, LoginOf(present));
+  const auto connection = ServerConnection::Open(*operators_master_, LoginOf(present));
   if (!connection.ok()) return std::nullopt;
   return connection->has_no_password();
 }
@@ -126,24 +112,20 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
   }
   if (AwaitsPassword(Completed(present))) {
     process_.Notice(
-        "This server has no masterauth. It takes that of the first server "
-        "which logs in as an administrator, or as its masteruser");
-  } else if (const std::string why = WhyLocked(Completed(present), is_replica_);
-             !why.empty()) {
+        "This server has no masterauth. It takes that of the first server which logs in as an "
+        "administrator, or as its masteruser");
+  } else if (const std::string why = WhyLocked(Completed(present), is_replica_); !why.empty()) {
     process_.Warn("No other server or sentinel can work with this one: " + why);
   }
   // A voter that is getting its first password still works with servers that have none.
   const bool is_open = IsOpen(secret_.Load(secret_file, SecurityOf(present)));
-  operators_master_ = Endpoint::Parse(
-      placement_state.follows_operator() && !is_open ? placement_state.master
-                                                     : "");
+  operators_master_ =
+      Endpoint::Parse(placement_state.follows_operator() && !is_open ? placement_state.master : "");
   open_master_ = AskIfMasterIsOpen().value_or(false);
-  const SecurityOptions security =
-      secret_.Load(secret_file, SecurityOf(present));
+  const SecurityOptions security = secret_.Load(secret_file, SecurityOf(present));
   Refresh({});
   // With a first password. Start finds out whether any voter still lacks it.
-  if (IsOpen(security) && !IsOpen(SecurityOf(present)))
-    port_.Admit(PortSwitch::Hosts::kNone);
+  if (IsOpen(security) && !IsOpen(SecurityOf(present))) port_.Admit(PortSwitch::Hosts::kNone);
   return security;
 }
 
@@ -182,8 +164,7 @@ absl::Status NodeAccess::OnDetached(Node& node) {
   const MutexLock turn(turn_);
   const SecurityOptions before = SecurityOf(config());
   const SecurityOptions after = [&] {
-    SecurityOptions security =
-        GroupSecurityOf(Completed(config()), /*as_replica=*/false);
+    SecurityOptions security = GroupSecurityOf(Completed(config()), /*as_replica=*/false);
     security.tls = before.tls;
     return security;
   }();
@@ -198,8 +179,7 @@ absl::Status NodeAccess::OnDetached(Node& node) {
 void NodeAccess::Offer(std::string_view user, std::string_view password) {
   const ServerCredentials login{std::string(user), std::string(password)};
   const MutexLock lock(mutex_);
-  if (!AwaitsPassword(config_) ||
-      !AwaitsPassword(WithLogin(config_, offered_)) ||
+  if (!AwaitsPassword(config_) || !AwaitsPassword(WithLogin(config_, offered_)) ||
       AwaitsPassword(WithLogin(config_, login)))
     return;
   offered_ = login;
@@ -222,8 +202,7 @@ void NodeAccess::MakeOffers(const NodeStatus& status) {
     if (!server) return;
     // Where servers have a requirepass, the other one has a different password.
     const Config present = Completed(config());
-    if (present.Text("requirepass").empty() &&
-        !present.Text("masterauth").empty() &&
+    if (present.Text("requirepass").empty() && !present.Text("masterauth").empty() &&
         (server == operators_master_ || ProvesHash(*server, LoginOf(present))))
       Ask(*server).IgnoreError();
   };
@@ -235,23 +214,21 @@ void NodeAccess::MakeOffers(const NodeStatus& status) {
   if (now < next_offers_) return;
   next_offers_ = now + absl::Seconds(1);
   for (const PeerStatus& peer : status.peers) {
-    if (peer.refusal_reason == Reason::kWrongSecret)
-      offer(Endpoint::Parse(peer.address));
+    if (peer.refusal_reason == Reason::kWrongSecret) offer(Endpoint::Parse(peer.address));
   }
 }
 
 bool NodeAccess::Tick(Node& node, const NodeStatus& status) {
   TakeOffer(node);
   MakeOffers(status);
-  process_.WarnOnce("The change of the password is not finished",
-                    secret_.Finish(node, status), last_error_);
+  process_.WarnOnce("The change of the password is not finished", secret_.Finish(node, status),
+                    last_error_);
   Refresh(status.members);
   if (!shut_out_.exchange(IsShutOut(status)) && shut_out_)
     process_.Warn(
-        "Most servers of the group have another password. This one takes no "
-        "writes, and rejoins when you give it their masterauth");
-  return !Votes(status.kind) && !status.linked &&
-         AskIfMasterIsOpen() == !open_master_;
+        "Most servers of the group have another password. This one takes no writes, and rejoins "
+        "when you give it their masterauth");
+  return !Votes(status.kind) && !status.linked && AskIfMasterIsOpen() == !open_master_;
 }
 
 }  // namespace vigil::redis

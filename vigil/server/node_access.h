@@ -40,8 +40,7 @@ class NodeAccess {
         optional_tls_(OptionalTlsOf(given, process)) {}
 
   // For a node that is about to be opened.
-  SecurityOptions Prepare(const PlacementState& placement_state,
-                          const std::string& secret_file);
+  SecurityOptions Prepare(const PlacementState& placement_state, const std::string& secret_file);
   // kFailedPrecondition: the node, just opened, cannot work with its group.
   absl::Status Start(Node& node);
   // As Host::set_access.
@@ -53,9 +52,7 @@ class NodeAccess {
   // May wait for other servers. True: the node must be opened again.
   bool Tick(Node& node, const NodeStatus& status);
   // The next start may have another password.
-  void BeforeClose(Node& node) {
-    secret_.Finish(node, node.status()).IgnoreError();
-  }
+  void BeforeClose(Node& node) { secret_.Finish(node, node.status()).IgnoreError(); }
 
   // The node has become the master of a new group, so it needs a master's secret.
   absl::Status OnDetached(Node& node);
@@ -95,9 +92,8 @@ class NodeAccess {
   PortSwitch& port_;
   const Process& process_;
   SecretChange secret_;
-  std::optional<Endpoint>
-      operators_master_;  // if the node was opened to follow it, without a vote
-  std::atomic<bool> is_replica_ = false;  // when the node was opened
+  std::optional<Endpoint> operators_master_;  // if the node was opened to follow it, without a vote
+  std::atomic<bool> is_replica_ = false;      // when the node was opened
   std::atomic<bool> open_master_ = false;
   std::atomic<bool> shut_out_ = false;
   absl::Status last_error_;

@@ -54,24 +54,21 @@ Descriptor OpenFolder(const fs::path& path) {
 // Unlike flock(2), this asks without taking the lock, so two can ask at a time.
 bool IsLocked(const fs::path& folder) {
   struct flock whole = {.l_type = F_WRLCK};
-  return fcntl(OpenFolder(folder).get(), F_OFD_GETLK, &whole) == 0 &&
-         whole.l_type != F_UNLCK;
+  return fcntl(OpenFolder(folder).get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
 }
 
 // A node keeps dropped writes and damaged files in folders of its data_dir.
 bool MayHaveKeptFiles(const fs::path& data_dir) {
   for (const std::string& name : NamesIn(data_dir)) {
     std::error_code error;
-    if (fs::is_directory(data_dir / name, error) &&
-        !fs::is_empty(data_dir / name, error))
+    if (fs::is_directory(data_dir / name, error) && !fs::is_empty(data_dir / name, error))
       return true;
   }
   return false;
 }
 
 bool WasGivenUpOnRequest(const fs::path& folder) {
-  const auto state = PlacementState::Decode(
-      ReadFile(folder / "placement").value_or(ConfigFile{}));
+  const auto state = PlacementState::Decode(ReadFile(folder / "placement").value_or(ConfigFile{}));
   return state.ok() && state->requested;
 }
 
@@ -80,9 +77,8 @@ constexpr char kReplaced[] = ".replaced-";
 }  // namespace
 
 absl::StatusOr<fs::path> SetDataAside(const fs::path& folder) {
-  const fs::path aside =
-      folder.string() + kReplaced +
-      absl::FormatTime("%Y%m%d-%H%M%E3S", absl::Now(), absl::UTCTimeZone());
+  const fs::path aside = folder.string() + kReplaced +
+                         absl::FormatTime("%Y%m%d-%H%M%E3S", absl::Now(), absl::UTCTimeZone());
   std::error_code ignored;  // the rename fails, with its own error
   fs::create_directory(aside, ignored);
   if (const auto state = ReadFile(folder / "placement"); state.ok())
@@ -94,8 +90,7 @@ absl::StatusOr<fs::path> SetDataAside(const fs::path& folder) {
   return aside;
 }
 
-std::vector<std::string> RemoveReplaced(const fs::path& folder,
-                                        const Node* node) {
+std::vector<std::string> RemoveReplaced(const fs::path& folder, const Node* node) {
   std::vector<std::string> names = NamesIn(folder.parent_path());
   std::ranges::sort(names, std::greater());
   std::vector<std::string> removed;
@@ -106,8 +101,7 @@ std::vector<std::string> RemoveReplaced(const fs::path& folder,
         MayHaveKeptFiles(aside / "data"))
       continue;
     const ExtraWrites extra = ExtraWritesIn(aside / "data", node);
-    const bool is_outdated = extra == ExtraWrites::kTail &&
-                             WasGivenUpOnRequest(aside) &&
+    const bool is_outdated = extra == ExtraWrites::kTail && WasGivenUpOnRequest(aside) &&
                              std::exchange(has_newer_tail, true);
     if (extra > ExtraWrites::kNone && !is_outdated) continue;
     RemoveCopy(aside);
@@ -126,8 +120,7 @@ Options OptionsAlone(const std::string& data_dir, const Options& node) {
   return alone;
 }
 
-NodeFolder::NodeFolder(int port)
-    : path_(fs::current_path() / absl::StrCat("vigil-", port)) {}
+NodeFolder::NodeFolder(int port) : path_(fs::current_path() / absl::StrCat("vigil-", port)) {}
 
 absl::Status NodeFolder::Acquire(const Config& config) {
   stores_ = !config.wants_no_disk();
@@ -147,27 +140,24 @@ absl::Status NodeFolder::Acquire(const Config& config) {
   if (stores_) return Create();
   if (!IsThere(path_ / "data")) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
-      "with save \"\" and appendonly no the server stores nothing, but it has "
-      "data in ",
+      "with save \"\" and appendonly no the server stores nothing, but it has data in ",
       path_.string(),
-      ". To keep them, set appendonly yes. To start without them, move that "
-      "folder away"));
+      ". To keep them, set appendonly yes. To start without them, move that folder away"));
 }
 
 // tls-replication decides which of its two ports names a server's files.
 absl::Status NodeFolder::AdoptOtherPort(const Config& config) const {
   const Addresses addresses(config);
   const NodeFolder other(addresses.other_port());
-  if (addresses.other_port() == 0 || IsThere(path_) ||
-      IsThere(Sibling(".new")) || IsLocked(other.path_))
+  if (addresses.other_port() == 0 || IsThere(path_) || IsThere(Sibling(".new")) ||
+      IsLocked(other.path_))
     return absl::OkStatus();
   std::error_code error;
   const auto move = [&error](const fs::path& from, const fs::path& to) {
     if (!error && IsThere(from)) fs::rename(from, to, error);
   };
   // The folder is last, so a start goes on after a crash in between.
-  move(SeenFiles::PathOf(addresses.other_port()),
-       SeenFiles::PathOf(addresses.port()));
+  move(SeenFiles::PathOf(addresses.other_port()), SeenFiles::PathOf(addresses.port()));
   move(other.path_, path_);
   return FileStatus(path_, error);
 }
@@ -215,8 +205,8 @@ bool NodeFolder::IsBlank(const NodeFolder& other, const Config& config) const {
     others = data.KeyCount({kProtectedDatabase});
     return absl::OkStatus();
   };
-  const auto counted = (*node)->Transact(
-      {}, count, {.all_keys = true, .read_only = true, .ack = Ack::kMemory});
+  const auto counted =
+      (*node)->Transact({}, count, {.all_keys = true, .read_only = true, .ack = Ack::kMemory});
   return counted.ok() && others == 0;
 }
 
@@ -229,12 +219,12 @@ absl::Status NodeFolder::CheckOtherPorts(const Config& config) const {
         !IsThere(fs::path(name) / "placement") || IsLocked(name) ||
         IsBlank(NodeFolder(fs::path(name)), config))
       continue;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the data of a server are in a folder that is named by its port. ",
-        path_.parent_path().string(), " has no ", own, ", but it has ", name,
-        ", which no server is using. If that was this server, go back to that "
-        "port; or, if it has neither a master nor replicas, run: mv ",
-        name, " ", own, ". To start without data, run: mkdir ", own));
+    return absl::FailedPreconditionError(
+        absl::StrCat("the data of a server are in a folder that is named by its port. ",
+                     path_.parent_path().string(), " has no ", own, ", but it has ", name,
+                     ", which no server is using. If that was this server, go back to that port; "
+                     "or, if it has neither a master nor replicas, run: mv ",
+                     name, " ", own, ". To start without data, run: mkdir ", own));
   }
   return absl::OkStatus();
 }
@@ -261,8 +251,7 @@ absl::StatusOr<PlacementState> NodeFolder::Load() {
 
 absl::Status NodeFolder::Save(const PlacementState& placement_state) {
   if (!stores_ || placement_state == saved_) return absl::OkStatus();
-  const absl::Status written =
-      ReplaceFile(path_ / "placement", placement_state.Encode());
+  const absl::Status written = ReplaceFile(path_ / "placement", placement_state.Encode());
   if (written.ok()) saved_ = placement_state;
   return written;
 }

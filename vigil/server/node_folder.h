@@ -29,8 +29,7 @@ namespace vigil::redis {
 
 // Moves the data of a server's `folder` into a new folder beside it, with one rename. That folder
 // also gets a copy of the file `placement`, so it can take the old one's place again. Returns it.
-absl::StatusOr<std::filesystem::path> SetDataAside(
-    const std::filesystem::path& folder);
+absl::StatusOr<std::filesystem::path> SetDataAside(const std::filesystem::path& folder);
 
 // Removes those folders of SetDataAside that are no longer needed:
 // - A folder without any write that `node` lacks. A null `node` lacks all writes.
@@ -38,8 +37,7 @@ absl::StatusOr<std::filesystem::path> SetDataAside(
 //   writes, unless it is the newest of this kind. Each failover by hand leaves such a folder.
 // It keeps a folder that it cannot read, or that has dropped writes or damaged files.
 // Returns the paths that it has removed.
-std::vector<std::string> RemoveReplaced(const std::filesystem::path& folder,
-                                        const Node* node);
+std::vector<std::string> RemoveReplaced(const std::filesystem::path& folder, const Node* node);
 
 // For a store without a group in `data_dir`, which has the limits of `node`.
 Options OptionsAlone(const std::string& data_dir, const Options& node);
@@ -50,9 +48,7 @@ class NodeFolder {
   explicit NodeFolder(int port);
 
   std::string data_dir() const { return stores_ ? path_ / "data" : ""; }
-  std::string secret_file() const {
-    return stores_ ? path_ / "private" / "secret" : "";
-  }
+  std::string secret_file() const { return stores_ ? path_ / "private" / "secret" : ""; }
   // Makes the folder if there is none, and locks it. If `config` wants no disk,
   // nothing is stored, and the paths above are empty.
   // kFailedPrecondition: the server would not have the data that seem to be its
@@ -70,9 +66,7 @@ class NodeFolder {
 
  private:
   explicit NodeFolder(std::filesystem::path path) : path_(std::move(path)) {}
-  std::filesystem::path Sibling(const std::string& suffix) const {
-    return path_.string() + suffix;
-  }
+  std::filesystem::path Sibling(const std::string& suffix) const { return path_.string() + suffix; }
 
   absl::Status AdoptOtherPort(const Config& config) const;
   absl::Status AdoptRestoredData() const;

@@ -9,8 +9,8 @@ namespace {
 constexpr absl::Duration kProbePeriod = absl::Seconds(1);
 
 // A server that has lost its folder still has the comments in its redis.conf.
-Placement PlacementOf(PlacementState state, PlacementSettings settings,
-                      const KnownServers& known, bool is_new) {
+Placement PlacementOf(PlacementState state, PlacementSettings settings, const KnownServers& known,
+                      bool is_new) {
   settings.replicaof_is_generated =
       !known.last_master.empty() && known.last_master == settings.replicaof;
   for (size_t i = 0; i < known.voters.size(); ++i)
@@ -36,12 +36,10 @@ std::vector<std::string> ServersOfGroup(const Placement& placement) {
   return servers;
 }
 
-PlacementDriver::PlacementDriver(Host& host, PlacementState saved,
-                                 PlacementSettings settings, KnownServers known,
-                                 bool is_new)
+PlacementDriver::PlacementDriver(Host& host, PlacementState saved, PlacementSettings settings,
+                                 KnownServers known, bool is_new)
     : host_(host),
-      placement_(
-          PlacementOf(std::move(saved), std::move(settings), known, is_new)),
+      placement_(PlacementOf(std::move(saved), std::move(settings), known, is_new)),
       replicaof_(placement_.settings().replicaof),
       known_(std::move(known)) {}
 
@@ -60,8 +58,7 @@ absl::Status PlacementDriver::BeforeOpen() {
 
 ServerFacts PlacementDriver::Refresh(MonoTime now) {
   ServerFacts own = host_.ReadFacts();
-  own.has_writes = has_writes_ =
-      has_writes_ || (own.has_group() && host_.HasWrites());
+  own.has_writes = has_writes_ = has_writes_ || (own.has_group() && host_.HasWrites());
   own.follows_redis = own.is_master() && !own.source.empty();
   own = placement_.Observe(std::move(own), now);
   host_.Publish(placement_, own);
@@ -70,10 +67,8 @@ ServerFacts PlacementDriver::Refresh(MonoTime now) {
 
 PlacementDriver::Query PlacementDriver::QueryOf(const ServerFacts& own) const {
   return {placement_.ToProbe(own),
-          own.follows_redis && !own.pending
-              ? own.source
-              : placement_.state().operators_master,
-          own, requests_};
+          own.follows_redis && !own.pending ? own.source : placement_.state().operators_master, own,
+          requests_};
 }
 
 std::optional<PlacementDriver::Query> PlacementDriver::Plan(MonoTime now) {
@@ -90,11 +85,10 @@ Probes PlacementDriver::Probe(Host& host, Query query) {
   query.addresses.clear();
   for (const auto& [address, server] : probes) {
     if (!server || !server->proven || server->is_master()) continue;
-    const bool is_together = server->lineage == query.own.lineage &&
-                             server->master == query.own.master;
+    const bool is_together =
+        server->lineage == query.own.lineage && server->master == query.own.master;
     if (server->has_group() && is_together) continue;
-    const std::string& next =
-        server->has_group() ? server->master_address : server->replicaof;
+    const std::string& next = server->has_group() ? server->master_address : server->replicaof;
     if (!next.empty() && next != query.own.address && !probes.contains(next))
       query.addresses.insert(next);
   }
@@ -107,16 +101,14 @@ Probes PlacementDriver::Probe(Host& host, Query query) {
   return probes;
 }
 
-absl::Status PlacementDriver::Advance(const Query& query, const Probes& probes,
-                                      MonoTime now) {
+absl::Status PlacementDriver::Advance(const Query& query, const Probes& probes, MonoTime now) {
   if (wants_reopen_ || query.requests != requests_) return absl::OkStatus();
   if (!probes.empty()) next_probe_ = now + kProbePeriod;
   return Decide(probes, now, nullptr);
 }
 
 absl::Status PlacementDriver::Request(const std::string& master, MonoTime now) {
-  if (wants_reopen_)
-    return absl::UnavailableError("this server is changing its role already");
+  if (wants_reopen_) return absl::UnavailableError("this server is changing its role already");
   ++requests_;
   const Placement before = placement_;
   placement_.OnRequest(master, now);
@@ -140,8 +132,8 @@ absl::Status PlacementDriver::Decide(const Probes& probes, MonoTime now,
     placement_ = before_request ? *before_request : before;
   replaces_ = done.ok() && step.kind == Step::kReplace;
   // A running node cannot change its name.
-  wants_reopen_ = replaces_ || step.kind == Step::kReopen ||
-                  placement_.state().name != before.state().name;
+  wants_reopen_ =
+      replaces_ || step.kind == Step::kReopen || placement_.state().name != before.state().name;
   if (!replaces_) {
     Persist(Refresh(now));
     return done;
@@ -167,8 +159,7 @@ void PlacementDriver::OnHandedOver(const std::string& successor) {
 void PlacementDriver::Persist(const ServerFacts& own) {
   const PlacementState& state = placement_.state();
   KnownServers known = known_;
-  if (own.shares_votes() || (own.has_group() && state.peers.empty()))
-    known = {};
+  if (own.shares_votes() || (own.has_group() && state.peers.empty())) known = {};
   if (own.shares_votes()) {
     known.voters = {state.address};
     for (const auto& [name, address] : state.peers) {
@@ -176,13 +167,11 @@ void PlacementDriver::Persist(const ServerFacts& own) {
       if (!address.empty()) known.voters.push_back(address);
     }
   }
-  known.last_master =
-      state.follows_operator() || own.follows_redis ? "" : state.master;
+  known.last_master = state.follows_operator() || own.follows_redis ? "" : state.master;
   if (state.master != replicaof_ || known != known_) {
     replicaof_ = state.master;
     known_ = known;
-    if (host_.RewriteConfig(replicaof_, known_).ok())
-      placement_.OnFileRewritten();
+    if (host_.RewriteConfig(replicaof_, known_).ok()) placement_.OnFileRewritten();
   }
   host_.Save(state).IgnoreError();
 }

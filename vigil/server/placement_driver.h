@@ -26,8 +26,7 @@ class PlacementDriver {
  public:
   struct Query {
     std::set<std::string> addresses;
-    std::string
-        operators_master;  // the only address that may get the password without a proof
+    std::string operators_master;  // the only address that may get the password without a proof
     ServerFacts own;
     uint64_t requests = 0;  // how many REPLICAOF had come before
   };
@@ -42,20 +41,18 @@ class PlacementDriver {
     // Returns an entry for each address of the query.
     virtual Probes Probe(const Query& query) = 0;
     // Shows the refusal to clients, the note to other servers, and the route to the node.
-    virtual void Publish(const Placement& placement,
-                         const ServerFacts& own) = 0;
+    virtual void Publish(const Placement& placement, const ServerFacts& own) = 0;
     // Sends the claims of the step, and then does what the step asks of the running node.
     virtual absl::Status Execute(const Placement::Step& step) = 0;
     // --- Each of these is atomic and durable
     virtual absl::Status Save(const PlacementState& state) = 0;
-    virtual absl::Status RewriteConfig(const std::string& replicaof,
-                                       const KnownServers& known) = 0;
+    virtual absl::Status RewriteConfig(const std::string& replicaof, const KnownServers& known) = 0;
     virtual absl::Status SetDataAside() = 0;  // REQUIRES: no node is open
   };
 
   // `saved`: from the last run, at the present address. `known`: the comments in redis.conf.
-  PlacementDriver(Host& host, PlacementState saved, PlacementSettings settings,
-                  KnownServers known, bool is_new);
+  PlacementDriver(Host& host, PlacementState saved, PlacementSettings settings, KnownServers known,
+                  bool is_new);
 
   // Then open the node with placement().route().
   absl::Status BeforeOpen();
@@ -78,8 +75,7 @@ class PlacementDriver {
 
  private:
   Query QueryOf(const ServerFacts& own) const;
-  absl::Status Decide(const Probes& probes, MonoTime now,
-                      const Placement* before_request);
+  absl::Status Decide(const Probes& probes, MonoTime now, const Placement* before_request);
   void Persist(const ServerFacts& own);
 
   Host& host_;

@@ -36,10 +36,8 @@ std::vector<std::string> FindRedisFiles(const Config& config) {
   for (const std::string& name : {config.Text("dbfilename"), aof}) {
     if (fs::exists(name, none)) found.push_back(name);
   }
-  for (const auto& each :
-       fs::directory_iterator(config.Text("appenddirname"), none)) {
-    if (each.path().filename().string().starts_with(aof + "."))
-      found.push_back(each.path());
+  for (const auto& each : fs::directory_iterator(config.Text("appenddirname"), none)) {
+    if (each.path().filename().string().starts_with(aof + ".")) found.push_back(each.path());
   }
   return found;
 }
@@ -48,12 +46,10 @@ std::vector<std::string> FindRedisFiles(const Config& config) {
 std::string ChooseRedisFile(const Config& config) {
   std::error_code none;
   const std::string& aof = config.Text("appendfilename");
-  for (const std::string& file :
-       {config.Text("appenddirname") + "/" + aof + ".manifest", aof}) {
+  for (const std::string& file : {config.Text("appenddirname") + "/" + aof + ".manifest", aof}) {
     if (config.Flag("appendonly") && fs::exists(file, none)) return file;
   }
-  return fs::exists(config.Text("dbfilename"), none) ? config.Text("dbfilename")
-                                                     : "";
+  return fs::exists(config.Text("dbfilename"), none) ? config.Text("dbfilename") : "";
 }
 
 // Reads up to the first key. Redis leaves an RDB file also if it has none.
@@ -62,34 +58,28 @@ bool MayHaveKeys(const std::string& file) {
     absl::Status OnPiece(const rdb::Key&, const rdb::Piece&) override {
       return absl::CancelledError("");
     }
-    absl::Status OnUnsupported(const RdbUnsupported&) override {
-      return absl::CancelledError("");
-    }
+    absl::Status OnUnsupported(const RdbUnsupported&) override { return absl::CancelledError(""); }
   } visitor;
   const InputFile input = OpenInputFile(file);
   if (input == nullptr) return false;
   rdb::Input source(input.get());
-  return absl::IsCancelled(
-      rdb::ReadFile(source, {.max_value_bytes = 1 << 20}, visitor));
+  return absl::IsCancelled(rdb::ReadFile(source, {.max_value_bytes = 1 << 20}, visitor));
 }
 
-absl::Status ReplayRedisFile(Node& store, const std::string& file,
-                             const ImportOptions& options, const Config& config,
-                             const Process& process) {
+absl::Status ReplayRedisFile(Node& store, const std::string& file, const ImportOptions& options,
+                             const Config& config, const Process& process) {
   if (const std::string& dump = config.Text("dbfilename"); IsByVigil(dump)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("Vigil has saved ", dump, ", so ", file,
-                     " may be outdated. Move one of them away"));
+    return absl::FailedPreconditionError(absl::StrCat("Vigil has saved ", dump, ", so ", file,
+                                                      " may be outdated. Move one of them away"));
   }
-  const auto loaded = LoadAof(store, file,
-                              {config.Flag("aof-load-truncated"),
-                               options.on_unsupported, options.on_progress});
+  const auto loaded =
+      LoadAof(store, file,
+              {config.Flag("aof-load-truncated"), options.on_unsupported, options.on_progress});
   if (!loaded.ok()) return loaded.status();
   if (loaded->torn_bytes > 0)
-    process.Warn(absl::StrCat("Left out an unfinished command of ",
-                              loaded->torn_bytes, " bytes at the end"));
-  process.Notice(
-      absl::StrCat("Loaded ", store.status().keys, " keys from ", file));
+    process.Warn(absl::StrCat("Left out an unfinished command of ", loaded->torn_bytes,
+                              " bytes at the end"));
+  process.Notice(absl::StrCat("Loaded ", store.status().keys, " keys from ", file));
   return absl::OkStatus();
 }
 
@@ -100,38 +90,31 @@ absl::StatusOr<ImportOptions> BeginLoad(const std::vector<std::string>& files,
   TaskStatus work;
   for (const std::string& file : files) {
     std::error_code none;
-    if (const uint64_t size = fs::file_size(file, none); !none)
-      work.total_bytes += size;
+    if (const uint64_t size = fs::file_size(file, none); !none) work.total_bytes += size;
   }
-  if (absl::Status s = context.port.OpenFor(work.total_bytes); !s.ok())
-    return s;
+  if (absl::Status s = context.port.OpenFor(work.total_bytes); !s.ok()) return s;
   ImportOptions options{.ack = Ack::kMemory, .timeout = absl::Minutes(1)};
   options.on_unsupported = [&process](const RdbUnsupported& part) {
     process.Warn("Not supported: " + part.ToString());
   };
-  options.on_progress = [&process, work, show = context.port.on_progress(),
-                         began = SteadyNow(),
+  options.on_progress = [&process, work, show = context.port.on_progress(), began = SteadyNow(),
                          told = SteadyNow()](const RdbProgress& done) mutable {
     const absl::Time now = SteadyNow();
     work.bytes = done.bytes;
-    work.eta = (now - began) * (static_cast<double>(work.total_bytes) /
-                                    static_cast<double>(work.bytes + 1) -
-                                1);
+    work.eta = (now - began) *
+               (static_cast<double>(work.total_bytes) / static_cast<double>(work.bytes + 1) - 1);
     if (show) show(work);
     if (now - told >= absl::Seconds(2)) {
       told = now;
-      process.Notice(absl::StrCat("Loading: ", done.keys, " keys, ",
-                                  done.bytes >> 20, " MiB"));
+      process.Notice(absl::StrCat("Loading: ", done.keys, " keys, ", done.bytes >> 20, " MiB"));
     }
-    return process.stopping().stop_requested() ? absl::CancelledError("")
-                                               : absl::OkStatus();
+    return process.stopping().stop_requested() ? absl::CancelledError("") : absl::OkStatus();
   };
   return options;
 }
 
 // Unlike ImportRdb in one pass, because the store is discarded after an error.
-absl::Status LoadDump(Node& store, const std::string& file,
-                      const LoadContext& context) {
+absl::Status LoadDump(Node& store, const std::string& file, const LoadContext& context) {
   context.process.Notice("Checking and loading " + file);
   const InputFile input = OpenInputFile(file);
   if (input == nullptr) return SystemError(file);
@@ -142,15 +125,14 @@ absl::Status LoadDump(Node& store, const std::string& file,
   rdb::Input source(input.get());
   absl::StatusOr<RdbProgress> loaded = rdb::Load(source, store, plan);
   if (loaded.ok() && loaded->unsupported_keys > 0) {
-    loaded = absl::FailedPreconditionError(absl::StrCat(
-        "Vigil cannot take ", loaded->unsupported_keys, " of its keys"));
+    loaded = absl::FailedPreconditionError(
+        absl::StrCat("Vigil cannot take ", loaded->unsupported_keys, " of its keys"));
   }
   if (!loaded.ok())
     return {loaded.status().code(),
             absl::StrCat(file, " was not loaded: ", loaded.status().message())};
-  context.process.Notice(absl::StrCat("Loaded ", loaded->keys, " keys from ",
-                                      file, "; ", loaded->expired_keys,
-                                      " more had expired"));
+  context.process.Notice(absl::StrCat("Loaded ", loaded->keys, " keys from ", file, "; ",
+                                      loaded->expired_keys, " more had expired"));
   return absl::OkStatus();
 }
 
@@ -160,8 +142,7 @@ absl::Status LoadRedisFiles(Node& store, const LoadContext& context) {
   if (file.empty()) {
     if (config.Flag("appendonly"))
       return absl::DataLossError("the append-only files have no manifest");
-    context.process.Warn(
-        "The append-only files are not loaded: appendonly is no");
+    context.process.Warn("The append-only files are not loaded: appendonly is no");
     return absl::OkStatus();
   }
   if (file == config.Text("dbfilename")) return LoadDump(store, file, context);
@@ -174,33 +155,27 @@ absl::Status LoadRedisFiles(Node& store, const LoadContext& context) {
 }
 
 // As in Redis, the limit holds only after the load.
-void WarnOfExcess(const Node& store, size_t max_memory,
-                  const Process& process) {
+void WarnOfExcess(const Node& store, size_t max_memory, const Process& process) {
   const auto used = store.status().memory.used_bytes;
   if (max_memory == 0 || used <= max_memory) return;
-  process.Warn(
-      absl::StrCat("The loaded keys take ", used,
-                   " bytes, which is more than maxmemory. The server will "
-                   "evict keys or refuse writes, as maxmemory-policy says"));
+  process.Warn(absl::StrCat("The loaded keys take ", used,
+                            " bytes, which is more than maxmemory. The server will evict keys or "
+                            "refuse writes, as maxmemory-policy says"));
 }
 
-absl::StatusOr<std::unique_ptr<Node>> OpenAlone(const std::string& data_dir,
-                                                const Options& node,
+absl::StatusOr<std::unique_ptr<Node>> OpenAlone(const std::string& data_dir, const Options& node,
                                                 const Process& process) {
-  return Node::Open(OptionsAlone(data_dir, node),
-                    {absl::InfiniteDuration(), process.stopping()});
+  return Node::Open(OptionsAlone(data_dir, node), {absl::InfiniteDuration(), process.stopping()});
 }
 
 // When the file got to its place, whatever time a copy has preserved. 0: there is no such file.
 uint64_t ArrivalMsOf(const fs::path& file) {
   struct stat status;
   if (stat(file.c_str(), &status) != 0) return 0;
-  return static_cast<uint64_t>(
-      absl::ToUnixMillis(absl::TimeFromTimespec(status.st_ctim)));
+  return static_cast<uint64_t>(absl::ToUnixMillis(absl::TimeFromTimespec(status.st_ctim)));
 }
 
-absl::Status MakeDataDir(const Options& node, bool replaces,
-                         const LoadContext& context) {
+absl::Status MakeDataDir(const Options& node, bool replaces, const LoadContext& context) {
   const Process& process = context.process;
   const TaskOptions work{absl::InfiniteDuration(), process.stopping()};
   const fs::path scratch = node.data_dir + ".loading";
@@ -228,8 +203,7 @@ absl::Status MakeDataDir(const Options& node, bool replaces,
   if (status.ok() && replaces) {
     const auto aside = SetDataAside(fs::path(node.data_dir).parent_path());
     if (!aside.ok()) return aside.status();
-    process.Warn("The former data are in " + aside->string() +
-                 ", which you may remove");
+    process.Warn("The former data are in " + aside->string() + ", which you may remove");
   }
   return status.ok() ? RenameDurably(staged.data_dir, node.data_dir) : status;
 }
@@ -241,20 +215,17 @@ void DescribeRedisFiles(const Config& config, const std::string& data_dir,
   const std::string file = ChooseRedisFile(config);
   const bool is_dump = file == config.Text("dbfilename");
   if (!file.empty() && (!is_dump || MayHaveKeys(file)))
-    settings.dump =
-        SeenFiles(config).IsNew(file) ? Origin::kBackup : Origin::kOwnDump;
+    settings.dump = SeenFiles(config).IsNew(file) ? Origin::kBackup : Origin::kOwnDump;
   // A server that stores nothing takes the same file for new at each start.
   if (data_dir.empty()) return;
   if (settings.dump == Origin::kBackup) {
     settings.backup_ms = ArrivalMsOf(file);
   } else if (ArrivalMsOf(fs::path(data_dir).parent_path() / "placement") == 0) {
-    settings.backup_ms =
-        ArrivalMsOf(fs::path(data_dir) / "CURRENT");  // of vigil-cli restore
+    settings.backup_ms = ArrivalMsOf(fs::path(data_dir) / "CURRENT");  // of vigil-cli restore
   }
 }
 
-absl::Status AdoptRedisFiles(const Options& node,
-                             const PlacementState& placement_state,
+absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placement_state,
                              const LoadContext& context) {
   const Config& config = context.config;
   const std::vector<std::string> files = FindRedisFiles(config);
@@ -262,25 +233,21 @@ absl::Status AdoptRedisFiles(const Options& node,
   const std::string folder = fs::path(node.data_dir).parent_path();
   SeenFiles seen(config);
   std::error_code none;
-  const bool has_files =
-      fs::exists(node.data_dir, none) && !fs::is_empty(node.data_dir, none);
+  const bool has_files = fs::exists(node.data_dir, none) && !fs::is_empty(node.data_dir, none);
   if (!has_files && node.join.empty() && placement_state.master.empty()) {
     if (absl::Status s = seen.Save(files); !s.ok() || files.empty()) return s;
     return MakeDataDir(node, /*replaces=*/false, context);
   }
   std::vector<std::string> replaced = files;
-  std::erase_if(replaced,
-                [&](const std::string& file) { return seen.Has(file); });
+  std::erase_if(replaced, [&](const std::string& file) { return seen.Has(file); });
   // A node that has only waited for its group has files, but no data.
   const bool has_data =
-      has_files &&
-      (replaced.empty() || ExtraWritesIn(node.data_dir) != ExtraWrites::kNoLog);
+      has_files && (replaced.empty() || ExtraWritesIn(node.data_dir) != ExtraWrites::kNoLog);
   if (!has_data || replaced.empty()) {
     if (!files.empty()) {
       context.process.Notice(
           files[0] + " is not loaded: " +
-          (has_data ? "the data are in " + folder +
-                          ". To load the file, move that folder away"
+          (has_data ? "the data are in " + folder + ". To load the file, move that folder away"
            : placement_state.follows_operator()
                ? "this server gets its data from its master"
                : "not before this server knows that its group has no data"));
@@ -293,86 +260,72 @@ absl::Status AdoptRedisFiles(const Options& node,
   if (replaced.back() != dump || !seen.exists() || config.Flag("appendonly")) {
     return absl::FailedPreconditionError(
         absl::StrCat(replaced.back(),
-                     " has been replaced since this server got its data. To "
-                     "keep the server's data, move the file away. To load the "
-                     "file, move ",
+                     " has been replaced since this server got its data. To keep the server's "
+                     "data, move the file away. To load the file, move ",
                      folder, " away"));
   }
   // One server of a group cannot go back alone: it would take the others' data, or they its. The
   // directory of such a server cannot be opened alone. If it is damaged, it does not tell.
   const auto has_replicas = [&] {
-    const absl::Status s =
-        OpenAlone(node.data_dir, node, context.process).status();
-    return absl::IsFailedPrecondition(s) ||
-           (!s.ok() && !placement_state.peers.empty());
+    const absl::Status s = OpenAlone(node.data_dir, node, context.process).status();
+    return absl::IsFailedPrecondition(s) || (!s.ok() && !placement_state.peers.empty());
   };
   if (!placement_state.master.empty() || has_replicas()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        dump,
-        " has been replaced, but this server has a master or replicas. To "
-        "restore the file, stop all servers of the group, move their folders "
-        "away (here ",
-        folder,
-        "), put the file into the master's dir, and start them. To keep the "
-        "server's data, move the file away"));
+    return absl::FailedPreconditionError(
+        absl::StrCat(dump,
+                     " has been replaced, but this server has a master or replicas. To restore the "
+                     "file, stop all servers of the group, move their folders away (here ",
+                     folder,
+                     "), put the file into the master's dir, and start them. To keep the server's "
+                     "data, move the file away"));
   }
   context.process.Warn(dump + " has been replaced, so the server restores it");
   if (auto s = MakeDataDir(node, /*replaces=*/true, context); !s.ok()) return s;
   return seen.Save(files);  // or the next start would restore it again
 }
 
-absl::Status ReplaceDamagedData(const Options& node,
-                                const PlacementState& placement_state,
-                                const absl::Status& damage,
-                                const LoadContext& context) {
+absl::Status ReplaceDamagedData(const Options& node, const PlacementState& placement_state,
+                                const absl::Status& damage, const LoadContext& context) {
   const std::string& dump = context.config.Text("dbfilename");
   std::error_code none;
-  if (!absl::IsDataLoss(damage) || !placement_state.master.empty())
-    return damage;
+  if (!absl::IsDataLoss(damage) || !placement_state.master.empty()) return damage;
   if (!placement_state.peers.empty()) {
     return absl::DataLossError(
         absl::StrCat(damage.message(),
-                     ". But this server has replicas, which would follow it if "
-                     "it started without its data. First make one of them "
-                     "master, with REPLICAOF NO ONE unless sentinels have done "
-                     "so. Then start this server with replicaof"));
+                     ". But this server has replicas, which would follow it if it started without "
+                     "its data. First make one of them master, with REPLICAOF NO ONE unless "
+                     "sentinels have done so. Then start this server with replicaof"));
   }
   if (!fs::exists(dump, none)) return damage;
   // With appendonly its data may be far newer than the file.
   if (!node.auto_repair || context.config.Flag("appendonly")) {
-    return absl::DataLossError(
-        absl::StrCat(damage.message(), ". To start with the keys of ", dump,
-                     " instead, and lose all later writes, move ",
-                     fs::path(node.data_dir).parent_path().string(), " away"));
+    return absl::DataLossError(absl::StrCat(damage.message(), ". To start with the keys of ", dump,
+                                            " instead, and lose all later writes, move ",
+                                            fs::path(node.data_dir).parent_path().string(),
+                                            " away"));
   }
-  context.process.Warn(absl::StrCat(
-      "The server starts with the keys of ", dump,
-      ", and lacks all later writes. The cause: ", damage.message()));
+  context.process.Warn(absl::StrCat("The server starts with the keys of ", dump,
+                                    ", and lacks all later writes. The cause: ", damage.message()));
   return MakeDataDir(node, /*replaces=*/true, context);
 }
 
-absl::Status LoadIntoMemory(Node& node, const std::string& file,
-                            const LoadContext& context) {
+absl::Status LoadIntoMemory(Node& node, const std::string& file, const LoadContext& context) {
   if (std::error_code none; !fs::exists(file, none)) return absl::OkStatus();
   const Options given = node.admin().GetOptions();
-  absl::Status status =
-      node.admin().SetOptions({.max_memory = 0, .min_replicas_to_write = 0});
+  absl::Status status = node.admin().SetOptions({.max_memory = 0, .min_replicas_to_write = 0});
   if (status.ok()) status = LoadDump(node, file, context);
   if (!status.ok()) return status;
   WarnOfExcess(node, given.max_memory, context.process);
   return node.admin().SetOptions(
-      {.max_memory = given.max_memory,
-       .min_replicas_to_write = given.min_replicas_to_write});
+      {.max_memory = given.max_memory, .min_replicas_to_write = given.min_replicas_to_write});
 }
 
-void WarnOfOutdatedFiles(const Config& config, bool dump_is_current,
-                         const Process& process) {
+void WarnOfOutdatedFiles(const Config& config, bool dump_is_current, const Process& process) {
   const std::string file = ChooseRedisFile(config);
-  if (file.empty() || (dump_is_current && file == config.Text("dbfilename")))
-    return;
+  if (file.empty() || (dump_is_current && file == config.Text("dbfilename"))) return;
   process.Warn(file +
-               " is not up to date. To go back to Redis, end this server with "
-               "SHUTDOWN SAVE, and start Redis with appendonly no");
+               " is not up to date. To go back to Redis, end this server with SHUTDOWN SAVE, and "
+               "start Redis with appendonly no");
 }
 
 }  // namespace vigil::redis

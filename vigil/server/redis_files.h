@@ -36,25 +36,20 @@ void DescribeRedisFiles(const Config& config, const std::string& data_dir,
 // group, it loads the files. If somebody has
 // replaced the RDB file of a server that is alone, it sets the data_dir aside for that file.
 // kFailedPrecondition: the files have changed, and the server cannot take them.
-absl::Status AdoptRedisFiles(const Options& node,
-                             const PlacementState& placement_state,
+absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placement_state,
                              const LoadContext& context);
 
 // Call it if that node could not be opened, with the error `damage`. A server that is alone, and for
 // which Redis would load the RDB file, sets the data_dir aside for that file. Otherwise it returns
 // `damage`, with advice.
-absl::Status ReplaceDamagedData(const Options& node,
-                                const PlacementState& placement_state,
-                                const absl::Status& damage,
-                                const LoadContext& context);
+absl::Status ReplaceDamagedData(const Options& node, const PlacementState& placement_state,
+                                const absl::Status& damage, const LoadContext& context);
 
 // For a node without a data_dir that has just founded a group. A missing RDB file is no error.
-absl::Status LoadIntoMemory(Node& node, const std::string& file,
-                            const LoadContext& context);
+absl::Status LoadIntoMemory(Node& node, const std::string& file, const LoadContext& context);
 
 // For a server that ends: tells which files Redis would load, although they may lack writes.
-void WarnOfOutdatedFiles(const Config& config, bool dump_is_current,
-                         const Process& process);
+void WarnOfOutdatedFiles(const Config& config, bool dump_is_current, const Process& process);
 
 }  // namespace vigil::redis
 

@@ -36,17 +36,14 @@ std::string BytesOfFile(const std::string& file, int offset, size_t size) {
 // Changes when the file is written, but not when it is copied or renamed. An RDB file of Redis
 // begins with its time, one of Vigil ends with its checksum, and the others grow.
 std::string FingerprintOf(const std::string& file) {
-  const std::string part =
-      IsByVigil(file) ? BytesOfFile(file, -8, 8) : BytesOfFile(file, 0, 4096);
+  const std::string part = IsByVigil(file) ? BytesOfFile(file, -8, 8) : BytesOfFile(file, 0, 4096);
   std::error_code none;
-  return absl::StrCat(" ", fs::file_size(file, none), " ",
-                      absl::Hex(rdb::Crc64(part)));
+  return absl::StrCat(" ", fs::file_size(file, none), " ", absl::Hex(rdb::Crc64(part)));
 }
 
 std::string TimeOf(const fs::path& file) {
   std::error_code none;
-  return absl::StrCat(
-      " ", fs::last_write_time(file, none).time_since_epoch().count(), "\n");
+  return absl::StrCat(" ", fs::last_write_time(file, none).time_since_epoch().count(), "\n");
 }
 
 std::string LineOf(const std::string& file, const std::string& name) {
@@ -60,9 +57,8 @@ bool KeepsItsTime(const fs::path& list, std::string_view text) {
 
 bool Lists(const fs::path& list, const std::string& file) {
   const std::string text = ReadWholeFile(list).value_or("");
-  return absl::StrContains(
-      text,
-      FingerprintOf(file) + (KeepsItsTime(list, text) ? TimeOf(file) : ""));
+  return absl::StrContains(text,
+                           FingerprintOf(file) + (KeepsItsTime(list, text) ? TimeOf(file) : ""));
 }
 
 }  // namespace
@@ -71,9 +67,7 @@ bool IsByVigil(const std::string& file) {
   return absl::StrContains(BytesOfFile(file, 0, 32), rdb::kVigilField);
 }
 
-std::string SeenFiles::PathOf(int port) {
-  return absl::StrCat(kSeenPrefix, port);
-}
+std::string SeenFiles::PathOf(int port) { return absl::StrCat(kSeenPrefix, port); }
 
 SeenFiles::SeenFiles(const Config& config)
     : dump_(config.Text("dbfilename")),
@@ -95,8 +89,7 @@ bool SeenFiles::IsNew(const std::string& file) const {
 bool SeenFiles::AnyListHas(const std::string& file) const {
   std::error_code none;
   for (const auto& each : fs::directory_iterator(".", none)) {
-    if (each.path().filename().string().starts_with(kSeenPrefix) &&
-        Lists(each.path(), file))
+    if (each.path().filename().string().starts_with(kSeenPrefix) && Lists(each.path(), file))
       return true;
   }
   return false;
@@ -129,8 +122,7 @@ absl::Status SeenFiles::ReplaceDump(const std::string& next) {
   const std::string saved = LineOf(next, dump_);
   std::string others;
   for (const auto line : absl::StrSplit(text_, '\n', absl::SkipEmpty())) {
-    if (!absl::StartsWith(line, dump_ + " ") &&
-        !absl::StartsWith(line, kTimeLine))
+    if (!absl::StartsWith(line, dump_ + " ") && !absl::StartsWith(line, kTimeLine))
       absl::StrAppend(&others, line, "\n");
   }
   // Both are listed meanwhile: after a crash neither must look like a backup to restore.

@@ -35,15 +35,12 @@ namespace {
 // Redis logs these below its level "warning", and runs no script for them.
 bool IsRoutine(const std::string& event) {
   return event == "+slave" || event == "+sentinel" || event == "+reboot" ||
-         event == "+slave-reconf-done" ||
-         event == "+failover-state-wait-promotion";
+         event == "+slave-reconf-done" || event == "+failover-state-wait-promotion";
 }
 
 absl::Status CheckScripts(const MonitorConfig& config) {
-  for (const std::string& path :
-       {config.notification_script, config.client_reconfig_script}) {
-    if (!path.empty() && access(path.c_str(), X_OK) != 0)
-      return SystemError("the script " + path);
+  for (const std::string& path : {config.notification_script, config.client_reconfig_script}) {
+    if (!path.empty() && access(path.c_str(), X_OK) != 0) return SystemError("the script " + path);
   }
   return absl::OkStatus();
 }
@@ -60,8 +57,8 @@ WriteReply ReplyToChange(const absl::Status& saved) {
 
 class Sentinel {
  public:
-  Sentinel(const ServerHost& host, const SentinelConfig& config,
-           const Process& process, std::shared_ptr<ClientRuntime> runtime)
+  Sentinel(const ServerHost& host, const SentinelConfig& config, const Process& process,
+           std::shared_ptr<ClientRuntime> runtime)
       : host_(host),
         deny_scripts_(config.deny_scripts_reconfig),
         addresses_(host.config),
@@ -71,8 +68,7 @@ class Sentinel {
                .process = process,
                .id = host.run_id,
                .globals = globals_,
-               .tls = addresses_.tls() ? addresses_.tls()
-                                       : OptionalTlsOf(host.config, process),
+               .tls = addresses_.tls() ? addresses_.tls() : OptionalTlsOf(host.config, process),
                .on_event = std::bind_front(&Sentinel::OnEvent, this),
                .runtime = std::move(runtime),
                .rounds = rounds_} {}
@@ -108,8 +104,7 @@ class Sentinel {
   // The one that argument 2 names. If there is none, replies with the error.
   std::shared_ptr<MasterMonitor> Named(Call& call);
   void OnEvent(MasterView& view, const PublishedEvent& event);
-  void Publish(const PublishedEvent& event)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(events_mutex_);
+  void Publish(const PublishedEvent& event) ABSL_EXCLUSIVE_LOCKS_REQUIRED(events_mutex_);
   SentinelConfig Present();
   // As SentinelFile::SaveMonitors.
   absl::Status Save(const std::string& changed = "", bool is_new = false);
@@ -138,23 +133,21 @@ class Sentinel {
   Scheduler rounds_{"vigil-monitor", /*threads_max=*/8};
   const MasterMonitor::Owner owner_;
   // Its lock is taken before all others.
-  SentinelFile file_{{host_.rewrite, [this] { return Present(); },
-                      std::bind_front(&Process::WarnOnce, &owner_.process,
-                                      "Changes will not survive a restart")}};
+  SentinelFile file_{
+      {host_.rewrite, [this] { return Present(); },
+       std::bind_front(&Process::WarnOnce, &owner_.process, "Changes will not survive a restart")}};
   std::vector<MonitorConfig> last_seen_;  // by SaveIfDue
   std::atomic<bool> save_due_ = true;     // at first for the id
   Mutex events_mutex_;                    // taken under a monitor's lock
   Channels* channels_ ABSL_GUARDED_BY(events_mutex_) = nullptr;
   Scripts scripts_ ABSL_GUARDED_BY(events_mutex_);
   Mutex monitors_mutex_;
-  Monitors monitors_
-      ABSL_GUARDED_BY(monitors_mutex_);  // they use all of the above
+  Monitors monitors_ ABSL_GUARDED_BY(monitors_mutex_);  // they use all of the above
 };
 
 absl::Status Sentinel::Watch(const MonitorConfig& config) {
   const MutexLock lock(monitors_mutex_);
-  if (monitors_.contains(config.name))
-    return absl::AlreadyExistsError("Duplicate master name.");
+  if (monitors_.contains(config.name)) return absl::AlreadyExistsError("Duplicate master name.");
   auto monitor = std::make_shared<MasterMonitor>(config, owner_);
   if (absl::Status s = monitor->Start(); !s.ok()) return s;
   monitors_.emplace(config.name, std::move(monitor));
@@ -168,9 +161,8 @@ std::shared_ptr<MasterMonitor> Sentinel::Unwatch(const std::string& name) {
 }
 
 void Sentinel::Publish(const PublishedEvent& event) {
-  owner_.process.Log(
-      IsRoutine(event.name) ? LogSeverity::kNotice : LogSeverity::kWarning,
-      event.name + " " + event.text);
+  owner_.process.Log(IsRoutine(event.name) ? LogSeverity::kNotice : LogSeverity::kWarning,
+                     event.name + " " + event.text);
   if (channels_ != nullptr) channels_->PublishLocally(event.name, event.text);
 }
 
@@ -181,12 +173,10 @@ void Sentinel::OnEvent(MasterView& view, const PublishedEvent& event) {
 
   if (!config.notification_script.empty() && !IsRoutine(event.name))
     scripts_.Add({config.notification_script, event.name, event.text});
-  if (config.client_reconfig_script.empty() || event.name != "+switch-master")
-    return;
+  if (config.client_reconfig_script.empty() || event.name != "+switch-master") return;
   // The addresses follow the name. Scripts rely on there being one leader.
   std::vector<std::string> words = absl::StrSplit(event.text, ' ');
-  words.insert(words.begin() + 1,
-               {view.IsLeader(owner_.id) ? "leader" : "observer", "start"});
+  words.insert(words.begin() + 1, {view.IsLeader(owner_.id) ? "leader" : "observer", "start"});
   words.insert(words.begin(), config.client_reconfig_script);
   scripts_.Add(std::move(words));
 }
@@ -195,8 +185,7 @@ std::vector<InfoField> Sentinel::Info() {
   std::vector<InfoField> masters;
   for (const auto& [name, monitor] : monitors()) {
     monitor->WithView([&](MasterView& view) {
-      masters.push_back(
-          {absl::StrCat("master", masters.size()), view.Summary()});
+      masters.push_back({absl::StrCat("master", masters.size()), view.Summary()});
     });
   }
   const MutexLock lock(events_mutex_);
@@ -221,8 +210,7 @@ SentinelConfig Sentinel::Present() {
   SentinelConfig present;
   present.id = owner_.id;
   for (const auto& [name, monitor] : monitors()) {
-    monitor->WithView(
-        [&](MasterView& view) { present.monitors.push_back(view.config()); });
+    monitor->WithView([&](MasterView& view) { present.monitors.push_back(view.config()); });
   }
   return present;
 }
@@ -238,8 +226,7 @@ WriteReply Sentinel::SaveChange(const std::string& name, bool is_new) {
 }
 
 void Sentinel::Configure(Call& call) {
-  const std::vector<std::string> words(call.arguments.begin() + 3,
-                                       call.arguments.end());
+  const std::vector<std::string> words(call.arguments.begin() + 3, call.arguments.end());
   if (Is(call[2], "get")) {
     const auto found = globals_.Get(words);
     call.reply.Map(found.size());
@@ -253,8 +240,7 @@ void Sentinel::Configure(Call& call) {
   }
   if (const absl::Status set = globals_.Set(words); !set.ok())
     return call.reply.Error(absl::StrCat("ERR ", set.message()));
-  call.session().Offload(call.reply,
-                         [this] { return ReplyToChange(SaveGlobals()); });
+  call.session().Offload(call.reply, [this] { return ReplyToChange(SaveGlobals()); });
 }
 
 void Sentinel::FlushConfig(Call& call) {
@@ -274,17 +260,14 @@ void Sentinel::Masters(Call& call) {
   const Monitors all = monitors();
   call.reply.Array(all.size());
   for (const auto& [name, monitor] : all) {
-    monitor->WithView(
-        [&](MasterView& view) { view.WriteMaster(call.reply, SteadyNow()); });
+    monitor->WithView([&](MasterView& view) { view.WriteMaster(call.reply, SteadyNow()); });
   }
 }
 
 void Sentinel::MasterAddress(Call& call) {
-  const std::shared_ptr<MasterMonitor> monitor =
-      monitors()[std::string(call[2])];
+  const std::shared_ptr<MasterMonitor> monitor = monitors()[std::string(call[2])];
   if (monitor == nullptr) return call.reply.NullArray();
-  monitor->WithView(
-      [&](MasterView& view) { view.WriteMasterAddress(call.reply); });
+  monitor->WithView([&](MasterView& view) { view.WriteMasterAddress(call.reply); });
 }
 
 void Sentinel::Failover(Call& call) {
@@ -293,24 +276,21 @@ void Sentinel::Failover(Call& call) {
   call.session().Offload(call.reply, [monitor]() -> WriteReply {
     return [done = monitor->Failover()](Reply& reply) {
       if (done.ok()) return reply.Ok();
-      reply.Error(absl::StrCat(
-          absl::IsFailedPrecondition(done) || absl::IsUnavailable(done)
-              ? "NOGOODSLAVE No suitable replica to promote: "
-              : "ERR ",
-          done.message()));
+      reply.Error(absl::StrCat(absl::IsFailedPrecondition(done) || absl::IsUnavailable(done)
+                                   ? "NOGOODSLAVE No suitable replica to promote: "
+                                   : "ERR ",
+                               done.message()));
     };
   });
 }
 
 void Sentinel::Add(Call& call) {
-  const std::vector<std::string> words(call.arguments.begin(),
-                                       call.arguments.end());
+  const std::vector<std::string> words(call.arguments.begin(), call.arguments.end());
   const auto config = MonitorConfig::Of(words[2], words[3], words[4], words[5]);
   const absl::Status added = config.ok() ? Watch(*config) : config.status();
   if (added.ok())
-    return call.session().Offload(call.reply, [this, name = words[2]] {
-      return SaveChange(name, /*is_new=*/true);
-    });
+    return call.session().Offload(
+        call.reply, [this, name = words[2]] { return SaveChange(name, /*is_new=*/true); });
   call.reply.Error(absl::StrCat("ERR ", added.message()));
 }
 
@@ -333,31 +313,25 @@ void Sentinel::Set(Call& call) {
     MonitorConfig changed = view.config();
     const absl::Status status = changed.Set(option, value);
     if (i + 1 == call.size() || absl::IsNotFound(status))
-      return "Unknown option or number of arguments for SENTINEL SET '" +
-             option + "'";
+      return "Unknown option or number of arguments for SENTINEL SET '" + option + "'";
     if (option.ends_with("-script") && deny_scripts_) {
       return "Reconfiguration of scripts path is denied for security reasons. "
              "Check the deny-scripts-reconfig configuration directive in your "
              "Sentinel configuration";
     }
-    if (!status.ok() ||
-        (option.ends_with("-script") && !CheckScripts(changed).ok()))
-      return "Invalid argument '" + value + "' for SENTINEL SET '" + option +
-             "'";
+    if (!status.ok() || (option.ends_with("-script") && !CheckScripts(changed).ok()))
+      return "Invalid argument '" + value + "' for SENTINEL SET '" + option + "'";
     view.config() = changed;
-    view.Announce("+set",
-                  option + " " + (option == "auth-pass" ? "******" : value));
+    view.Announce("+set", option + " " + (option == "auth-pass" ? "******" : value));
     return "";
   };
   std::string error;
   monitor->WithView([&](MasterView& view) {
-    for (size_t i = 3; i < call.size() && error.empty(); i += 2)
-      error = set(view, i);
+    for (size_t i = 3; i < call.size() && error.empty(); i += 2) error = set(view, i);
   });
   if (error.empty())
-    return call.session().Offload(
-        call.reply,
-        [this, name = std::string(call[2])] { return SaveChange(name); });
+    return call.session().Offload(call.reply,
+                                  [this, name = std::string(call[2])] { return SaveChange(name); });
   save_due_ = true;  // for the options before the bad one
   call.reply.Error("ERR " + error);
 }
@@ -381,22 +355,17 @@ void Sentinel::Role(Call& call) {
 }
 
 void Sentinel::AddCommands(CommandTable& table) {
-  const auto by = [this](void (Sentinel::*run)(Call&)) {
-    return std::bind_front(run, this);
-  };
-  const auto show = [this](void (MasterView::*write)(Reply&, absl::Time)
-                               const) {
+  const auto by = [this](void (Sentinel::*run)(Call&)) { return std::bind_front(run, this); };
+  const auto show = [this](void (MasterView::*write)(Reply&, absl::Time) const) {
     return [this, write](Call& call) {
       if (const auto monitor = Named(call)) {
-        monitor->WithView(
-            [&](MasterView& view) { (view.*write)(call.reply, SteadyNow()); });
+        monitor->WithView([&](MasterView& view) { (view.*write)(call.reply, SteadyNow()); });
       }
     };
   };
   const auto check_quorum = [this](Call& call) {
     if (const auto monitor = Named(call))
-      monitor->WithView(
-          [&](MasterView& view) { view.WriteQuorumCheck(call.reply); });
+      monitor->WithView([&](MasterView& view) { view.WriteQuorumCheck(call.reply); });
   };
   const auto my_id = [this](Call& call) { call.reply.Bulk(owner_.id); };
   // clang-format off
@@ -425,8 +394,7 @@ void Sentinel::AddCommands(CommandTable& table) {
 
 }  // namespace
 
-absl::Status RunSentinel(ServerHost host, const SentinelConfig& config,
-                         const Process& process) {
+absl::Status RunSentinel(ServerHost host, const SentinelConfig& config, const Process& process) {
   RedisServerOptions options = PortOptionsOf(host.config, process);
   if (options.threads == 0) options.threads = 1;
   if (absl::Status s = options.Validate(); !s.ok()) return s;

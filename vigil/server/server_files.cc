@@ -12,8 +12,7 @@ namespace {
 
 std::vector<Endpoint> InitialMembersOf(const Config& config) {
   std::vector<Endpoint> members;
-  for (const auto word :
-       absl::StrSplit(config.Text("initial-members"), ' ', absl::SkipEmpty()))
+  for (const auto word : absl::StrSplit(config.Text("initial-members"), ' ', absl::SkipEmpty()))
     members.push_back(*Endpoint::Parse(std::string(word)));
   return members;
 }
@@ -29,36 +28,30 @@ ServerFiles::ServerFiles(const ServerHost& host, const SentinelConfig& beside)
     if (std::ranges::any_of(monitor.servers, is_ours)) monitor_ = monitor;
   }
   if (host.config_file != "/dev/stdin")
-    known_ =
-        NotedServers(ReadFile(host.config_file).value_or(ConfigFile{}).text);
+    known_ = NotedServers(ReadFile(host.config_file).value_or(ConfigFile{}).text);
   // The file may be a copy of another server's.
-  if (!known_.voters.empty() &&
-      !addresses_.IsOwn(*Endpoint::Parse(known_.voters.front())))
+  if (!known_.voters.empty() && !addresses_.IsOwn(*Endpoint::Parse(known_.voters.front())))
     known_ = {};
 }
 
-PlacementState ServerFiles::PlacementStateNow(
-    PlacementState placement_state) const {
+PlacementState ServerFiles::PlacementStateNow(PlacementState placement_state) const {
   // Of the hosts under which others may know this server, the best is last.
   std::vector<std::string> hosts;
   if (master_) hosts.push_back(LocalHostTowards(*master_));
-  if (!known_.voters.empty())
-    hosts.push_back(Endpoint::Parse(known_.voters.front())->host);
+  if (!known_.voters.empty()) hosts.push_back(Endpoint::Parse(known_.voters.front())->host);
   std::vector<Endpoint> named = monitor_.value_or(MonitorConfig{}).servers;
   std::ranges::copy(InitialMembersOf(host_.config), std::back_inserter(named));
   for (const Endpoint& server : named) {
     if (addresses_.IsOwn(server)) hosts.push_back(server.host);
   }
-  if (const auto last = Endpoint::Parse(placement_state.address))
-    hosts.push_back(last->host);
+  if (const auto last = Endpoint::Parse(placement_state.address)) hosts.push_back(last->host);
   std::erase_if(hosts, [&](const std::string& host) {
     return host.empty() || IsLoopback(host) || !addresses_.IsOwnHost(host);
   });
   const Endpoint address{addresses_.OwnHost(hosts.empty() ? "" : hosts.back()),
                          std::max(1, addresses_.announced_port())};
   placement_state.address = address.ToString();
-  if (placement_state.name.empty())
-    placement_state.name = NodeNameOf(MachineName(), address);
+  if (placement_state.name.empty()) placement_state.name = NodeNameOf(MachineName(), address);
   return placement_state;
 }
 
@@ -70,30 +63,25 @@ PlacementSettings ServerFiles::SettingsFor(const std::string& address,
       spelled.push_back(addresses_.IsOwn(server) ? address : server.ToString());
     return spelled;
   };
-  PlacementSettings settings{
-      .strict = IsQuorum(host_.config.PortOptions().ack),
-      .replicaof = master_ ? master_->ToString() : "",
-      .initial_members = spell(InitialMembersOf(host_.config)),
-      .hints = spell(monitor_.value_or(MonitorConfig{}).servers),
-      .new_name = NodeNameOf(MachineName(), *Endpoint::Parse(address))};
+  PlacementSettings settings{.strict = IsQuorum(host_.config.PortOptions().ack),
+                             .replicaof = master_ ? master_->ToString() : "",
+                             .initial_members = spell(InitialMembersOf(host_.config)),
+                             .hints = spell(monitor_.value_or(MonitorConfig{}).servers),
+                             .new_name = NodeNameOf(MachineName(), *Endpoint::Parse(address))};
   DescribeRedisFiles(host_.config, data_dir, settings);
   return settings;
 }
 
-void ServerFiles::AddGroupOptions(const Placement& placement,
-                                  Options& options) const {
+void ServerFiles::AddGroupOptions(const Placement& placement, Options& options) const {
   constexpr int kOtherVotersMax = 6;
   const PlacementState& placement_state = placement.state();
   const bool available = !placement.settings().strict;
   options.node_id = placement_state.name;
   options.members = {{placement_state.name, placement_state.address}};
-  options.listen = Endpoint{Endpoint::Parse(placement_state.address)->host,
-                            addresses_.port()}
-                       .ToString();
-  options.min_replicas_to_write =
-      std::min(options.min_replicas_to_write, kOtherVotersMax);
-  if (!placement.route().seeds.empty())
-    options.join = ServersOfGroup(placement);
+  options.listen =
+      Endpoint{Endpoint::Parse(placement_state.address)->host, addresses_.port()}.ToString();
+  options.min_replicas_to_write = std::min(options.min_replicas_to_write, kOtherVotersMax);
+  if (!placement.route().seeds.empty()) options.join = ServersOfGroup(placement);
   options.autopilot = AutopilotOptions{};
   if (available) options.sentinel.takeover_after = kGracePeriod;
   // Until a sentinel calls, which a server that starts alone cannot wait for.
@@ -107,16 +95,14 @@ void ServerFiles::AddGroupOptions(const Placement& placement,
   }
 }
 
-Labels ServerFiles::LabelsFor(const Config& present,
-                              const std::string& address) const {
+Labels ServerFiles::LabelsFor(const Config& present, const std::string& address) const {
   const auto stays = [&](std::string_view name) {
     return present.Text(name) == host_.config.Text(name);
   };
   if (stays("replica-announce-ip") && stays("replica-announce-port")) return {};
   const Addresses now(present);
-  const Endpoint announced{
-      now.OwnHost(Endpoint::Parse(address).value_or(Endpoint{}).host),
-      now.announced_port()};
+  const Endpoint announced{now.OwnHost(Endpoint::Parse(address).value_or(Endpoint{}).host),
+                           now.announced_port()};
   return {{kRedisLabel, announced.ToString()}, {kAnnouncedByLabel, address}};
 }
 

@@ -24,8 +24,7 @@ class ServerFiles {
   // The saved one, or an empty one, at the server's present address.
   PlacementState PlacementStateNow(PlacementState placement_state) const;
   // `data_dir` is empty if the server stores nothing.
-  PlacementSettings SettingsFor(const std::string& address,
-                                const std::string& data_dir) const;
+  PlacementSettings SettingsFor(const std::string& address, const std::string& data_dir) const;
   const KnownServers& known() const { return known_; }
   // Makes `options` those of a node in a group.
   void AddGroupOptions(const Placement& placement, Options& options) const;
@@ -37,10 +36,9 @@ class ServerFiles {
  private:
   const ServerHost& host_;
   const Addresses addresses_;
-  std::optional<MonitorConfig>
-      monitor_;                     // that names this server, or its master
-  KnownServers known_;              // as noted in redis.conf
-  std::optional<Endpoint> master_;  // likewise
+  std::optional<MonitorConfig> monitor_;  // that names this server, or its master
+  KnownServers known_;                    // as noted in redis.conf
+  std::optional<Endpoint> master_;        // likewise
 };
 
 }  // namespace vigil::redis

@@ -35,10 +35,9 @@ constexpr absl::Duration kReplyTime = absl::Milliseconds(50);
 // Redis' sentinels disconnect the clients of a master that they demote. Many
 // clients look for the master only when they connect, and rely on that.
 Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
-  return node.OnRole([&service,
-                      role = node.role().role](const RoleView& view) mutable {
-    const bool demoted = std::exchange(role, view.role) == NodeRole::kMaster &&
-                         view.role != NodeRole::kMaster;
+  return node.OnRole([&service, role = node.role().role](const RoleView& view) mutable {
+    const bool demoted =
+        std::exchange(role, view.role) == NodeRole::kMaster && view.role != NodeRole::kMaster;
     if (!demoted || service.options()->forward_writes) return;
     // Not Kill: a write that waits for its Ack, or FAILOVER, gets its reply.
     for (const auto& client : service.clients().List())
@@ -67,8 +66,7 @@ class Demotion {
   int master_after_ = -1;  // so many orders
 };
 
-RedisFollowerOptions FollowerOptionsOf(const Config& config,
-                                       const Process& process) {
+RedisFollowerOptions FollowerOptionsOf(const Config& config, const Process& process) {
   const Addresses addresses(config);
   return {.user = config.Text("masteruser"),
           .password = config.Text("masterauth"),
@@ -81,27 +79,24 @@ RedisFollowerOptions FollowerOptionsOf(const Config& config,
 // A backup job may be copying the file that Redis wrote by its default save points.
 void KeepExistingDumpFresh(Config& config) {
   std::error_code none;
-  if (!config.was_set("save") &&
-      std::filesystem::exists(config.Text("dbfilename"), none))
-    config.Set(*FindDirective("save"), {"3600 1 300 100 60 10000"})
-        .IgnoreError();
+  if (!config.was_set("save") && std::filesystem::exists(config.Text("dbfilename"), none))
+    config.Set(*FindDirective("save"), {"3600 1 300 100 60 10000"}).IgnoreError();
 }
 
 // As ServerHost::set_access.
-absl::Status Reconfigure(Service& service, Membership& membership,
-                         const Process& process, const Config& config) {
+absl::Status Reconfigure(Service& service, Membership& membership, const Process& process,
+                         const Config& config) {
   Node& node = *service.node();
   if (config.Text("write-ack").starts_with("quorum") &&
       node.admin().GetOptions().sentinel.takeover_after) {
     return absl::FailedPreconditionError(
-        "this server may fail over without a majority, and lose quorum "
-        "writes. Put write-ack into the files of all servers, and restart "
-        "them");
+        "this server may fail over without a majority, and lose quorum writes. Put write-ack into "
+        "the files of all servers, and restart them");
   }
   if (config.Flag("appendonly") && !service.limits().has_disk) {
     return absl::FailedPreconditionError(
-        "this server was started to store nothing. Put appendonly yes into its "
-        "file, send SHUTDOWN SAVE, and start it again");
+        "this server was started to store nothing. Put appendonly yes into its file, send SHUTDOWN "
+        "SAVE, and start it again");
   }
   if (auto s = membership.access().Set(node, config); !s.ok()) return s;
   if (auto s = membership.Announce(node, config); !s.ok()) return s;
@@ -109,9 +104,8 @@ absl::Status Reconfigure(Service& service, Membership& membership,
   process.SetLevel(config);
   if (config.wants_no_disk() && service.limits().has_disk)
     process.Warn(
-        "The server goes on writing its log: only at a start do save "
-        "\"\" and appendonly no turn that off. That start is refused until you "
-        "move its folder away");
+        "The server goes on writing its log: only at a start do save \"\" and appendonly no turn "
+        "that off. That start is refused until you move its folder away");
   return absl::OkStatus();
 }
 
@@ -125,13 +119,10 @@ struct Served {
 // Returns when the process stops, or the node is to be opened again. Leaves in
 // host.config what CONFIG SET has made of it. Sets `sockets` if they are null.
 // `clients` are those of the last port, and then those for the next.
-absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
-                                 Membership& membership,
+absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host, Membership& membership,
                                  std::shared_ptr<const PortSockets>& sockets,
-                                 std::vector<MovedClient>& clients,
-                                 const Process& process) {
-  const auto follower =
-      RedisFollower::Attach(node, FollowerOptionsOf(host.config, process));
+                                 std::vector<MovedClient>& clients, const Process& process) {
+  const auto follower = RedisFollower::Attach(node, FollowerOptionsOf(host.config, process));
   if (sockets == nullptr) {
     // A node without a TCP port has not done so.
     if (auto s = membership.port().Listen().status(); !s.ok()) return s;
@@ -141,43 +132,37 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
   std::optional<dashboard::HttpServer> http;
   if (const auto port = static_cast<int>(host.config.Number("metrics-port"))) {
     const Addresses addresses(host.config);
-    auto listening = dashboard::HttpServer::Listen(
-        addresses.ListenHost(addresses.OwnHost()), port);
+    auto listening = dashboard::HttpServer::Listen(addresses.ListenHost(addresses.OwnHost()), port);
     if (!listening.ok()) return listening.status();
     http.emplace(*std::move(listening));
   }
 
   host.run_id = NewRunId();
   Demotion demotion;
-  auto owned =
-      std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
+  auto owned = std::make_unique<Service>(&node, PortOptionsOf(host.config, process));
   Service& service = *owned;
   service.follower = follower.get();
   host.replicaof = [&](const std::optional<Endpoint>& master) {
     const absl::Status done = membership.ReplicaOf(master);
     if (done.ok()) demotion.OnOrder();
     // Before the reply: each command after it is for the next node.
-    if (membership.wants_reopen())
-      service.Drain(Service::Connections::kHandOff);
+    if (membership.wants_reopen()) service.Drain(Service::Connections::kHandOff);
     return done;
   };
-  host.set_access = std::bind_front(Reconfigure, std::ref(service),
-                                    std::ref(membership), std::cref(process));
-  host.offer_password =
-      std::bind_front(&NodeAccess::Offer, &membership.access());
+  host.set_access =
+      std::bind_front(Reconfigure, std::ref(service), std::ref(membership), std::cref(process));
+  host.offer_password = std::bind_front(&NodeAccess::Offer, &membership.access());
   host.offer_to = std::bind_front(&NodeAccess::OfferTo, &membership.access());
   host.witness_secret = [&] { return membership.access().witness_secret(); };
   host.replace_dump = [config = host.config](const std::string& path) {
     return SeenFiles(config).ReplaceDump(path);
   };
   host.write_rdb = [&](const std::string& path, auto on_taken) {
-    return WriteSnapshot(node, path, on_taken,
-                         [&] { return service.draining(); });
+    return WriteSnapshot(node, path, on_taken, [&] { return service.draining(); });
   };
   AddAllCommands(service.commands());
   const SaveSchedule saves = AddServerCommands(service.commands(), host);
-  AddProveCommand(service.commands(),
-                  [&] { return membership.access().config(); });
+  AddProveCommand(service.commands(), [&] { return membership.access().config(); });
   if (absl::Status s = Restrict(service, host.config); !s.ok()) return s;
   membership.Attach(service);
   const auto port = Serve(std::move(owned), sockets, &clients);
@@ -200,9 +185,8 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
     membership.Tick();
     saves.tick(service);
   } while (!membership.wants_reopen() && membership.Sleep(kTickPeriod));
-  service.Drain(process.stopping().stop_requested()
-                    ? Service::Connections::kClose
-                    : Service::Connections::kHandOff);
+  service.Drain(process.stopping().stop_requested() ? Service::Connections::kClose
+                                                    : Service::Connections::kHandOff);
   process.Sleep(kReplyTime);
   host.config = membership.access().config();
   host.config.Adopt(node.admin().GetOptions(), *service.options());
@@ -210,19 +194,18 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host,
 }
 
 // The node hands over while the file is written, so that the group does not wait for that.
-absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served,
-                          Membership& membership, const Config& config,
-                          const Process& process) {
+absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served, Membership& membership,
+                          const Config& config, const Process& process) {
   const auto close = [&] {
     node.reset();
     membership.BeforeExit();
   };
   NodeStatus status = node->status();
   status.role = served.role;
-  const std::string& on_signal = config.Text(
-      process.got_sigint() ? "shutdown-on-sigint" : "shutdown-on-sigterm");
-  const ExitSave due = IsDirWritable() ? served.saves.at_exit(status, on_signal)
-                                       : ExitSave::kUnwanted;
+  const std::string& on_signal =
+      config.Text(process.got_sigint() ? "shutdown-on-sigint" : "shutdown-on-sigterm");
+  const ExitSave due =
+      IsDirWritable() ? served.saves.at_exit(status, on_signal) : ExitSave::kUnwanted;
   absl::Status saved;
   if (due == ExitSave::kDue) {
     const std::string path = TemporaryDumpName();
@@ -232,8 +215,7 @@ absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served,
     std::remove(path.c_str());
   }
   close();
-  WarnOfOutdatedFiles(config, due != ExitSave::kUnwanted && saved.ok(),
-                      process);
+  WarnOfOutdatedFiles(config, due != ExitSave::kUnwanted && saved.ok(), process);
   // It is no failure if a full sync has just begun.
   if (ReasonOf(saved) == Reason::kLoading) return absl::OkStatus();
   return saved;
@@ -241,22 +223,20 @@ absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served,
 
 }  // namespace
 
-absl::Status RunServer(ServerHost host, const SentinelConfig& beside,
-                       const Process& process, const OpenNode& open) {
+absl::Status RunServer(ServerHost host, const SentinelConfig& beside, const Process& process,
+                       const OpenNode& open) {
   KeepExistingDumpFresh(host.config);
   const Config as_read = host.config;
   if (auto s = as_read.PortOptions().Validate(); !s.ok()) return s;
   const std::optional<TlsOptions> tls = Addresses(as_read).tls();
   if (tls && tls->ca_file.empty()) {
     return absl::InvalidArgumentError(
-        "tls-ca-cert-file is missing: servers take from each other only "
-        "certificates of that authority. Give the issuer of tls-cert-file, or "
-        "that file itself if it is self-signed");
+        "tls-ca-cert-file is missing: servers take from each other only certificates of that "
+        "authority. Give the issuer of tls-cert-file, or that file itself if it is self-signed");
   }
   // CONFIG REWRITE and a change of the master take turns.
   Mutex file_mutex;
-  host.rewrite = [&file_mutex,
-                  unguarded = host.rewrite](const Rewriter& rewriter) {
+  host.rewrite = [&file_mutex, unguarded = host.rewrite](const Rewriter& rewriter) {
     const MutexLock lock(file_mutex);
     return unguarded(rewriter);
   };
@@ -267,8 +247,7 @@ absl::Status RunServer(ServerHost host, const SentinelConfig& beside,
   while (!process.stopping().stop_requested()) {
     auto node = membership.Open(host.config);
     if (!node.ok()) return node.status();
-    const auto served =
-        ServeNode(**node, host, membership, sockets, clients, process);
+    const auto served = ServeNode(**node, host, membership, sockets, clients, process);
     if (!served.ok()) return served.status();
     // The port closes for clients first, and then the node hands over.
     const bool stops = process.stopping().stop_requested();
@@ -278,9 +257,7 @@ absl::Status RunServer(ServerHost host, const SentinelConfig& beside,
       sockets.reset();
     }
     membership.BeforeClose(**node);
-    if (stops)
-      return CloseAndSave(*std::move(node), *served, membership, host.config,
-                          process);
+    if (stops) return CloseAndSave(*std::move(node), *served, membership, host.config, process);
   }
   return absl::OkStatus();
 }

@@ -37,8 +37,7 @@ absl::Status AddAllKeys(Transaction& data, rdb::AddKey add) {
       for (const std::string& key : page.keys) {
         const auto value = data.Find(key, {scan.database});
         if (!value) continue;
-        if (absl::Status s = add({key, {scan.database}}, *value); !s.ok())
-          return s;
+        if (absl::Status s = add({key, {scan.database}}, *value); !s.ok()) return s;
         ReleaseViews(data);
       }
       scan.cursor = page.cursor;
@@ -47,8 +46,7 @@ absl::Status AddAllKeys(Transaction& data, rdb::AddKey add) {
   return absl::OkStatus();
 }
 
-[[noreturn]] void RunSnapshotChild(Transaction& data, const std::string& path,
-                                   int pipe) noexcept {
+[[noreturn]] void RunSnapshotChild(Transaction& data, const std::string& path, int pipe) noexcept {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   prctl(PR_SET_NAME, "vigil-bgsave");
   // The forking thread blocks all signals, including that of the watchdog.
@@ -66,17 +64,14 @@ absl::Status AddAllKeys(Transaction& data, rdb::AddKey add) {
     return absl::OkStatus();
   };
   watchdog({}).IgnoreError();
-  const auto written = rdb::WriteFile(
-      data, [&](rdb::AddKey add) { return AddAllKeys(data, add); }, path,
-      {.on_progress = watchdog});
-  const std::string verdict(
-      written.ok() ? kSnapshotWritten
-                   : written.status().message().substr(0, PIPE_BUF));
+  const auto written = rdb::WriteFile(data, [&](rdb::AddKey add) { return AddAllKeys(data, add); },
+                                      path, {.on_progress = watchdog});
+  const std::string verdict(written.ok() ? kSnapshotWritten
+                                         : written.status().message().substr(0, PIPE_BUF));
   _exit(write(STDOUT_FILENO, verdict.data(), verdict.size()) < 0);
 }
 
-absl::Status AwaitSnapshot(pid_t child, int pipe,
-                           absl::FunctionRef<bool()> cancelled) {
+absl::Status AwaitSnapshot(pid_t child, int pipe, absl::FunctionRef<bool()> cancelled) {
   for (pollfd readable{pipe, POLLIN, 0}; poll(&readable, 1, 100) <= 0;) {
     if (cancelled()) kill(child, SIGKILL);
   }
@@ -86,17 +81,15 @@ absl::Status AwaitSnapshot(pid_t child, int pipe,
   while (waitpid(child, &end, 0) < 0 && errno == EINTR) {
   }
   if (size <= 0)
-    return absl::InternalError(absl::StrCat(
-        "the process that wrote the file was ended by signal ", WTERMSIG(end)));
+    return absl::InternalError(
+        absl::StrCat("the process that wrote the file was ended by signal ", WTERMSIG(end)));
   const std::string verdict(text, size);
-  return verdict == kSnapshotWritten ? absl::OkStatus()
-                                     : absl::InternalError(verdict);
+  return verdict == kSnapshotWritten ? absl::OkStatus() : absl::InternalError(verdict);
 }
 
 }  // namespace
 
-absl::Status WriteSnapshot(Node& node, const std::string& path,
-                           absl::FunctionRef<void()> on_taken,
+absl::Status WriteSnapshot(Node& node, const std::string& path, absl::FunctionRef<void()> on_taken,
                            absl::FunctionRef<bool()> cancelled) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return SystemError("pipe");
@@ -111,14 +104,11 @@ absl::Status WriteSnapshot(Node& node, const std::string& path,
     return child < 0 ? SystemError("fork") : absl::OkStatus();
   };
   absl::Status status =
-      node.Transact({}, take,
-                    {.all_keys = true, .read_only = true, .ack = Ack::kMemory})
-          .status();
+      node.Transact({}, take, {.all_keys = true, .read_only = true, .ack = Ack::kMemory}).status();
   close(ends[1]);
   if (child < 0) return status;
   if (status.ok()) on_taken();
-  status.Update(AwaitSnapshot(child, verdicts.get(),
-                              [&] { return !status.ok() || cancelled(); }));
+  status.Update(AwaitSnapshot(child, verdicts.get(), [&] { return !status.ok() || cancelled(); }));
   return status;
 }
 

@@ -19,8 +19,7 @@ namespace vigil::redis {
 
 // Blocks until the file is synced. It has the data of a moment before the call of `on_taken`.
 // From then on the node may be closed. `cancelled` is asked ten times a second.
-absl::Status WriteSnapshot(Node& node, const std::string& path,
-                           absl::FunctionRef<void()> on_taken,
+absl::Status WriteSnapshot(Node& node, const std::string& path, absl::FunctionRef<void()> on_taken,
                            absl::FunctionRef<bool()> cancelled);
 
 }  // namespace vigil::redis

@@ -19,8 +19,7 @@ namespace vigil::engine {
 
 class DetachableStorage final : public Storage {
  public:
-  explicit DetachableStorage(std::unique_ptr<Storage> storage)
-      : storage_(std::move(storage)) {}
+  explicit DetachableStorage(std::unique_ptr<Storage> storage) : storage_(std::move(storage)) {}
 
   // Waits for the calls that are running. Later ones fail, or return zero.
   void Halt() override {
@@ -28,52 +27,39 @@ class DetachableStorage final : public Storage {
     storage_.reset();
   }
 
-  absl::StatusOr<MetaMap> ReadMeta() override {
-    return Pass(&Storage::ReadMeta);
-  }
-  absl::Status WriteMeta(std::string_view name,
-                         std::string_view value) override {
+  absl::StatusOr<MetaMap> ReadMeta() override { return Pass(&Storage::ReadMeta); }
+  absl::Status WriteMeta(std::string_view name, std::string_view value) override {
     return Pass(&Storage::WriteMeta, name, value);
   }
   StoredSnapshot snapshot() const override { return Pass(&Storage::snapshot); }
   StorageSize size() const override { return Pass(&Storage::size); }
-  absl::Status LoadSnapshot(
-      uint64_t begin, uint64_t end,
-      absl::FunctionRef<absl::Status(std::string_view)> visit) override {
+  absl::Status LoadSnapshot(uint64_t begin, uint64_t end,
+                            absl::FunctionRef<absl::Status(std::string_view)> visit) override {
     return Pass(&Storage::LoadSnapshot, begin, end, visit);
   }
-  absl::Status LoadLog(
-      absl::FunctionRef<absl::Status(const LogSlice&)> visit) override {
+  absl::Status LoadLog(absl::FunctionRef<absl::Status(const LogSlice&)> visit) override {
     return Pass(&Storage::LoadLog, visit);
   }
-  absl::Status AppendLog(uint64_t first, uint64_t last,
-                         std::string_view records, bool sync) override {
+  absl::Status AppendLog(uint64_t first, uint64_t last, std::string_view records,
+                         bool sync) override {
     return Pass(&Storage::AppendLog, first, last, records, sync);
   }
   absl::Status SyncLog() override { return Pass(&Storage::SyncLog); }
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) override {
     return Pass(&Storage::ReadLog, from, bytes_max);
   }
-  absl::Status TrimLog(uint64_t bytes_kept) override {
-    return Pass(&Storage::TrimLog, bytes_kept);
-  }
-  absl::Status KeepAsDamaged() override {
-    return Pass(&Storage::KeepAsDamaged);
-  }
+  absl::Status TrimLog(uint64_t bytes_kept) override { return Pass(&Storage::TrimLog, bytes_kept); }
+  absl::Status KeepAsDamaged() override { return Pass(&Storage::KeepAsDamaged); }
   bool RemoveDamaged() override { return Pass(&Storage::RemoveDamaged); }
   void JudgeRepairsBy(RepairJudge judge) override {
     gate_.Pass([&] { storage_->JudgeRepairsBy(judge); });
   }
-  absl::Status SetFailureMark(bool set) override {
-    return Pass(&Storage::SetFailureMark, set);
-  }
-  bool HasFailureMark() const override {
-    return Pass(&Storage::HasFailureMark);
-  }
+  absl::Status SetFailureMark(bool set) override { return Pass(&Storage::SetFailureMark, set); }
+  bool HasFailureMark() const override { return Pass(&Storage::HasFailureMark); }
   StorageRoom MeasureRoom() override { return Pass(&Storage::MeasureRoom); }
   bool IsLow() const override { return Pass(&Storage::IsLow); }
-  absl::Status Backup(const std::string& dir, const MetaMap& labels,
-                      TaskRegistry& tasks, const Limit& limit) override {
+  absl::Status Backup(const std::string& dir, const MetaMap& labels, TaskRegistry& tasks,
+                      const Limit& limit) override {
     return Pass(&Storage::Backup, dir, labels, std::ref(tasks), limit);
   }
   absl::Status BeginStaging(uint64_t begin_index, uint64_t seed) override {
@@ -82,8 +68,7 @@ class DetachableStorage final : public Storage {
   absl::Status StageEntries(std::string_view blob) override {
     return Pass(&Storage::StageEntries, blob);
   }
-  absl::Status StageLog(uint64_t first, uint64_t last,
-                        std::string_view records) override {
+  absl::Status StageLog(uint64_t first, uint64_t last, std::string_view records) override {
     return Pass(&Storage::StageLog, first, last, records);
   }
   absl::Status CommitCheckpoint(uint64_t end_index) override {
@@ -93,17 +78,12 @@ class DetachableStorage final : public Storage {
     return Pass(&Storage::CommitStaging, meta);
   }
   absl::Status DropStaging() override { return Pass(&Storage::DropStaging); }
-  absl::Status BeginTail(uint64_t common) override {
-    return Pass(&Storage::BeginTail, common);
-  }
-  absl::Status CommitTail(const MetaMap& meta) override {
-    return Pass(&Storage::CommitTail, meta);
-  }
+  absl::Status BeginTail(uint64_t common) override { return Pass(&Storage::BeginTail, common); }
+  absl::Status CommitTail(const MetaMap& meta) override { return Pass(&Storage::CommitTail, meta); }
 
  private:
-  template <
-      typename Method, typename... Args,
-      typename Result = std::invoke_result_t<Method, Storage&, const Args&...>>
+  template <typename Method, typename... Args,
+            typename Result = std::invoke_result_t<Method, Storage&, const Args&...>>
   Result Pass(Method method, const Args&... args) const {
     Result result = Result();
     if constexpr (std::is_assignable_v<Result&, absl::Status>)

@@ -24,8 +24,7 @@ constexpr int kClients = -1;  // in the place of a node's number
 constexpr absl::Duration kPollInterval = absl::Milliseconds(2);
 
 std::string NameOf(int node) {
-  return node == kClients ? "client"
-                          : std::string(1, static_cast<char>('a' + node));
+  return node == kClients ? "client" : std::string(1, static_cast<char>('a' + node));
 }
 std::string AddressOf(int node) { return NameOf(node) + ".test:7001"; }
 
@@ -34,24 +33,21 @@ std::string AddressOf(int node) { return NameOf(node) + ".test:7001"; }
 }
 
 std::string MakeDirectory() {
-  std::string path =
-      std::filesystem::temp_directory_path() / "vigil_test_XXXXXX";
+  std::string path = std::filesystem::temp_directory_path() / "vigil_test_XXXXXX";
   if (mkdtemp(path.data()) == nullptr)
     throw std::system_error(errno, std::generic_category(), path);
   return path;
 }
 
 // Whether both agree that `replica` follows `master`, and holds its log up to `index`.
-bool Follows(const NodeStatus& replica, const NodeStatus& master,
-             uint64_t index) {
-  const auto link = std::ranges::find(master.replicas, replica.server.node_id,
-                                      &ReplicaStatus::name);
+bool Follows(const NodeStatus& replica, const NodeStatus& master, uint64_t index) {
+  const auto link =
+      std::ranges::find(master.replicas, replica.server.node_id, &ReplicaStatus::name);
   return link != master.replicas.end() && link->linked && !link->syncing &&
          link->match_index >= index && replica.linked && !replica.syncing &&
          replica.role.epoch == master.role.epoch &&
          replica.members_version == master.members_version &&
-         replica.kind != MemberKind::kNewcomer &&
-         replica.unavailable_reason.empty();
+         replica.kind != MemberKind::kNewcomer && replica.unavailable_reason.empty();
 }
 
 }  // namespace
@@ -75,8 +71,7 @@ struct Group::Parts {
 
   int size() const { return static_cast<int>(members.size()); }
   Member& at(int node) {
-    if (node < 0 || node >= size())
-      Throw(absl::StrCat("there is no node ", node));
+    if (node < 0 || node >= size()) Throw(absl::StrCat("there is no node ", node));
     return members[static_cast<size_t>(node)];
   }
 
@@ -84,21 +79,17 @@ struct Group::Parts {
   void ApplyCuts(std::optional<int> unplugged = {}) {
     for (int a = kClients; a < size(); ++a) {
       for (int b = a + 1; b < size(); ++b) {
-        network.SetFaults(
-            AddressOf(a), AddressOf(b),
-            {a == unplugged || b == unplugged || cuts.contains({a, b}),
-             paused.contains(a) || paused.contains(b), delays[{a, b}]});
+        network.SetFaults(AddressOf(a), AddressOf(b),
+                          {a == unplugged || b == unplugged || cuts.contains({a, b}),
+                           paused.contains(a) || paused.contains(b), delays[{a, b}]});
       }
     }
   }
 
   void Start(int node) {
     Incarnation& next = incarnations.emplace_back();
-    const absl::Status started =
-        next.Start(at(node).options, network, *at(node).clock);
-    if (!started.ok())
-      Throw(
-          absl::StrCat("node ", node, " does not start: ", started.ToString()));
+    const absl::Status started = next.Start(at(node).options, network, *at(node).clock);
+    if (!started.ok()) Throw(absl::StrCat("node ", node, " does not start: ", started.ToString()));
     at(node).latest = &next;
   }
   void TellStart(int node) {
@@ -117,25 +108,21 @@ struct Group::Parts {
     const NodeStatus status = candidate.status();
     int margin = 0;  // voters in reach, less the others
     for (int other = 0; other < size(); ++other) {
-      const auto member =
-          std::ranges::find(status.members, NameOf(other), &MemberStatus::name);
+      const auto member = std::ranges::find(status.members, NameOf(other), &MemberStatus::name);
       if (member == status.members.end()) continue;
       const Incarnation& peer = *at(other).latest;
-      const bool in_reach = peer.running() && !paused.contains(other) &&
-                            !cuts.contains(std::minmax(node, other));
-      if (in_reach && other != node &&
-          !Follows(peer.node().status(), status, index))
-        return false;
+      const bool in_reach =
+          peer.running() && !paused.contains(other) && !cuts.contains(std::minmax(node, other));
+      if (in_reach && other != node && !Follows(peer.node().status(), status, index)) return false;
       if (member->kind != MemberKind::kReadReplica) margin += in_reach ? 1 : -1;
     }
-    return margin > 0 && status.unavailable_reason.empty() &&
-           status.members_change.empty();
+    return margin > 0 && status.unavailable_reason.empty() && status.members_change.empty();
   }
 
   GroupOptions options;
   std::string directory;
   GroupNetwork network;
-  std::set<std::pair<int, int>> cuts;  // the lower number first
+  std::set<std::pair<int, int>> cuts;                    // the lower number first
   std::map<std::pair<int, int>, absl::Duration> delays;  // likewise
   std::set<int> paused;
   std::vector<Member> members;
@@ -144,17 +131,13 @@ struct Group::Parts {
   int master = 0;
 };
 
-Group::Group(int nodes, GroupOptions options)
-    : parts_(std::make_unique<Parts>()) {
-  if (nodes < 1 || nodes > 7)
-    Throw(absl::StrCat("nodes is ", nodes, "; allowed: 1 to 7"));
+Group::Group(int nodes, GroupOptions options) : parts_(std::make_unique<Parts>()) {
+  if (nodes < 1 || nodes > 7) Throw(absl::StrCat("nodes is ", nodes, "; allowed: 1 to 7"));
   if (options.directories) parts_->directory = MakeDirectory();
   for (int node = 0; node < nodes; ++node) {
     Options each{.group = "test", .node_id = NameOf(node)};
-    for (int i = 0; i < nodes; ++i)
-      each.members.push_back({NameOf(i), AddressOf(i)});
-    if (options.directories)
-      each.data_dir = parts_->directory + "/" + each.node_id;
+    for (int i = 0; i < nodes; ++i) each.members.push_back({NameOf(i), AddressOf(i)});
+    if (options.directories) each.data_dir = parts_->directory + "/" + each.node_id;
     if (options.configure) options.configure(each);
     parts_->members.push_back({std::move(each)});
   }
@@ -170,9 +153,7 @@ int Group::size() const { return parts_->size(); }
 Node& Group::operator[](int node) { return parts_->at(node).latest->node(); }
 int Group::master() const { return parts_->master; }
 Options& Group::options(int node) { return parts_->at(node).options; }
-std::string Group::log(int node) const {
-  return parts_->at(node).latest->log();
-}
+std::string Group::log(int node) const { return parts_->at(node).latest->log(); }
 
 std::vector<int> Group::replicas() const {
   std::vector<int> others;
@@ -184,12 +165,11 @@ std::vector<int> Group::replicas() const {
 
 Client& Group::Connect(ClientOptions options) {
   options.addresses.clear();
-  for (int node = 0; node < size(); ++node)
-    options.addresses.push_back(AddressOf(node));
+  for (int node = 0; node < size(); ++node) options.addresses.push_back(AddressOf(node));
   if (!options.logger) options.logger = [](LogSeverity, std::string_view) {};
   if (absl::Status s = options.Validate(); !s.ok()) Throw(s.ToString());
-  auto client = ConnectOver(parts_->network.ForClient(AddressOf(kClients)),
-                            options, parts_->options.timeout);
+  auto client =
+      ConnectOver(parts_->network.ForClient(AddressOf(kClients)), options, parts_->options.timeout);
   if (!client.ok()) Throw("no client: " + client.status().ToString());
   return *parts_->clients.emplace_back(*std::move(client));
 }
@@ -202,15 +182,13 @@ int Group::WaitForMaster() {
       if (parts_->Leads(node)) return parts_->master = node;
     }
   }
-  std::string why =
-      "no master after " + absl::FormatDuration(parts_->options.timeout);
+  std::string why = "no master after " + absl::FormatDuration(parts_->options.timeout);
   for (int node = 0; node < size(); ++node)
-    absl::StrAppend(
-        &why, "\nnode ", node, ": ",
-        parts_->at(node).latest->running() && !parts_->paused.contains(node)
-            ? (*this)[node].status().unavailable_reason
-            : "down or paused",
-        "\n", log(node));
+    absl::StrAppend(&why, "\nnode ", node, ": ",
+                    parts_->at(node).latest->running() && !parts_->paused.contains(node)
+                        ? (*this)[node].status().unavailable_reason
+                        : "down or paused",
+                    "\n", log(node));
   Throw(why);
 }
 
@@ -238,8 +216,7 @@ void Group::Partition(const std::vector<int>& nodes) {
   for (const int node : nodes) {
     parts_->at(node);  // throws if there is none
     for (int other = kClients; other < size(); ++other) {
-      if (std::ranges::count(nodes, other) == 0)
-        parts_->cuts.insert(std::minmax(node, other));
+      if (std::ranges::count(nodes, other) == 0) parts_->cuts.insert(std::minmax(node, other));
     }
   }
   parts_->ApplyCuts();
@@ -269,9 +246,7 @@ void Group::Resume(int node) {
   if (parts_->paused.erase(node) != 0) parts_->ApplyCuts();
 }
 
-void Group::MoveClock(int node, Duration by) {
-  parts_->at(node).clock->Move(by);
-}
+void Group::MoveClock(int node, Duration by) { parts_->at(node).clock->Move(by); }
 
 void Group::Heal() {
   parts_->delays.clear();

@@ -17,28 +17,23 @@ using Handlers = NodeNetwork::Handlers;
 using Respond = Switchboard::Respond;
 
 absl::Status ErrorOf(Fault fault) {
-  return absl::UnavailableError(fault == Fault::kRefused ? "connection refused"
-                                                         : "no answer");
+  return absl::UnavailableError(fault == Fault::kRefused ? "connection refused" : "no answer");
 }
 
 class SentinelCalls final : public sentinel::Transport {
  public:
-  SentinelCalls(Switchboard& board, const std::string& from)
-      : caller_(board, from) {}
+  SentinelCalls(Switchboard& board, const std::string& from) : caller_(board, from) {}
 
-  void Ask(const std::string& address, const sentinel::Question& question,
-           absl::Duration timeout,
+  void Ask(const std::string& address, const sentinel::Question& question, absl::Duration timeout,
            std::function<void(sentinel::AskResult)> done) override {
     const auto ask = [=](const Handlers& node, Respond respond) {
-      node.monitor.Answer(question,
-                          [=](absl::StatusOr<sentinel::Answer> answer) {
-                            respond([=] { done({answer}); }, /*last=*/true);
-                          });
+      node.monitor.Answer(question, [=](absl::StatusOr<sentinel::Answer> answer) {
+        respond([=] { done({answer}); }, /*last=*/true);
+      });
     };
     caller_.Call(address, timeout, ask, [=](Fault fault) {
-      done({ErrorOf(fault), fault == Fault::kRefused
-                                ? sentinel::Failure::kRefused
-                                : sentinel::Failure::kTimeout});
+      done({ErrorOf(fault),
+            fault == Fault::kRefused ? sentinel::Failure::kRefused : sentinel::Failure::kTimeout});
     });
   }
   void Close() { caller_.Close(); }
@@ -49,40 +44,30 @@ class SentinelCalls final : public sentinel::Transport {
 
 class ForwardCalls final : public ForwardTransport {
  public:
-  ForwardCalls(Switchboard& board, const std::string& from)
-      : caller_(board, from) {}
+  ForwardCalls(Switchboard& board, const std::string& from) : caller_(board, from) {}
 
-  void Send(const std::string& address, const ForwardBatch& batch,
-            Listener& listener) override {
-    const auto serve = [batch, &listener](const Handlers& node,
-                                          Respond respond) {
+  void Send(const std::string& address, const ForwardBatch& batch, Listener& listener) override {
+    const auto serve = [batch, &listener](const Handlers& node, Respond respond) {
       // The call ends when the master has nothing more to say.
-      const std::shared_ptr<void> end(nullptr, [respond](void*) {
-        HadMemory([&] { respond([] {}, /*last=*/true); });
+      const std::shared_ptr<void> end(
+          nullptr, [respond](void*) { HadMemory([&] { respond([] {}, /*last=*/true); }); });
+      node.forwarding.Serve(batch, [respond, end, &listener](ForwardAnswer answer) {
+        respond([&listener, answer = std::move(answer)] { listener.OnAnswer(answer); },
+                /*last=*/false);
       });
-      node.forwarding.Serve(
-          batch, [respond, end, &listener](ForwardAnswer answer) {
-            respond([&listener,
-                     answer = std::move(answer)] { listener.OnAnswer(answer); },
-                    /*last=*/false);
-          });
     };
-    const auto failed =
-        [this, &listener, number = batch.number,
-         not_sent = NotSentError(batch, "no connection")](Fault fault) {
-          listener.OnBroken(number,
-                            fault == Fault::kLost ? ErrorOf(fault) : not_sent);
-          if (fault == Fault::kLost) broke_ = true;
-        };
+    const auto failed = [this, &listener, number = batch.number,
+                         not_sent = NotSentError(batch, "no connection")](Fault fault) {
+      listener.OnBroken(number, fault == Fault::kLost ? ErrorOf(fault) : not_sent);
+      if (fault == Fault::kLost) broke_ = true;
+    };
     // This batch may have been made before the listener learnt of a loss.
     const bool connected = caller_.IsConnected(address);
     if (broke_.exchange(false) || !connected ||
         caller_.Call(address, absl::InfiniteDuration(), serve, failed) == 0)
       failed(Fault::kUnreachable);
   }
-  void KeepOnly(const std::string& address) override {
-    caller_.CancelAllExceptTo(address);
-  }
+  void KeepOnly(const std::string& address) override { caller_.CancelAllExceptTo(address); }
   void Close() override { caller_.Close(); }
 
  private:
@@ -92,25 +77,20 @@ class ForwardCalls final : public ForwardTransport {
 
 class AdminCalls final : public admin::AdminTransport {
  public:
-  AdminCalls(Switchboard& board, const std::string& from)
-      : caller_(board, from) {}
+  AdminCalls(Switchboard& board, const std::string& from) : caller_(board, from) {}
 
-  uint64_t Call(const std::string& address, admin::Request request,
-                absl::Duration timeout,
+  uint64_t Call(const std::string& address, admin::Request request, absl::Duration timeout,
                 std::function<void(admin::RpcResult)> done) override {
     using Fate = admin::RpcResult::Fate;
     const auto serve = [=](const Handlers& node, Respond respond) {
-      node.admin.Serve(
-          request, timeout, [=](absl::StatusOr<admin::Reply> reply) {
-            respond([=] { done({Fate::kAnswered, reply}); }, /*last=*/true);
-          });
+      node.admin.Serve(request, timeout, [=](absl::StatusOr<admin::Reply> reply) {
+        respond([=] { done({Fate::kAnswered, reply}); }, /*last=*/true);
+      });
     };
     // Later than the node gives up, so that its own error arrives.
-    return caller_.Call(
-        address, timeout + absl::Milliseconds(200), serve, [=](Fault fault) {
-          done({fault == Fault::kLost ? Fate::kLost : Fate::kNotSent,
-                ErrorOf(fault)});
-        });
+    return caller_.Call(address, timeout + absl::Milliseconds(200), serve, [=](Fault fault) {
+      done({fault == Fault::kLost ? Fate::kLost : Fate::kNotSent, ErrorOf(fault)});
+    });
   }
   void Cancel(uint64_t call) override { caller_.Cancel(call); }
   void Disconnect(const std::string&) override {}
@@ -164,8 +144,7 @@ class GroupNetwork::NodeEnd final : public NodeNetwork {
   bool listens_ = false;
 };
 
-std::unique_ptr<NodeNetwork> GroupNetwork::ForNode(const std::string& address,
-                                                   const Clock& clock) {
+std::unique_ptr<NodeNetwork> GroupNetwork::ForNode(const std::string& address, const Clock& clock) {
   return std::make_unique<NodeEnd>(*this, address, clock);
 }
 
@@ -175,8 +154,7 @@ ClientNetwork GroupNetwork::ForClient(const std::string& address) {
           .scheduler = std::make_shared<Scheduler>("vigil-client", 1)};
 }
 
-void GroupNetwork::SetFaults(const std::string& a, const std::string& b,
-                             const Faults& faults) {
+void GroupNetwork::SetFaults(const std::string& a, const std::string& b, const Faults& faults) {
   streams_.Refuse(a, b, faults.cut || faults.paused);
   streams_.Delay(a, b, faults.delay);
   if (faults.cut) streams_.Cut(a, b);

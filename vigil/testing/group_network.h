@@ -16,16 +16,14 @@ namespace vigil {
 
 class GroupNetwork {
  public:
-  std::unique_ptr<NodeNetwork> ForNode(const std::string& address,
-                                       const Clock& clock);
+  std::unique_ptr<NodeNetwork> ForNode(const std::string& address, const Clock& clock);
   ClientNetwork ForClient(const std::string& address);
   struct Faults {
     bool cut = false;     // it breaks the connections, and prevents new ones
     bool paused = false;  // one end is, so whoever began a stream would hang
     absl::Duration delay = {};
   };
-  void SetFaults(const std::string& a, const std::string& b,
-                 const Faults& faults);
+  void SetFaults(const std::string& a, const std::string& b, const Faults& faults);
 
  private:
   class NodeEnd;

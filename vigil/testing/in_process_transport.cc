@@ -70,8 +70,7 @@ class Pipe {
  private:
   Mutex mu_;
   CondVar changed_;
-  std::deque<std::pair<MonoTime, Message>> messages_
-      ABSL_GUARDED_BY(mu_);  // by when each was sent
+  std::deque<std::pair<MonoTime, Message>> messages_ ABSL_GUARDED_BY(mu_);  // by when each was sent
   absl::Duration delay_ ABSL_GUARDED_BY(mu_);
   int pushed_ ABSL_GUARDED_BY(mu_) = 0;
   bool cut_ ABSL_GUARDED_BY(mu_) = false;
@@ -84,8 +83,7 @@ class Pipe {
 class Stream {
  public:
   Stream(std::string dialler, std::string acceptor)
-      : dialler_address(std::move(dialler)),
-        acceptor_address(std::move(acceptor)) {}
+      : dialler_address(std::move(dialler)), acceptor_address(std::move(acceptor)) {}
   ~Stream() {
     Cut();
     JoinDialler();
@@ -132,8 +130,7 @@ class Stream {
   // Until the stream is cut; then tells the handler `why`.
   void Deliver(Pipe& pipe, LinkId link, LinkHandler& handler, const char* why) {
     HadMemory([&] {
-      while (auto message = pipe.Pop())
-        handler.OnMessage(link, *std::move(message));
+      while (auto message = pipe.Pop()) handler.OnMessage(link, *std::move(message));
     });
     Cut();
     handler.OnClosed(link, why);
@@ -149,8 +146,7 @@ namespace {
 
 class DiallersEnd final : public Link {
  public:
-  explicit DiallersEnd(std::shared_ptr<Stream> stream)
-      : stream_(std::move(stream)) {}
+  explicit DiallersEnd(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}
   ~DiallersEnd() override {
     stream_->Cut();
     stream_->JoinDialler();
@@ -167,8 +163,7 @@ class DiallersEnd final : public Link {
 // destroy this end while the stream's own thread is calling it.
 class AcceptorsEnd final : public Link {
  public:
-  explicit AcceptorsEnd(const std::shared_ptr<Stream>& stream)
-      : stream_(stream) {}
+  explicit AcceptorsEnd(const std::shared_ptr<Stream>& stream) : stream_(stream) {}
   ~AcceptorsEnd() override { Close(); }
   bool Send(Message message) override {
     const std::shared_ptr<Stream> stream = stream_.lock();
@@ -206,8 +201,7 @@ std::unique_ptr<Transport> InProcessNetwork::From(const std::string& address) {
   return std::make_unique<Port>(*this, address);
 }
 
-void InProcessNetwork::Listen(const std::string& address,
-                              LinkAcceptor& acceptor) {
+void InProcessNetwork::Listen(const std::string& address, LinkAcceptor& acceptor) {
   MutexLock lock(mu_);
   acceptors_[address] = &acceptor;
 }
@@ -215,8 +209,7 @@ void InProcessNetwork::Listen(const std::string& address,
 int InProcessNetwork::messages() {
   MutexLock lock(mu_);
   int messages = 0;
-  for (const auto& stream : streams_)
-    messages += stream->up.pushed() + stream->down.pushed();
+  for (const auto& stream : streams_) messages += stream->up.pushed() + stream->down.pushed();
   return messages;
 }
 
@@ -237,9 +230,8 @@ void InProcessNetwork::Unlisten(const std::string& address) {
   for (const auto& stream : ended) stream->JoinAcceptor();
 }
 
-std::unique_ptr<Link> InProcessNetwork::Dial(const std::string& from,
-                                             const std::string& to, LinkId link,
-                                             LinkHandler& handler) {
+std::unique_ptr<Link> InProcessNetwork::Dial(const std::string& from, const std::string& to,
+                                             LinkId link, LinkHandler& handler) {
   auto stream = std::make_shared<Stream>(from, to);
   // Hold the lock during the call to the acceptor, so that Unlisten() waits
   // for it.
@@ -254,8 +246,7 @@ std::unique_ptr<Link> InProcessNetwork::Dial(const std::string& from,
     stream->down.Freeze(frozen_[from]);
     stream->up.Freeze(frozen_[to]);
     LinkAcceptor& acceptor = *acceptors_.at(to);
-    const LinkId accepted =
-        acceptor.OnAccepted(std::make_shared<AcceptorsEnd>(stream));
+    const LinkId accepted = acceptor.OnAccepted(std::make_shared<AcceptorsEnd>(stream));
     stream->StartAcceptor(accepted, acceptor);
     stream->StartDialler(link, handler, "cut");
     streams_.push_back(stream);
@@ -270,14 +261,12 @@ void InProcessNetwork::Cut(const std::string& a, const std::string& b) {
   }
 }
 
-void InProcessNetwork::Refuse(const std::string& a, const std::string& b,
-                              bool refused) {
+void InProcessNetwork::Refuse(const std::string& a, const std::string& b, bool refused) {
   MutexLock lock(mu_);
   refused_[std::minmax(a, b)] = refused;
 }
 
-void InProcessNetwork::Delay(const std::string& a, const std::string& b,
-                             absl::Duration delay) {
+void InProcessNetwork::Delay(const std::string& a, const std::string& b, absl::Duration delay) {
   MutexLock lock(mu_);
   delays_[std::minmax(a, b)] = delay;
   for (const auto& stream : streams_) {

@@ -54,8 +54,8 @@ class InProcessNetwork {
   class Port;
   using Ends = std::pair<std::string, std::string>;  // the lower first
 
-  std::unique_ptr<Link> Dial(const std::string& from, const std::string& to,
-                             LinkId link, LinkHandler& handler);
+  std::unique_ptr<Link> Dial(const std::string& from, const std::string& to, LinkId link,
+                             LinkHandler& handler);
 
   Mutex mu_;
   std::map<std::string, LinkAcceptor*> acceptors_ ABSL_GUARDED_BY(mu_);

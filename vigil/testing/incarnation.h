@@ -30,17 +30,14 @@ class Incarnation {
   ~Incarnation() { Kill(); }
 
   // Call it once. Errors: those of Node::Open.
-  absl::Status Start(Options options, GroupNetwork& network,
-                     const Clock& clock) {
+  absl::Status Start(Options options, GroupNetwork& network, const Clock& clock) {
     if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
-    options.logger = [this, next = options.logger](LogSeverity severity,
-                                                   std::string_view line) {
+    options.logger = [this, next = options.logger](LogSeverity severity, std::string_view line) {
       if (detached_) return;  // it would complain about its disk
       Log(line);
       if (next) next(severity, line);
     };
-    const auto open_storage = [&](const std::string& dir,
-                                  const Logger& logger) {
+    const auto open_storage = [&](const std::string& dir, const Logger& logger) {
       auto opened = engine::OpenRocksDbStorage(dir, logger, options.max_memory);
       if (!opened.ok()) return opened;
       opened = std::make_unique<engine::DetachableStorage>(*std::move(opened));
@@ -48,9 +45,8 @@ class Incarnation {
       return opened;
     };
     const std::string address = AddressOf(options, options.node_id);
-    auto node = NodeImpl::Open(options, {.timeout = absl::InfiniteDuration()},
-                               open_storage, network.ForNode(address, clock),
-                               nullptr, &clock);
+    auto node = NodeImpl::Open(options, {.timeout = absl::InfiniteDuration()}, open_storage,
+                               network.ForNode(address, clock), nullptr, &clock);
     if (!node.ok()) return node.status();
     node_ = *std::move(node);
     running_ = true;

@@ -6,8 +6,7 @@
 
 namespace vigil {
 
-uint64_t Switchboard::Caller::Call(const std::string& to,
-                                   absl::Duration timeout, Request request,
+uint64_t Switchboard::Caller::Call(const std::string& to, absl::Duration timeout, Request request,
                                    std::function<void(Fault)> failed) {
   MutexLock lock(board_.mu_);
   if (closed_) return 0;
@@ -21,8 +20,8 @@ uint64_t Switchboard::Caller::Call(const std::string& to,
   } else {
     Listener& listener = *board_.listeners_.at(to);
     board_.Carry(address_, to, listener.thread,
-                 std::bind_front(&Switchboard::Deliver, &board_, call,
-                                 std::move(request), std::cref(listener)));
+                 std::bind_front(&Switchboard::Deliver, &board_, call, std::move(request),
+                                 std::cref(listener)));
     if (timeout != absl::InfiniteDuration())
       thread_.PostAfter(timeout, [this, call] { Cancel(call); });
   }
@@ -42,9 +41,7 @@ void Switchboard::Caller::Cancel(uint64_t call) {
 
 void Switchboard::Caller::CancelAllExceptTo(const std::string& to) {
   MutexLock lock(board_.mu_);
-  board_.Lose([&](const OpenCall& call) {
-    return &call.caller == this && call.to != to;
-  });
+  board_.Lose([&](const OpenCall& call) { return &call.caller == this && call.to != to; });
 }
 
 void Switchboard::Caller::Close() {
@@ -57,8 +54,7 @@ void Switchboard::Caller::Close() {
   thread_.Stop();
 }
 
-void Switchboard::Listen(const std::string& address,
-                         const NodeNetwork::Handlers& handlers,
+void Switchboard::Listen(const std::string& address, const NodeNetwork::Handlers& handlers,
                          const Clock& clock) {
   MutexLock lock(mu_);
   listeners_[address].reset(new Listener{handlers, clock});
@@ -71,19 +67,17 @@ void Switchboard::Unlisten(const std::string& address) {
   Lose([&](const OpenCall& call) { return call.to == address; });
 }
 
-void Switchboard::SetFaults(const std::string& a, const std::string& b,
-                            bool cut, absl::Duration delay) {
+void Switchboard::SetFaults(const std::string& a, const std::string& b, bool cut,
+                            absl::Duration delay) {
   const auto ends = std::minmax(a, b);
   MutexLock lock(mu_);
   ways_[ends] = {cut, delay};
   if (!cut) return;
-  Lose([&](const OpenCall& call) {
-    return std::minmax(call.caller.address_, call.to) == ends;
-  });
+  Lose([&](const OpenCall& call) { return std::minmax(call.caller.address_, call.to) == ends; });
 }
 
-void Switchboard::Carry(const std::string& from, const std::string& to,
-                        Executor& thread, std::function<void()> task) {
+void Switchboard::Carry(const std::string& from, const std::string& to, Executor& thread,
+                        std::function<void()> task) {
   const absl::Duration delay = ways_[std::minmax(from, to)].delay;
   if (delay > absl::ZeroDuration()) {
     thread.PostAfter(delay, std::move(task));
@@ -92,22 +86,18 @@ void Switchboard::Carry(const std::string& from, const std::string& to,
   }
 }
 
-void Switchboard::Deliver(uint64_t call, const Request& request,
-                          const Listener& listener) {
+void Switchboard::Deliver(uint64_t call, const Request& request, const Listener& listener) {
   listener.clock.Mono();
   if (MutexLock lock(mu_); !calls_.contains(call)) return;
-  request(listener.handlers,
-          [this, call](std::function<void()> tell, bool last) {
-            MutexLock lock(mu_);
-            if (calls_.contains(call))
-              Tell(call, /*is_fault=*/false, last, std::move(tell));
-          });
+  request(listener.handlers, [this, call](std::function<void()> tell, bool last) {
+    MutexLock lock(mu_);
+    if (calls_.contains(call)) Tell(call, /*is_fault=*/false, last, std::move(tell));
+  });
 }
 
 void Switchboard::Fail(uint64_t call, Fault fault) {
   if (!calls_.contains(call)) return;
-  Tell(call, /*is_fault=*/true, /*last=*/true,
-       std::bind_front(calls_.at(call).failed, fault));
+  Tell(call, /*is_fault=*/true, /*last=*/true, std::bind_front(calls_.at(call).failed, fault));
 }
 
 void Switchboard::Lose(absl::FunctionRef<bool(const OpenCall&)> which) {
@@ -117,17 +107,15 @@ void Switchboard::Lose(absl::FunctionRef<bool(const OpenCall&)> which) {
   }
 }
 
-void Switchboard::Tell(uint64_t call, bool is_fault, bool last,
-                       std::function<void()> tell) {
+void Switchboard::Tell(uint64_t call, bool is_fault, bool last, std::function<void()> tell) {
   Caller& caller = calls_.at(call).caller;
   const std::string from = is_fault ? caller.address_ : calls_.at(call).to;
-  Carry(from, caller.address_, caller.thread_,
-        [this, &caller, is_fault, tell = std::move(tell)] {
-          HadMemory(std::cref(tell));
-          MutexLock lock(mu_);
-          caller.untold_faults_ -= is_fault;
-          if (--caller.unended_ == 0) ended_.NotifyAll();
-        });
+  Carry(from, caller.address_, caller.thread_, [this, &caller, is_fault, tell = std::move(tell)] {
+    HadMemory(std::cref(tell));
+    MutexLock lock(mu_);
+    caller.untold_faults_ -= is_fault;
+    if (--caller.unended_ == 0) ended_.NotifyAll();
+  });
   // Only now, since that may throw.
   if (last) {
     calls_.erase(call);

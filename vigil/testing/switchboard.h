@@ -38,13 +38,12 @@ class Switchboard {
 
   class Caller {
    public:
-    Caller(Switchboard& board, std::string address)
-        : board_(board), address_(std::move(address)) {}
+    Caller(Switchboard& board, std::string address) : board_(board), address_(std::move(address)) {}
     ~Caller() { Close(); }
 
     // Returns the number of the call, or 0 after Close(): then nothing is called.
-    uint64_t Call(const std::string& to, absl::Duration timeout,
-                  Request request, std::function<void(Fault)> failed);
+    uint64_t Call(const std::string& to, absl::Duration timeout, Request request,
+                  std::function<void(Fault)> failed);
     // Whether a call would be sent now, and overtake no fault of an earlier one.
     bool IsConnected(const std::string& to) const;
     void Cancel(uint64_t call);
@@ -69,8 +68,7 @@ class Switchboard {
               const Clock& clock);
   // Fails the calls to `address`, and waits for the request that is running.
   void Unlisten(const std::string& address);
-  void SetFaults(const std::string& a, const std::string& b, bool cut,
-                 absl::Duration delay);
+  void SetFaults(const std::string& a, const std::string& b, bool cut, absl::Duration delay);
 
  private:
   struct Listener {
@@ -93,15 +91,13 @@ class Switchboard {
              std::function<void()> task) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Deliver(uint64_t call, const Request& request, const Listener& listener);
   void Fail(uint64_t call, Fault fault) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void Lose(absl::FunctionRef<bool(const OpenCall&)> which)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Lose(absl::FunctionRef<bool(const OpenCall&)> which) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Tell(uint64_t call, bool is_fault, bool last, std::function<void()> tell)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Mutex mu_;
   CondVar ended_;
-  std::map<std::string, std::unique_ptr<Listener>> listeners_
-      ABSL_GUARDED_BY(mu_);
+  std::map<std::string, std::unique_ptr<Listener>> listeners_ ABSL_GUARDED_BY(mu_);
   // By its two ends, the lower first.
   std::map<std::pair<std::string, std::string>, Way> ways_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, OpenCall> calls_ ABSL_GUARDED_BY(mu_);

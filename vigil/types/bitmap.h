@@ -59,8 +59,7 @@ class BitmapHandle : public Handle {
   // GETBIT.
   ReadOf<Target, bool> Get(uint64_t offset) const;
   // Returns what the bit was (SETBIT).
-  WriteOf<Target, bool> Set(uint64_t offset, bool bit,
-                            const AckOptions& options = {}) const;
+  WriteOf<Target, bool> Set(uint64_t offset, bool bit, const AckOptions& options = {}) const;
   // How many bits are 1 (BITCOUNT).
   ReadOf<Target, uint64_t> Count(const BitRange& range = {}) const;
   // The offset of the first such bit, from the front of the string (BITPOS). Without
@@ -71,19 +70,15 @@ class BitmapHandle : public Handle {
   // BITFIELD_RO. kInvalidArgument: an action is not kGet.
   ReadOf<Target, std::vector<int64_t>> GetFields(Items<BitField> fields) const;
   // Does the actions in order (BITFIELD).
-  WriteOf<Target, BitFieldResults> UpdateFields(
-      Items<BitField> fields, const AckOptions& options = {}) const;
+  WriteOf<Target, BitFieldResults> UpdateFields(Items<BitField> fields,
+                                                const AckOptions& options = {}) const;
 
   // These replace this key and its expiry (BITOP). They return its size in bytes, which is
   // that of the longest source. If that is 0, the key is deleted.
-  WriteOf<Target, uint64_t> StoreAnd(Keys sources,
-                                     const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> StoreOr(Keys sources,
-                                    const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> StoreXor(Keys sources,
-                                     const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> StoreNot(std::string_view source,
-                                     const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> StoreAnd(Keys sources, const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> StoreOr(Keys sources, const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> StoreXor(Keys sources, const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> StoreNot(std::string_view source, const AckOptions& options = {}) const;
 };
 
 }  // namespace vigil

@@ -34,15 +34,11 @@ class Collections {
     return List({key, options});
   }
   SetHandle<Target> UnorderedSet(const KeyName& key) { return {self(), key}; }
-  SetHandle<Target> UnorderedSet(std::string_view key,
-                                 const KeyOptions& options) {
+  SetHandle<Target> UnorderedSet(std::string_view key, const KeyOptions& options) {
     return UnorderedSet({key, options});
   }
-  SortedSetHandle<Target> SortedSet(const KeyName& key) {
-    return {self(), key};
-  }
-  SortedSetHandle<Target> SortedSet(std::string_view key,
-                                    const KeyOptions& options) {
+  SortedSetHandle<Target> SortedSet(const KeyName& key) { return {self(), key}; }
+  SortedSetHandle<Target> SortedSet(std::string_view key, const KeyOptions& options) {
     return SortedSet({key, options});
   }
   StreamHandle<Target> Stream(const KeyName& key) { return {self(), key}; }
@@ -59,11 +55,8 @@ class Collections {
   BitmapHandle<Target> Bitmap(std::string_view key, const KeyOptions& options) {
     return Bitmap({key, options});
   }
-  HyperLogLogHandle<Target> HyperLogLog(const KeyName& key) {
-    return {self(), key};
-  }
-  HyperLogLogHandle<Target> HyperLogLog(std::string_view key,
-                                        const KeyOptions& options) {
+  HyperLogLogHandle<Target> HyperLogLog(const KeyName& key) { return {self(), key}; }
+  HyperLogLogHandle<Target> HyperLogLog(std::string_view key, const KeyOptions& options) {
     return HyperLogLog({key, options});
   }
   // To copy, move or sort a key of any type; and the rarer commands of strings.

@@ -33,8 +33,8 @@ struct GroupSeekOptions {
 };
 
 struct GroupReadOptions {
-  uint64_t count = UINT64_MAX;  // at most so many of each stream; not 0
-  bool keep_pending = true;     // false: they are acknowledged at once
+  uint64_t count = UINT64_MAX;           // at most so many of each stream; not 0
+  bool keep_pending = true;              // false: they are acknowledged at once
   Duration wait = absl::ZeroDuration();  // as in PopOptions
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
@@ -85,8 +85,7 @@ class ConsumerGroupHandle : public Handle {
   using Entries = std::vector<StreamEntry>;
 
  public:
-  ConsumerGroupHandle(const Handle& stream, std::string_view name)
-      : Handle(stream), name_(name) {}
+  ConsumerGroupHandle(const Handle& stream, std::string_view name) : Handle(stream), name_(name) {}
 
   // Creates the stream, too. False: the group exists, and stays as it is (XGROUP CREATE).
   WriteOf<Target, bool> Create(const GroupSeekOptions& options = {}) const;
@@ -99,8 +98,8 @@ class ConsumerGroupHandle : public Handle {
                                     const AckOptions& options = {}) const;
   // Returns how many pending entries it had; nobody gets these again. kNotFound: there is no
   // such consumer (XGROUP DELCONSUMER).
-  WriteOf<Target, uint64_t> RemoveConsumer(
-      std::string_view consumer, const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> RemoveConsumer(std::string_view consumer,
+                                           const AckOptions& options = {}) const;
 
   // Delivers entries that are new to the group; none if the wait has ended (XREADGROUP with >).
   WriteOf<Target, Entries> Read(std::string_view consumer,
@@ -111,21 +110,18 @@ class ConsumerGroupHandle : public Handle {
       const GroupReadOptions& options = {}) const;
   // Delivers the consumer's pending entries again, as after its restart. Those that have
   // left the stream have no fields (XREADGROUP with an id).
-  WriteOf<Target, Entries> ReadPending(
-      std::string_view consumer, const ReadPendingOptions& options = {}) const;
+  WriteOf<Target, Entries> ReadPending(std::string_view consumer,
+                                       const ReadPendingOptions& options = {}) const;
   // Returns how many were pending; 0 if there is no such group (XACK).
-  WriteOf<Target, uint64_t> Acknowledge(Items<StreamId> ids,
-                                        const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> Acknowledge(Items<StreamId> ids, const AckOptions& options = {}) const;
 
   // Delivers to `consumer` those of the pending entries `ids` whose last delivery was at least
   // `min_idle` ago. Those that have left the stream cease to be pending (XCLAIM).
-  WriteOf<Target, Entries> Claim(std::string_view consumer, Duration min_idle,
-                                 Items<StreamId> ids,
+  WriteOf<Target, Entries> Claim(std::string_view consumer, Duration min_idle, Items<StreamId> ids,
                                  const ClaimOptions& options = {}) const;
   // Likewise for any pending entries, by cursor (XAUTOCLAIM).
-  WriteOf<Target, ClaimedEntries> ClaimIdle(
-      std::string_view consumer, Duration min_idle,
-      const ClaimIdleOptions& options = {}) const;
+  WriteOf<Target, ClaimedEntries> ClaimIdle(std::string_view consumer, Duration min_idle,
+                                            const ClaimIdleOptions& options = {}) const;
 
   ReadOf<Target, bool> Exists() const;
   // XINFO GROUPS, and XPENDING's summary.
@@ -133,8 +129,7 @@ class ConsumerGroupHandle : public Handle {
   // In the order of their names (XINFO CONSUMERS).
   ReadOf<Target, std::vector<ConsumerInfo>> Consumers() const;
   // XPENDING.
-  ReadOf<Target, std::vector<PendingStreamEntry>> Pending(
-      const PendingRange& range = {}) const;
+  ReadOf<Target, std::vector<PendingStreamEntry>> Pending(const PendingRange& range = {}) const;
 
  private:
   std::string name_;

@@ -89,9 +89,8 @@ class GeoHandle : public Handle {
   // These add or move places (GEOADD).
   WriteOf<Target, GeoAddResult> Add(std::string_view member, GeoPoint position,
                                     const GeoAddOptions& options = {}) const;
-  WriteOf<Target, GeoAddResult> AddMany(
-      Items<std::pair<std::string_view, GeoPoint>> places,
-      const GeoAddOptions& options = {}) const;
+  WriteOf<Target, GeoAddResult> AddMany(Items<std::pair<std::string_view, GeoPoint>> places,
+                                        const GeoAddOptions& options = {}) const;
 
   // nullopt for a member that does not exist (GEOPOS).
   ReadOf<Target, std::vector<std::optional<GeoPoint>>> Positions(
@@ -100,17 +99,15 @@ class GeoHandle : public Handle {
   ReadOf<Target, std::vector<std::optional<std::string>>> Geohashes(
       Items<std::string_view> members) const;
   // In meters. kNotFound: one of the members does not exist (GEODIST).
-  ReadOf<Target, double> Distance(std::string_view from,
-                                  std::string_view to) const;
+  ReadOf<Target, double> Distance(std::string_view from, std::string_view to) const;
 
   // The places in an area. Its time grows with the number of places in and around the area
   // (GEOSEARCH, GEORADIUS).
   ReadOf<Target, std::vector<GeoMatch>> Search(const GeoQuery& query) const;
   // Replaces this key, of any type, by the places that are found in `source`. Returns their
   // number (GEOSEARCHSTORE).
-  WriteOf<Target, uint64_t> StoreSearch(
-      std::string_view source, const GeoQuery& query,
-      const GeoStoreOptions& options = {}) const;
+  WriteOf<Target, uint64_t> StoreSearch(std::string_view source, const GeoQuery& query,
+                                        const GeoStoreOptions& options = {}) const;
 };
 
 }  // namespace vigil

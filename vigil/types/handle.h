@@ -91,8 +91,7 @@ struct SampleOptions {
 
 // What a read of a handle returns, and a write.
 template <typename Target, typename T>
-using ReadOf = std::conditional_t<std::is_same_v<Target, Async>, Deferred<T>,
-                                  absl::StatusOr<T>>;
+using ReadOf = std::conditional_t<std::is_same_v<Target, Async>, Deferred<T>, absl::StatusOr<T>>;
 template <typename Target, typename T>
 using WriteOf = ReadOf<Target, WriteResult<T>>;
 

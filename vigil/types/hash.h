@@ -26,7 +26,7 @@ namespace vigil {
 struct SetFieldOptions {
   // The fields expire after this time; infinite: never. Zero or less is kInvalidArgument.
   Duration ttl = absl::InfiniteDuration();
-  bool keep_ttl = false;  // in place of `ttl`: each keeps its present expiry
+  bool keep_ttl = false;        // in place of `ttl`: each keeps its present expiry
   bool only_if_absent = false;  // a field that exists is left alone (HSETNX)
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
@@ -56,14 +56,11 @@ class HashHandle : public Handle {
   // Returns whether the field is new, or how many are (HSET).
   WriteOf<Target, bool> Set(std::string_view field, std::string_view value,
                             const SetFieldOptions& options = {}) const;
-  WriteOf<Target, uint64_t> SetMany(
-      Items<std::pair<std::string_view, std::string_view>> fields,
-      const SetFieldOptions& options = {}) const;
+  WriteOf<Target, uint64_t> SetMany(Items<std::pair<std::string_view, std::string_view>> fields,
+                                    const SetFieldOptions& options = {}) const;
   // Returns whether the field was there, or how many were (HDEL).
-  WriteOf<Target, bool> Remove(std::string_view field,
-                               const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> RemoveMany(Names fields,
-                                       const AckOptions& options = {}) const;
+  WriteOf<Target, bool> Remove(std::string_view field, const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> RemoveMany(Names fields, const AckOptions& options = {}) const;
   // Removes the fields, and returns their values; nullopt: there was no such field (HGETDEL).
   WriteOf<Target, std::vector<std::optional<std::string>>> PopMany(
       Names fields, const AckOptions& options = {}) const;
@@ -75,14 +72,12 @@ class HashHandle : public Handle {
   WriteOf<Target, double> IncrementFloat(std::string_view field, double delta,
                                          const AckOptions& options = {}) const;
   // With numbers as text, which may have more digits than a double.
-  WriteOf<Target, std::string> IncrementDecimal(
-      std::string_view field, std::string_view delta,
-      const AckOptions& options = {}) const;
+  WriteOf<Target, std::string> IncrementDecimal(std::string_view field, std::string_view delta,
+                                                const AckOptions& options = {}) const;
 
   // kNotFound, or in a list nullopt: there is no such field (HGET, HMGET, HSTRLEN).
   ReadOf<Target, std::string> Get(std::string_view field) const;
-  ReadOf<Target, std::vector<std::optional<std::string>>> GetMany(
-      Names fields) const;
+  ReadOf<Target, std::vector<std::optional<std::string>>> GetMany(Names fields) const;
   ReadOf<Target, uint64_t> ValueSize(std::string_view field) const;
   // HEXISTS
   ReadOf<Target, bool> Contains(std::string_view field) const;
@@ -94,32 +89,25 @@ class HashHandle : public Handle {
   ReadOf<Target, std::vector<std::string>> Fields() const;
   ReadOf<Target, std::vector<std::string>> Values() const;
   // One step of a scan, with values or without; see MemberPage (HSCAN).
-  ReadOf<Target, MemberPage<Entry>> Scan(
-      const MemberScanOptions& options = {}) const;
-  ReadOf<Target, MemberPage<std::string>> ScanFields(
-      const MemberScanOptions& options = {}) const;
+  ReadOf<Target, MemberPage<Entry>> Scan(const MemberScanOptions& options = {}) const;
+  ReadOf<Target, MemberPage<std::string>> ScanFields(const MemberScanOptions& options = {}) const;
   // Random fields, with values or without (HRANDFIELD).
-  ReadOf<Target, std::vector<Entry>> Sample(
-      const SampleOptions& options = {}) const;
-  ReadOf<Target, std::vector<std::string>> SampleFields(
-      const SampleOptions& options = {}) const;
+  ReadOf<Target, std::vector<Entry>> Sample(const SampleOptions& options = {}) const;
+  ReadOf<Target, std::vector<std::string>> SampleFields(const SampleOptions& options = {}) const;
 
   // --- Expiry. There is one result for each field. Times are rounded up to milliseconds,
   // and infinite is never.
 
   // HPEXPIRE, HPEXPIREAT, HPERSIST
-  WriteOf<Target, std::vector<FieldExpiry>> Expire(
-      Names fields, Duration ttl, const ExpireFieldOptions& options = {}) const;
-  WriteOf<Target, std::vector<FieldExpiry>> ExpireAt(
-      Names fields, absl::Time at,
-      const ExpireFieldOptions& options = {}) const;
-  WriteOf<Target, std::vector<FieldExpiry>> Persist(
-      Names fields, const AckOptions& options = {}) const;
+  WriteOf<Target, std::vector<FieldExpiry>> Expire(Names fields, Duration ttl,
+                                                   const ExpireFieldOptions& options = {}) const;
+  WriteOf<Target, std::vector<FieldExpiry>> ExpireAt(Names fields, absl::Time at,
+                                                     const ExpireFieldOptions& options = {}) const;
+  WriteOf<Target, std::vector<FieldExpiry>> Persist(Names fields,
+                                                    const AckOptions& options = {}) const;
   // nullopt: there is no such field (HPTTL, HPEXPIRETIME).
-  ReadOf<Target, std::vector<std::optional<absl::Duration>>> TimeToLive(
-      Names fields) const;
-  ReadOf<Target, std::vector<std::optional<absl::Time>>> ExpiresAt(
-      Names fields) const;
+  ReadOf<Target, std::vector<std::optional<absl::Duration>>> TimeToLive(Names fields) const;
+  ReadOf<Target, std::vector<std::optional<absl::Time>>> ExpiresAt(Names fields) const;
 };
 
 }  // namespace vigil

@@ -25,15 +25,12 @@ class HyperLogLogHandle : public Handle {
   using Strings = Items<std::string_view>;
 
   // Returns whether the key was created or changed (PFADD).
-  WriteOf<Target, bool> Add(std::string_view element,
-                            const AckOptions& options = {}) const;
-  WriteOf<Target, bool> AddMany(Strings elements,
-                                const AckOptions& options = {}) const;
+  WriteOf<Target, bool> Add(std::string_view element, const AckOptions& options = {}) const;
+  WriteOf<Target, bool> AddMany(Strings elements, const AckOptions& options = {}) const;
   // The estimate for the union of this key and `other_keys` (PFCOUNT).
   ReadOf<Target, uint64_t> Count(Strings other_keys = {}) const;
   // Makes this key that union, and returns its estimate (PFMERGE). The expiry stays.
-  WriteOf<Target, uint64_t> Merge(Strings other_keys,
-                                  const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> Merge(Strings other_keys, const AckOptions& options = {}) const;
 };
 
 }  // namespace vigil

@@ -61,47 +61,37 @@ class KeyHandle : public Handle {
   // Copies the value and its expiry (COPY).
   // False: this key does not exist, or `to` does and is not replaced.
   // kInvalidArgument: `to` is this key, or the value does not fit into a batch.
-  WriteOf<Target, bool> CopyTo(std::string_view to,
-                               const CopyOptions& options = {}) const;
+  WriteOf<Target, bool> CopyTo(std::string_view to, const CopyOptions& options = {}) const;
   // Likewise, and deletes this key (MOVE). Within a database use Rename, which takes a
   // collection of any size.
-  WriteOf<Target, bool> MoveTo(std::string_view to,
-                               const CopyOptions& options = {}) const;
+  WriteOf<Target, bool> MoveTo(std::string_view to, const CopyOptions& options = {}) const;
   // Write `CopyTo("x", {.database = 3})`: {"x", 3} would be taken for three bytes.
-  void CopyTo(std::pair<std::string_view, int>,
-              const CopyOptions& = {}) const = delete;
-  void MoveTo(std::pair<std::string_view, int>,
-              const CopyOptions& = {}) const = delete;
+  void CopyTo(std::pair<std::string_view, int>, const CopyOptions& = {}) const = delete;
+  void MoveTo(std::pair<std::string_view, int>, const CopyOptions& = {}) const = delete;
 
   // --- For a list, a set or a sorted set.
 
   // Its elements in order (SORT_RO). nullopt: a pattern of `get` names nothing.
   // kInvalidArgument: what it shall compare as a number is none.
-  ReadOf<Target, std::vector<std::optional<std::string>>> Sort(
-      const SortOptions& how = {}) const;
+  ReadOf<Target, std::vector<std::optional<std::string>>> Sort(const SortOptions& how = {}) const;
   // Replaces the key `list` by these values, with "" for nullopt, and returns their number
   // (SORT with STORE). If there are none, it deletes that key.
-  WriteOf<Target, uint64_t> SortInto(std::string_view list,
-                                     const SortOptions& how = {},
+  WriteOf<Target, uint64_t> SortInto(std::string_view list, const SortOptions& how = {},
                                      const AckOptions& options = {}) const;
 
   // --- For a string. kNotFound: there is no such key.
 
   // GETDEL. Unlike a pop it fails if its Ack is missed: a token is not given out twice.
-  WriteOf<Target, std::string> GetAndDelete(
-      const AckOptions& options = {}) const;
+  WriteOf<Target, std::string> GetAndDelete(const AckOptions& options = {}) const;
   // With the effect of WriteCommands::Expire and ExpireAt (GETEX).
-  WriteOf<Target, std::string> GetAndExpire(
-      Duration ttl, const AckOptions& options = {}) const;
-  WriteOf<Target, std::string> GetAndExpireAt(
-      absl::Time at, const AckOptions& options = {}) const;
+  WriteOf<Target, std::string> GetAndExpire(Duration ttl, const AckOptions& options = {}) const;
+  WriteOf<Target, std::string> GetAndExpireAt(absl::Time at, const AckOptions& options = {}) const;
   // As WriteCommands::IncrementFloat, with more digits than a double has (INCRBYFLOAT).
-  WriteOf<Target, std::string> IncrementDecimal(
-      std::string_view delta, const AckOptions& options = {}) const;
+  WriteOf<Target, std::string> IncrementDecimal(std::string_view delta,
+                                                const AckOptions& options = {}) const;
   // LCS. A missing key is an empty string. Time and memory grow with the product of the two
   // sizes; from about 2^27 on that is Reason::kTooLarge.
-  ReadOf<Target, CommonSubsequence> LongestCommonSubsequence(
-      std::string_view other_key) const;
+  ReadOf<Target, CommonSubsequence> LongestCommonSubsequence(std::string_view other_key) const;
 };
 
 }  // namespace vigil

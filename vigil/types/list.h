@@ -61,29 +61,25 @@ class ListHandle : public Handle {
   // kNotFound: there is no such index (LINDEX).
   ReadOf<Target, std::string> Get(int64_t index) const;
   // Both ends are included, and may lie beyond the list (LRANGE).
-  ReadOf<Target, std::vector<std::string>> Range(int64_t first = 0,
-                                                 int64_t last = -1) const;
+  ReadOf<Target, std::vector<std::string>> Range(int64_t first = 0, int64_t last = -1) const;
   // The indexes that have `value`, in the order in which they were found (LPOS).
-  ReadOf<Target, std::vector<int64_t>> Find(
-      std::string_view value, const ListFindOptions& options = {}) const;
+  ReadOf<Target, std::vector<int64_t>> Find(std::string_view value,
+                                            const ListFindOptions& options = {}) const;
 
   // --- Adding. These return the size of the list.
 
   // LPUSH, RPUSH.
-  WriteOf<Target, uint64_t> PushFront(
-      std::string_view value, const ListPushOptions& options = {}) const;
+  WriteOf<Target, uint64_t> PushFront(std::string_view value,
+                                      const ListPushOptions& options = {}) const;
   WriteOf<Target, uint64_t> PushBack(std::string_view value,
                                      const ListPushOptions& options = {}) const;
   // One after the other, so the last value ends up outermost.
-  WriteOf<Target, uint64_t> PushMany(ListEnd end,
-                                     Items<std::string_view> values,
+  WriteOf<Target, uint64_t> PushMany(ListEnd end, Items<std::string_view> values,
                                      const ListPushOptions& options = {}) const;
   // Next to the first element that equals `pivot`; kNotFound: there is none (LINSERT).
-  WriteOf<Target, uint64_t> InsertBefore(std::string_view pivot,
-                                         std::string_view value,
+  WriteOf<Target, uint64_t> InsertBefore(std::string_view pivot, std::string_view value,
                                          const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> InsertAfter(std::string_view pivot,
-                                        std::string_view value,
+  WriteOf<Target, uint64_t> InsertAfter(std::string_view pivot, std::string_view value,
                                         const AckOptions& options = {}) const;
   // Replaces an element (LSET). kNotFound: there is no list. kOutOfRange: no such index.
   WriteOf<Target, uint64_t> Set(int64_t index, std::string_view value,
@@ -96,20 +92,18 @@ class ListHandle : public Handle {
   WriteOf<Target, std::string> PopFront(const PopOptions& options = {}) const;
   WriteOf<Target, std::string> PopBack(const PopOptions& options = {}) const;
   // Up to `count` values, the outermost first.
-  WriteOf<Target, std::vector<std::string>> PopMany(
-      ListEnd end, uint64_t count, const PopOptions& options = {}) const;
+  WriteOf<Target, std::vector<std::string>> PopMany(ListEnd end, uint64_t count,
+                                                    const PopOptions& options = {}) const;
   // Likewise; if this list is empty, from the first of `others` that is not (LMPOP, BLMPOP).
-  WriteOf<Target, PoppedValues> PopAny(Items<std::string_view> others,
-                                       ListEnd end, uint64_t count,
+  WriteOf<Target, PoppedValues> PopAny(Items<std::string_view> others, ListEnd end, uint64_t count,
                                        const PopOptions& options = {}) const;
   // Pops a value, pushes it to `destination`, which may be this list, and returns it (LMOVE,
   // BLMOVE). So a job is not lost if its worker dies.
-  WriteOf<Target, std::string> MoveTo(std::string_view destination,
-                                      ListEnd from, ListEnd to,
+  WriteOf<Target, std::string> MoveTo(std::string_view destination, ListEnd from, ListEnd to,
                                       const PopOptions& options = {}) const;
   // To the back of `destination`.
-  WriteOf<Target, std::string> MoveFrontTo(
-      std::string_view destination, const PopOptions& options = {}) const;
+  WriteOf<Target, std::string> MoveFrontTo(std::string_view destination,
+                                           const PopOptions& options = {}) const;
 
   // --- Removing. These return how many elements were removed.
 
@@ -117,8 +111,7 @@ class ListHandle : public Handle {
   WriteOf<Target, uint64_t> Remove(std::string_view value,
                                    const ListRemoveOptions& options = {}) const;
   // All but Range(first, last) (LTRIM).
-  WriteOf<Target, uint64_t> Trim(int64_t first, int64_t last,
-                                 const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> Trim(int64_t first, int64_t last, const AckOptions& options = {}) const;
 };
 
 }  // namespace vigil

@@ -34,8 +34,8 @@ struct ScoredMember {
 
 template <typename T>
 struct Interval {
-  using Bound = std::conditional_t<std::is_arithmetic_v<T>, std::optional<T>,
-                                   Owned<std::optional<T>>>;
+  using Bound =
+      std::conditional_t<std::is_arithmetic_v<T>, std::optional<T>, Owned<std::optional<T>>>;
 
   // nullopt: no bound.
   Bound min = {};
@@ -104,39 +104,31 @@ class SortedSetHandle : public Handle {
   // These add members, or change their scores (ZADD).
   WriteOf<Target, ScoreResult> Add(std::string_view member, double score,
                                    const ScoreOptions& options = {}) const;
-  WriteOf<Target, ScoreResult> AddMany(
-      Items<std::pair<std::string_view, double>> members,
-      const ScoreOptions& options = {}) const;
+  WriteOf<Target, ScoreResult> AddMany(Items<std::pair<std::string_view, double>> members,
+                                       const ScoreOptions& options = {}) const;
   // Returns the new score. A new member begins at 0 (ZINCRBY).
   WriteOf<Target, double> Increment(std::string_view member, double delta = 1,
                                     const AckOptions& options = {}) const;
   // These return whether the member was there, or how many were (ZREM).
-  WriteOf<Target, bool> Remove(std::string_view member,
-                               const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> RemoveMany(Names members,
-                                       const AckOptions& options = {}) const;
+  WriteOf<Target, bool> Remove(std::string_view member, const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> RemoveMany(Names members, const AckOptions& options = {}) const;
 
   // ZCARD.
   ReadOf<Target, uint64_t> Size() const;
   // kNotFound, or in a list nullopt: there is no such member (ZSCORE, ZMSCORE).
   ReadOf<Target, double> Score(std::string_view member) const;
-  ReadOf<Target, std::vector<std::optional<double>>> Scores(
-      Names members) const;
+  ReadOf<Target, std::vector<std::optional<double>>> Scores(Names members) const;
   // How many members are nearer to that end; kNotFound: there is no such member (ZRANK, ZREVRANK).
-  ReadOf<Target, uint64_t> Rank(std::string_view member,
-                                ScoreEnd from = ScoreEnd::kMin) const;
+  ReadOf<Target, uint64_t> Rank(std::string_view member, ScoreEnd from = ScoreEnd::kMin) const;
   // Random members (ZRANDMEMBER).
-  ReadOf<Target, std::vector<ScoredMember>> Sample(
-      const SampleOptions& options = {}) const;
+  ReadOf<Target, std::vector<ScoredMember>> Sample(const SampleOptions& options = {}) const;
   // In no order; see MemberPage (ZSCAN).
-  ReadOf<Target, MemberPage<ScoredMember>> Scan(
-      const MemberScanOptions& options = {}) const;
+  ReadOf<Target, MemberPage<ScoredMember>> Scan(const MemberScanOptions& options = {}) const;
 
   // --- Ranges
 
   // ZRANGE and its older forms.
-  ReadOf<Target, std::vector<ScoredMember>> Range(
-      const SortedRange& range = {}) const;
+  ReadOf<Target, std::vector<ScoredMember>> Range(const SortedRange& range = {}) const;
   // The size of the range, without reading it (ZCOUNT, ZLEXCOUNT).
   ReadOf<Target, uint64_t> Count(const SortedRange& range) const;
   // Returns how many were removed (ZREMRANGEBYRANK, -SCORE, -LEX). A large part of a set that
@@ -151,37 +143,31 @@ class SortedSetHandle : public Handle {
   WriteOf<Target, ScoredMember> PopMin(const PopOptions& options = {}) const;
   WriteOf<Target, ScoredMember> PopMax(const PopOptions& options = {}) const;
   // Up to `count` members, the outermost first.
-  WriteOf<Target, std::vector<ScoredMember>> PopMany(
-      ScoreEnd end, uint64_t count, const PopOptions& options = {}) const;
+  WriteOf<Target, std::vector<ScoredMember>> PopMany(ScoreEnd end, uint64_t count,
+                                                     const PopOptions& options = {}) const;
   // Likewise; if this set is empty, from the first of `others` that is not (ZMPOP, BZMPOP).
-  WriteOf<Target, PoppedMembers> PopAny(Names others, ScoreEnd end,
-                                        uint64_t count,
+  WriteOf<Target, PoppedMembers> PopAny(Names others, ScoreEnd end, uint64_t count,
                                         const PopOptions& options = {}) const;
 
   // --- Several keys, all in the database of this one. An unordered set has the scores 1.
 
   // Of this set and `others`, in order (ZUNION, ZINTER, ZDIFF).
-  ReadOf<Target, std::vector<ScoredMember>> Union(
-      Names others, const Weighting& how = {}) const;
-  ReadOf<Target, std::vector<ScoredMember>> Intersection(
-      Names others, const Weighting& how = {}) const;
-  ReadOf<Target, std::vector<ScoredMember>> Difference(
-      Names others, const Weighting& how = {}) const;
+  ReadOf<Target, std::vector<ScoredMember>> Union(Names others, const Weighting& how = {}) const;
+  ReadOf<Target, std::vector<ScoredMember>> Intersection(Names others,
+                                                         const Weighting& how = {}) const;
+  ReadOf<Target, std::vector<ScoredMember>> Difference(Names others,
+                                                       const Weighting& how = {}) const;
   // It stops counting at `limit`, unless that is 0 (ZINTERCARD).
-  ReadOf<Target, uint64_t> IntersectionSize(Names others,
-                                            uint64_t limit = 0) const;
+  ReadOf<Target, uint64_t> IntersectionSize(Names others, uint64_t limit = 0) const;
   // These replace this key, of any type, and return its new size. It may be a source, too
   // (ZUNIONSTORE, ZINTERSTORE, ZDIFFSTORE; ZRANGESTORE).
   WriteOf<Target, uint64_t> StoreUnion(Names sources, const Weighting& how = {},
                                        const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> StoreIntersection(
-      Names sources, const Weighting& how = {},
-      const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> StoreDifference(
-      Names sources, const Weighting& how = {},
-      const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> StoreRange(std::string_view source,
-                                       const SortedRange& range,
+  WriteOf<Target, uint64_t> StoreIntersection(Names sources, const Weighting& how = {},
+                                              const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> StoreDifference(Names sources, const Weighting& how = {},
+                                            const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> StoreRange(std::string_view source, const SortedRange& range,
                                        const AckOptions& options = {}) const;
 };
 

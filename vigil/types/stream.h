@@ -30,9 +30,9 @@ struct StreamTrim {
 };
 
 struct StreamAddOptions {
-  std::optional<StreamId> id = {};  // nullopt: from the master's clock
-  bool next_sequence = false;       // of `id`, only the milliseconds count
-  bool create = true;               // false: kNotFound if there is no such key
+  std::optional<StreamId> id = {};      // nullopt: from the master's clock
+  bool next_sequence = false;           // of `id`, only the milliseconds count
+  bool create = true;                   // false: kNotFound if there is no such key
   std::optional<StreamTrim> trim = {};  // after the entry was added
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
@@ -70,26 +70,21 @@ class StreamHandle : public Handle {
 
   // Appends an entry (XADD). kOutOfRange: its id would not be above the last one.
   // kInvalidArgument: there are no fields.
-  WriteOf<Target, StreamAdded> Add(
-      Items<std::pair<std::string_view, std::string_view>> fields,
-      const StreamAddOptions& options = {}) const;
+  WriteOf<Target, StreamAdded> Add(Items<std::pair<std::string_view, std::string_view>> fields,
+                                   const StreamAddOptions& options = {}) const;
   // Both return how many entries they have removed (XTRIM, XDEL).
-  WriteOf<Target, uint64_t> Trim(const StreamTrim& trim,
-                                 const AckOptions& options = {}) const;
-  WriteOf<Target, uint64_t> Remove(Items<StreamId> ids,
-                                   const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> Trim(const StreamTrim& trim, const AckOptions& options = {}) const;
+  WriteOf<Target, uint64_t> Remove(Items<StreamId> ids, const AckOptions& options = {}) const;
   // New entries will be above `id`. Returns whether anything has changed (XSETID).
   // kNotFound: there is no such key. kOutOfRange: the present entries contradict it.
-  WriteOf<Target, bool> SetLastId(
-      StreamId id, const StreamLastIdOptions& options = {}) const;
+  WriteOf<Target, bool> SetLastId(StreamId id, const StreamLastIdOptions& options = {}) const;
 
   // XRANGE, XREVRANGE.
-  ReadOf<Target, std::vector<StreamEntry>> Range(
-      const StreamRange& range = {}) const;
+  ReadOf<Target, std::vector<StreamEntry>> Range(const StreamRange& range = {}) const;
   // The entries above `after`; none if the wait has ended (XREAD). To follow a stream, begin
   // with {} or Info()->last_id, and go on with the last id that was returned.
-  ReadOf<Target, std::vector<StreamEntry>> Read(
-      StreamId after, const StreamReadOptions& options = {}) const;
+  ReadOf<Target, std::vector<StreamEntry>> Read(StreamId after,
+                                                const StreamReadOptions& options = {}) const;
   // Likewise, and from `others`, each after its own id. It waits until any has an entry.
   ReadOf<Target, std::vector<KeyedStreamEntry>> ReadWith(
       StreamId after, Items<std::pair<std::string_view, StreamId>> others,

@@ -22,9 +22,7 @@ struct StreamId {
 
   static constexpr StreamId Max() { return {UINT64_MAX, UINT64_MAX}; }
   // Both wrap around.
-  StreamId Next() const {
-    return {ms + (sequence == UINT64_MAX), sequence + 1};
-  }
+  StreamId Next() const { return {ms + (sequence == UINT64_MAX), sequence + 1}; }
   StreamId Previous() const { return {ms - (sequence == 0), sequence - 1}; }
 
   // "1700000000000-0"
@@ -75,8 +73,7 @@ struct ConsumerInfo {
   // Its last delivery, or within a second its last ReadPending. A Read or a claim that finds
   // nothing writes nothing, and does not count.
   absl::Time seen_at = {};
-  std::optional<absl::Time> active_at =
-      {};  // its last Read or claim that got an entry
+  std::optional<absl::Time> active_at = {};  // its last Read or claim that got an entry
 };
 
 struct PendingStreamEntry {

@@ -24,10 +24,8 @@ constexpr size_t kBlockBytes = 1 << 20;
 
 absl::Status Failed(const std::string& path, const char* what, int error) {
   const std::string message =
-      absl::StrCat("'", path, "' cannot be ", what, ": ",
-                   std::generic_category().message(error));
-  return error == ENOENT ? absl::NotFoundError(message)
-                         : absl::InternalError(message);
+      absl::StrCat("'", path, "' cannot be ", what, ": ", std::generic_category().message(error));
+  return error == ENOENT ? absl::NotFoundError(message) : absl::InternalError(message);
 }
 
 class File {
@@ -39,16 +37,14 @@ class File {
   }
 
   // Calls `on_block` for each block of the file.
-  absl::Status Read(
-      absl::FunctionRef<absl::Status(std::string_view)> on_block) {
+  absl::Status Read(absl::FunctionRef<absl::Status(std::string_view)> on_block) {
     const auto block = std::make_unique<char[]>(kBlockBytes);
     for (;;) {
       const ssize_t got = read(fd_.get(), block.get(), kBlockBytes);
       if (got < 0 && errno == EINTR) continue;
       if (got < 0) return Failed(path_, "read", errno);
       if (got == 0) return absl::OkStatus();
-      absl::Status s =
-          on_block(std::string_view(block.get(), static_cast<size_t>(got)));
+      absl::Status s = on_block(std::string_view(block.get(), static_cast<size_t>(got)));
       if (!s.ok()) return s;
     }
   }
@@ -75,11 +71,10 @@ class File {
 };
 
 // Reads `file` for its size and checksum. Copies it to `copy`, unless that is null.
-absl::StatusOr<BackupFile> Measure(const std::string& name, File& file,
-                                   File* copy, const Limit& limit,
-                                   TaskRegistry::Task& task) {
-  const std::unique_ptr<XXH3_state_t, XXH_errorcode (*)(XXH3_state_t*)> state(
-      XXH3_createState(), XXH3_freeState);
+absl::StatusOr<BackupFile> Measure(const std::string& name, File& file, File* copy,
+                                   const Limit& limit, TaskRegistry::Task& task) {
+  const std::unique_ptr<XXH3_state_t, XXH_errorcode (*)(XXH3_state_t*)> state(XXH3_createState(),
+                                                                              XXH3_freeState);
   XXH3_64bits_reset(state.get());
   uint64_t bytes = 0;
   const absl::Status read = file.Read([&](std::string_view block) {
@@ -99,10 +94,8 @@ std::string PathOf(const std::string& dir, const std::string& name) {
 
 }  // namespace
 
-absl::StatusOr<BackupFile> MeasureFile(const std::string& dir,
-                                       const std::string& name, bool sync,
-                                       const Limit& limit,
-                                       TaskRegistry::Task& task) {
+absl::StatusOr<BackupFile> MeasureFile(const std::string& dir, const std::string& name, bool sync,
+                                       const Limit& limit, TaskRegistry::Task& task) {
   absl::StatusOr<File> file = File::Open(PathOf(dir, name), O_RDONLY);
   if (!file.ok()) return file.status();
   auto measured = Measure(name, *file, /*copy=*/nullptr, limit, task);
@@ -111,14 +104,12 @@ absl::StatusOr<BackupFile> MeasureFile(const std::string& dir,
   return measured;
 }
 
-absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
-                                    const std::string& to_dir,
+absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir, const std::string& to_dir,
                                     const std::string& name, const Limit& limit,
                                     TaskRegistry::Task& task) {
   absl::StatusOr<File> from = File::Open(PathOf(from_dir, name), O_RDONLY);
   if (!from.ok()) return from.status();
-  absl::StatusOr<File> to =
-      File::Open(PathOf(to_dir, name), O_WRONLY | O_CREAT | O_EXCL);
+  absl::StatusOr<File> to = File::Open(PathOf(to_dir, name), O_WRONLY | O_CREAT | O_EXCL);
   if (!to.ok()) return to.status();
   auto measured = Measure(name, *from, &*to, limit, task);
   if (!measured.ok()) return measured;
@@ -126,8 +117,7 @@ absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
   return measured;
 }
 
-absl::StatusOr<std::string> ReadWholeFile(const std::string& dir,
-                                          const std::string& name) {
+absl::StatusOr<std::string> ReadWholeFile(const std::string& dir, const std::string& name) {
   absl::StatusOr<File> file = File::Open(PathOf(dir, name), O_RDONLY);
   if (!file.ok()) return file.status();
   std::string bytes;
@@ -149,10 +139,9 @@ absl::StatusOr<DirectoryLock> ClaimDirectory(const std::string& dir) {
   unlink(dir.c_str());  // a link: what it points to is not ours to empty
   absl::StatusOr<DirectoryLock> lock = DirectoryLock::Acquire(dir);
   if (lock.status() == DirectoryInUse(dir)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("'", dir,
-                     "' is in use: another restore is running, or was "
-                     "cancelled and has not ended yet"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "'", dir,
+        "' is in use: another restore is running, or was cancelled and has not ended yet"));
   }
   if (!lock.ok()) return lock;
   chmod(dir.c_str(), 0700);  // it fails on a file system without permissions

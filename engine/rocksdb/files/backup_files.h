@@ -19,21 +19,17 @@ namespace vigil::engine {
 
 // Returns the size and the checksum of dir/name, and syncs it if `sync`.
 // kNotFound: it does not exist.
-absl::StatusOr<BackupFile> MeasureFile(const std::string& dir,
-                                       const std::string& name, bool sync,
-                                       const Limit& limit,
-                                       TaskRegistry::Task& task);
+absl::StatusOr<BackupFile> MeasureFile(const std::string& dir, const std::string& name, bool sync,
+                                       const Limit& limit, TaskRegistry::Task& task);
 
 // Copies from_dir/name to a new file in to_dir. Its content is durable on
 // return, its name is not.
-absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir,
-                                    const std::string& to_dir,
+absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir, const std::string& to_dir,
                                     const std::string& name, const Limit& limit,
                                     TaskRegistry::Task& task);
 
 // Returns the content of dir/name. kNotFound: it does not exist.
-absl::StatusOr<std::string> ReadWholeFile(const std::string& dir,
-                                          const std::string& name);
+absl::StatusOr<std::string> ReadWholeFile(const std::string& dir, const std::string& name);
 
 absl::Status RemoveTree(const std::string& dir);
 

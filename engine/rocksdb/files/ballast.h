@@ -29,20 +29,16 @@ class Ballast {
   static constexpr char kFileName[] = "BALLAST";
 
   // Frees the space. Call it before the database in `dir` is opened.
-  static void Drop(const std::string& dir) {
-    unlink((dir + "/" + kFileName).c_str());
-  }
+  static void Drop(const std::string& dir) { unlink((dir + "/" + kFileName).c_str()); }
 
   // Call it after that.
-  explicit Ballast(const std::string& dir)
-      : dir_(dir), unit_bytes_(VolumeUnitBytes(dir)) {
+  explicit Ballast(const std::string& dir) : dir_(dir), unit_bytes_(VolumeUnitBytes(dir)) {
     Grow(0);
   }
 
   // So many bytes were added to the write-ahead log.
   void Cover(uint64_t bytes) {
-    if (const uint64_t written = written_ += bytes; written > covered_)
-      Grow(written);
+    if (const uint64_t written = written_ += bytes; written > covered_) Grow(written);
   }
 
  private:
@@ -53,15 +49,14 @@ class Ballast {
     const uint64_t wanted = std::min(kBaseBytes + 2 * written, most);
     // A table of short rows is a third larger than their log.
     covered_ = wanted == most ? UINT64_MAX : (written + kBaseBytes / 4) * 3 / 2;
-    const Descriptor file(open((dir_ + "/" + kFileName).c_str(),
-                               O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
+    const Descriptor file(
+        open((dir_ + "/" + kFileName).c_str(), O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
     const off_t size = lseek(file.get(), 0, SEEK_END);
     if (size < 0) return;
     // On a volume that is almost full, deletions need the other half.
     std::error_code unknown;
     const uint64_t spare = std::filesystem::space(dir_, unknown).available / 2;
-    const auto end = static_cast<off_t>(
-        std::min(wanted, static_cast<uint64_t>(size) + spare));
+    const auto end = static_cast<off_t>(std::min(wanted, static_cast<uint64_t>(size) + spare));
     if (end > size) fallocate(file.get(), 0, size, end - size);
   }
 

@@ -28,21 +28,17 @@ namespace vigil::engine {
 class DirectTables final : public rocksdb::FileSystemWrapper {
  public:
   explicit DirectTables(const std::shared_ptr<rocksdb::FileSystem>& target)
-      : rocksdb::FileSystemWrapper(target),
-        log_tables_(std::make_shared<LogTables>()) {}
+      : rocksdb::FileSystemWrapper(target), log_tables_(std::make_shared<LogTables>()) {}
 
   // For the options of the database: only a listener is told to which column
   // family a new table belongs.
-  std::shared_ptr<rocksdb::EventListener> listener() const {
-    return log_tables_;
-  }
+  std::shared_ptr<rocksdb::EventListener> listener() const { return log_tables_; }
 
   const char* Name() const override { return "VigilDirectTables"; }
 
-  rocksdb::IOStatus NewWritableFile(
-      const std::string& path, const rocksdb::FileOptions& options,
-      std::unique_ptr<rocksdb::FSWritableFile>* file,
-      rocksdb::IODebugContext* debug) override {
+  rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                    rocksdb::IODebugContext* debug) override {
     rocksdb::FileOptions how = options;
     how.use_direct_writes = options.use_direct_writes || log_tables_->Has(path);
     rocksdb::IOStatus s = target()->NewWritableFile(path, how, file, debug);
@@ -55,8 +51,7 @@ class DirectTables final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus LinkFile(const std::string& from, const std::string& to,
                              const rocksdb::IOOptions& options,
                              rocksdb::IODebugContext* debug) override {
-    const bool staged =
-        from.substr(from.rfind('/') + 1).starts_with(schema::kStagedPrefix);
+    const bool staged = from.substr(from.rfind('/') + 1).starts_with(schema::kStagedPrefix);
     return staged ? target()->RenameFile(from, to, options, debug)
                   : target()->LinkFile(from, to, options, debug);
   }
@@ -72,8 +67,7 @@ class DirectTables final : public rocksdb::FileSystemWrapper {
       return announced != paths_.end() && announced->second == path;
     }
 
-    void OnTableFileCreationStarted(
-        const rocksdb::TableFileCreationBriefInfo& table) override {
+    void OnTableFileCreationStarted(const rocksdb::TableFileCreationBriefInfo& table) override {
       if (table.cf_name != schema::kLogFamily) return;
       MutexLock lock(mu_);
       paths_[std::this_thread::get_id()] = table.file_path;

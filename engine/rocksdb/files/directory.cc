@@ -22,18 +22,14 @@
 namespace vigil::engine {
 namespace {
 
-absl::Status Denied(const std::string& dir, const std::string& what,
-                    int error) {
+absl::Status Denied(const std::string& dir, const std::string& what, int error) {
   return absl::PermissionDeniedError(
-      absl::StrCat("data_dir '", dir, "' ", what, ": ",
-                   std::generic_category().message(error)));
+      absl::StrCat("data_dir '", dir, "' ", what, ": ", std::generic_category().message(error)));
 }
 
-absl::Status FileOfDirectoryError(const char* name, const char* what,
-                                  int error) {
-  return absl::InternalError(
-      absl::StrCat("the file ", name, " in data_dir cannot be ", what, ": ",
-                   std::generic_category().message(error)));
+absl::Status FileOfDirectoryError(const char* name, const char* what, int error) {
+  return absl::InternalError(absl::StrCat("the file ", name, " in data_dir cannot be ", what, ": ",
+                                          std::generic_category().message(error)));
 }
 
 // access() would only guess: read-only mounts, quotas and root differ.
@@ -58,8 +54,8 @@ absl::Status CheckNoneHeldAtFork() {
       pthread_atfork(nullptr, nullptr, [] { held_at_fork = locks_held > 0; });
   if (!held_at_fork) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "a data_dir was opened before fork(), and RocksDB does not work in the "
-      "child; fork while none is open, or exec in the child");
+      "a data_dir was opened before fork(), and RocksDB does not work in the child; fork while "
+      "none is open, or exec in the child");
 }
 
 }  // namespace
@@ -68,8 +64,8 @@ absl::StatusOr<DirectoryLock> DirectoryLock::Acquire(const std::string& dir) {
   if (absl::Status s = CheckNoneHeldAtFork(); !s.ok()) return s;
   if (mkdir(dir.c_str(), 0700) == 0) {
     if (absl::Status s = SyncNameOf(dir); !s.ok()) {
-      return absl::PermissionDeniedError(absl::StrCat(
-          "data_dir '", dir, "' cannot be made durable: ", s.message()));
+      return absl::PermissionDeniedError(
+          absl::StrCat("data_dir '", dir, "' cannot be made durable: ", s.message()));
     }
   } else if (errno != EEXIST) {
     return Denied(dir, "cannot be created", errno);
@@ -78,8 +74,7 @@ absl::StatusOr<DirectoryLock> DirectoryLock::Acquire(const std::string& dir) {
   if (fd < 0) return Denied(dir, "cannot be used", errno);
   DirectoryLock lock(fd);
   if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
-    return errno == EWOULDBLOCK ? DirectoryInUse(dir)
-                                : Denied(dir, "cannot be locked", errno);
+    return errno == EWOULDBLOCK ? DirectoryInUse(dir) : Denied(dir, "cannot be locked", errno);
   }
   if (!IsAt(fd, dir)) return DirectoryInUse(dir);
   if (absl::Status s = CheckSameUser(dir); !s.ok()) return s;
@@ -106,11 +101,9 @@ DirectoryLock::~DirectoryLock() {
 }
 
 absl::Status DirectoryLock::CreateEmptyFile(const char* name) const {
-  const Descriptor file(
-      openat(fd_, name, O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
+  const Descriptor file(openat(fd_, name, O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
   // Some file systems cannot sync directories, and return EINVAL.
-  if (file.get() >= 0 && fsync(file.get()) == 0 &&
-      (fsync(fd_) == 0 || errno == EINVAL))
+  if (file.get() >= 0 && fsync(file.get()) == 0 && (fsync(fd_) == 0 || errno == EINVAL))
     return absl::OkStatus();
   return FileOfDirectoryError(name, "created", errno);
 }
@@ -130,23 +123,20 @@ absl::Status DirectoryInUse(const std::string& dir) {
   return absl::FailedPreconditionError(absl::StrCat(
       "data_dir '", dir, "' is in use by another node. To reach that node, ",
       access(socket.c_str(), F_OK) == 0
-          ? "use vigil_open of the C API with `shared yes`, or a Redis client "
-            "on " +
-                socket
+          ? "use vigil_open of the C API with `shared yes`, or a Redis client on " + socket
           : "use a Client of its group, or give it a RedisServer"));
 }
 
 absl::Status DirectoryDamaged(const std::string& dir, const std::string& what) {
-  return DataLossWithAdvice(absl::StrCat(
-      "data_dir '", dir, "' is damaged: ", what,
-      "; restore a backup into an empty data_dir, or start with an empty one "
-      "and let the node synchronise from its group"));
+  return DataLossWithAdvice(
+      absl::StrCat("data_dir '", dir, "' is damaged: ", what,
+                   "; restore a backup into an empty data_dir, or start with an empty one and let "
+                   "the node synchronise from its group"));
 }
 
 std::string_view NameIn(std::string_view dir, std::string_view path) {
   const size_t name = path.rfind('/') + 1;
-  const bool in =
-      path.starts_with(dir) && path.find_first_not_of('/', dir.size()) == name;
+  const bool in = path.starts_with(dir) && path.find_first_not_of('/', dir.size()) == name;
   return in ? path.substr(name) : std::string_view();
 }
 

@@ -37,8 +37,7 @@ class DirectoryLock {
   // after its volume was unmounted. Errors are kInternal.
   absl::Status CreateEmptyFile(const char* name) const;  // durably
   absl::Status RemoveFile(const char* name) const;       // it need not exist
-  bool MayHaveFile(
-      const char* name) const;  // false only if it is certainly missing
+  bool MayHaveFile(const char* name) const;              // false only if it is certainly missing
 
  private:
   explicit DirectoryLock(int fd);

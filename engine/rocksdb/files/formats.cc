@@ -12,9 +12,7 @@ namespace {
 
 // The newest format_version that the linked RocksDB reads (rocksdb/table.h).
 constexpr int kRocksDbVersion = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR;
-constexpr uint32_t kTableFormatMax = kRocksDbVersion >= 1004  ? 7
-                                     : kRocksDbVersion >= 806 ? 6
-                                                              : 5;
+constexpr uint32_t kTableFormatMax = kRocksDbVersion >= 1004 ? 7 : kRocksDbVersion >= 806 ? 6 : 5;
 
 }  // namespace
 
@@ -46,8 +44,7 @@ rocksdb::DBOptions PinnedDatabaseOptions() {
 
 rocksdb::ColumnFamilyOptions PinnedFamilyOptions() {
   rocksdb::ColumnFamilyOptions options;
-  options.table_factory.reset(
-      rocksdb::NewBlockBasedTableFactory(PinnedTableOptions()));
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(PinnedTableOptions()));
   options.compression = rocksdb::kNoCompression;
   options.bottommost_compression = rocksdb::kDisableCompressionOption;
   options.enable_blob_files = false;

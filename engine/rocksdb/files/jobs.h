@@ -42,8 +42,8 @@ class RocksDbJobs final : public rocksdb::EnvWrapper {
     AwaitThreadOf(compactions_);
   }
 
-  void Schedule(void (*function)(void*), void* argument, Priority priority,
-                void*, void (*)(void*)) override {
+  void Schedule(void (*function)(void*), void* argument, Priority priority, void*,
+                void (*)(void*)) override {
     Executor& jobs = priority == Priority::HIGH ? flushes_ : compactions_;
     jobs.Post([function, argument] { function(argument); });
     AwaitThreadOf(jobs);

@@ -27,12 +27,10 @@ class PrivateFiles final : public rocksdb::FileSystemWrapper {
 
   const char* Name() const override { return "VigilPrivateFiles"; }
 
-  rocksdb::IOStatus NewWritableFile(
-      const std::string& path, const rocksdb::FileOptions& options,
-      std::unique_ptr<rocksdb::FSWritableFile>* file,
-      rocksdb::IODebugContext* debug) override {
-    const int fd =
-        open(path.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600);
+  rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                    rocksdb::IODebugContext* debug) override {
+    const int fd = open(path.c_str(), O_CREAT | O_EXCL | O_WRONLY | O_CLOEXEC, 0600);
     if (const int error = errno; fd < 0 && error != EEXIST) {
       return rocksdb::IOStatus::IOError("While creating " + path,
                                         std::generic_category().message(error));

@@ -19,8 +19,7 @@ using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 using rocksdb::Slice;
 
-IOStatus RetryWhileShort(Shortage& shortage,
-                         absl::FunctionRef<IOStatus()> operation) {
+IOStatus RetryWhileShort(Shortage& shortage, absl::FunctionRef<IOStatus()> operation) {
   IOStatus s;
   shortage.Retry([&] {
     s = operation();
@@ -34,33 +33,25 @@ IOStatus RetryWhileShort(Shortage& shortage,
 class RetryingWriter final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   // `file` is new and empty.
-  RetryingWriter(std::unique_ptr<FSWritableFile> file,
-                 std::shared_ptr<Shortage> shortage)
-      : rocksdb::FSWritableFileOwnerWrapper(std::move(file)),
-        shortage_(std::move(shortage)) {}
+  RetryingWriter(std::unique_ptr<FSWritableFile> file, std::shared_ptr<Shortage> shortage)
+      : rocksdb::FSWritableFileOwnerWrapper(std::move(file)), shortage_(std::move(shortage)) {}
 
-  IOStatus Append(const Slice& data, const IOOptions& options,
-                  IODebugContext* debug) override {
+  IOStatus Append(const Slice& data, const IOOptions& options, IODebugContext* debug) override {
     IOStatus s = PositionedAppend(data, appended_, options, debug);
     if (s.ok()) appended_ += data.size();
     return s;
   }
-  IOStatus Append(const Slice& data, const IOOptions& options,
-                  const rocksdb::DataVerificationInfo&,
+  IOStatus Append(const Slice& data, const IOOptions& options, const rocksdb::DataVerificationInfo&,
                   IODebugContext* debug) override {
     return Append(data, options, debug);
   }
-  IOStatus PositionedAppend(const Slice& data, uint64_t offset,
-                            const IOOptions& options,
+  IOStatus PositionedAppend(const Slice& data, uint64_t offset, const IOOptions& options,
                             IODebugContext* debug) override {
-    return RetryWhileShort(*shortage_, [&] {
-      return target()->PositionedAppend(data, offset, options, debug);
-    });
+    return RetryWhileShort(
+        *shortage_, [&] { return target()->PositionedAppend(data, offset, options, debug); });
   }
-  IOStatus PositionedAppend(const Slice& data, uint64_t offset,
-                            const IOOptions& options,
-                            const rocksdb::DataVerificationInfo&,
-                            IODebugContext* debug) override {
+  IOStatus PositionedAppend(const Slice& data, uint64_t offset, const IOOptions& options,
+                            const rocksdb::DataVerificationInfo&, IODebugContext* debug) override {
     return PositionedAppend(data, offset, options, debug);
   }
 
@@ -71,81 +62,60 @@ class RetryingWriter final : public rocksdb::FSWritableFileOwnerWrapper {
 
 class RetryingFiles final : public rocksdb::FileSystemWrapper {
  public:
-  RetryingFiles(const std::shared_ptr<rocksdb::FileSystem>& target,
-                std::string dir, std::shared_ptr<Shortage> shortage)
-      : rocksdb::FileSystemWrapper(target),
-        dir_(std::move(dir)),
-        shortage_(std::move(shortage)) {}
+  RetryingFiles(const std::shared_ptr<rocksdb::FileSystem>& target, std::string dir,
+                std::shared_ptr<Shortage> shortage)
+      : rocksdb::FileSystemWrapper(target), dir_(std::move(dir)), shortage_(std::move(shortage)) {}
 
   const char* Name() const override { return "VigilRetryingFiles"; }
 
   IOStatus NewWritableFile(const std::string& path, const FileOptions& options,
-                           std::unique_ptr<FSWritableFile>* file,
-                           IODebugContext* debug) override {
-    IOStatus s = Retry(path, [&] {
-      return target()->NewWritableFile(path, options, file, debug);
-    });
+                           std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) override {
+    IOStatus s = Retry(path, [&] { return target()->NewWritableFile(path, options, file, debug); });
     if (s.ok() && !NameIn(dir_, path).empty())
       *file = std::make_unique<RetryingWriter>(std::move(*file), shortage_);
     return s;
   }
 
   // Only the opening waits: RocksDB reopens a file to sync it.
-  IOStatus ReopenWritableFile(const std::string& path,
-                              const FileOptions& options,
+  IOStatus ReopenWritableFile(const std::string& path, const FileOptions& options,
                               std::unique_ptr<FSWritableFile>* file,
                               IODebugContext* debug) override {
-    return Retry(path, [&] {
-      return target()->ReopenWritableFile(path, options, file, debug);
-    });
+    return Retry(path, [&] { return target()->ReopenWritableFile(path, options, file, debug); });
   }
 
-  IOStatus NewSequentialFile(const std::string& path,
-                             const FileOptions& options,
+  IOStatus NewSequentialFile(const std::string& path, const FileOptions& options,
                              std::unique_ptr<rocksdb::FSSequentialFile>* file,
                              IODebugContext* debug) override {
-    return Retry(path, [&] {
-      return target()->NewSequentialFile(path, options, file, debug);
-    });
+    return Retry(path, [&] { return target()->NewSequentialFile(path, options, file, debug); });
   }
 
-  IOStatus NewRandomAccessFile(
-      const std::string& path, const FileOptions& options,
-      std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
-      IODebugContext* debug) override {
-    return Retry(path, [&] {
-      return target()->NewRandomAccessFile(path, options, file, debug);
-    });
+  IOStatus NewRandomAccessFile(const std::string& path, const FileOptions& options,
+                               std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
+                               IODebugContext* debug) override {
+    return Retry(path, [&] { return target()->NewRandomAccessFile(path, options, file, debug); });
   }
 
-  IOStatus RenameFile(const std::string& from, const std::string& to,
-                      const IOOptions& options,
+  IOStatus RenameFile(const std::string& from, const std::string& to, const IOOptions& options,
                       IODebugContext* debug) override {
-    return Retry(
-        to, [&] { return target()->RenameFile(from, to, options, debug); });
+    return Retry(to, [&] { return target()->RenameFile(from, to, options, debug); });
   }
 
-  IOStatus LinkFile(const std::string& from, const std::string& to,
-                    const IOOptions& options, IODebugContext* debug) override {
-    return Retry(to,
-                 [&] { return target()->LinkFile(from, to, options, debug); });
+  IOStatus LinkFile(const std::string& from, const std::string& to, const IOOptions& options,
+                    IODebugContext* debug) override {
+    return Retry(to, [&] { return target()->LinkFile(from, to, options, debug); });
   }
 
 #if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 1108
   // Not the target's, which would reopen the file without waiting.
   IOStatus SyncFile(const std::string& path, const FileOptions& file_options,
-                    const IOOptions& options, bool use_fsync,
-                    IODebugContext* debug) override {
-    return rocksdb::FileSystem::SyncFile(path, file_options, options, use_fsync,
-                                         debug);
+                    const IOOptions& options, bool use_fsync, IODebugContext* debug) override {
+    return rocksdb::FileSystem::SyncFile(path, file_options, options, use_fsync, debug);
   }
 #endif
 
  private:
-  IOStatus Retry(const std::string& path,
-                 absl::FunctionRef<IOStatus()> operation) {
-    return NameIn(dir_, path).empty() ? operation()
-                                      : RetryWhileShort(*shortage_, operation);
+  IOStatus Retry(const std::string& path, absl::FunctionRef<IOStatus()> operation) {
+    return NameIn(dir_, path).empty() ? operation() : RetryWhileShort(*shortage_, operation);
   }
 
   const std::string dir_;
@@ -168,8 +138,7 @@ bool IsShortage(const rocksdb::Status& s) {
 std::shared_ptr<rocksdb::FileSystem> NewRetryingFiles(
     const std::shared_ptr<rocksdb::FileSystem>& target, std::string dir,
     std::shared_ptr<Shortage> shortage) {
-  return std::make_shared<RetryingFiles>(target, std::move(dir),
-                                         std::move(shortage));
+  return std::make_shared<RetryingFiles>(target, std::move(dir), std::move(shortage));
 }
 
 }  // namespace vigil::engine

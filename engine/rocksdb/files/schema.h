@@ -38,8 +38,7 @@ inline constexpr char kFailureMarkFile[] = "DISK_FAILED";
 
 // The folder in a data_dir that has the last data which were found damaged.
 inline constexpr char kDamagedFolder[] = "damaged";
-inline constexpr char kDamagedFolderTmp[] =
-    "damaged.tmp";  // while it is filled
+inline constexpr char kDamagedFolderTmp[] = "damaged.tmp";  // while it is filled
 
 // How the names of a snapshot's files begin, until they are tables of the database.
 inline constexpr char kStagedPrefix[] = "staged-";

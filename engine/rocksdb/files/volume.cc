@@ -21,8 +21,7 @@ struct VolumeBytes {
 // Some file systems do not tell their size.
 VolumeBytes BytesOfVolume(const std::string& dir) {
   struct statvfs volume = {};
-  if (statvfs(dir.c_str(), &volume) != 0 || volume.f_blocks == 0 ||
-      volume.f_frsize == 0) {
+  if (statvfs(dir.c_str(), &volume) != 0 || volume.f_blocks == 0 || volume.f_frsize == 0) {
     return {};
   }
   const auto bytes = [&](uint64_t blocks) {
@@ -37,17 +36,13 @@ VolumeBytes BytesOfVolume(const std::string& dir) {
 uint64_t VolumeUnitBytes(const std::string& dir) {
   // RocksDB has no smaller write buffers.
   constexpr int64_t kUnitBytesMin = 64 << 10;
-  return static_cast<uint64_t>(std::clamp(
-      BytesOfVolume(dir).all / 64, kUnitBytesMin, StorageRoom::kUnitBytesMax));
+  return static_cast<uint64_t>(
+      std::clamp(BytesOfVolume(dir).all / 64, kUnitBytesMin, StorageRoom::kUnitBytesMax));
 }
 
-int64_t Volume::FreeBytes() const {
-  return BytesOfVolume(dir_).free - kReserveUnits * unit_bytes_;
-}
+int64_t Volume::FreeBytes() const { return BytesOfVolume(dir_).free - kReserveUnits * unit_bytes_; }
 
-int64_t Volume::reserve_above_floor() const {
-  return (kReserveUnits - kFloorUnits) * unit_bytes_;
-}
+int64_t Volume::reserve_above_floor() const { return (kReserveUnits - kFloorUnits) * unit_bytes_; }
 
 void Volume::AwaitRoom(size_t bytes, Shortage& shortage) {
   if (IsLookDue(bytes)) shortage.Retry([this] { return LackAtFloor(0); });
@@ -60,19 +55,17 @@ absl::Status Volume::CheckRoom(size_t bytes) {
 
 // Not at each write: on a network file system a look is a round trip.
 bool Volume::IsLookDue(size_t bytes) {
-  if ((unmeasured_bytes_ += static_cast<int64_t>(bytes)) < unit_bytes_ / 16)
-    return false;
+  if ((unmeasured_bytes_ += static_cast<int64_t>(bytes)) < unit_bytes_ / 16) return false;
   unmeasured_bytes_ = 0;
   return true;
 }
 
 std::string Volume::LackAtFloor(size_t coming_bytes) const {
-  const int64_t free = std::max<int64_t>(
-      BytesOfVolume(dir_).free - static_cast<int64_t>(coming_bytes), 0);
+  const int64_t free =
+      std::max<int64_t>(BytesOfVolume(dir_).free - static_cast<int64_t>(coming_bytes), 0);
   if (free >= kFloorUnits * unit_bytes_) return "";
-  return absl::StrCat("the volume of data_dir '", dir_,
-                      "' is full: ", free >> 10, " KiB are free, and ",
-                      kReserveUnits * unit_bytes_ >> 10,
+  return absl::StrCat("the volume of data_dir '", dir_, "' is full: ", free >> 10,
+                      " KiB are free, and ", kReserveUnits * unit_bytes_ >> 10,
                       " KiB are needed; free some space");
 }
 

@@ -19,8 +19,7 @@ bool BeginsWithContentOf(const WalHeader& header, std::string_view bytes) {
   uint32_t crc = ~0u;
   const auto matches_after = [&](char byte) {
     crc ^= static_cast<uint8_t>(byte);
-    for (int bit = 0; bit < 8; ++bit)
-      crc = (crc >> 1) ^ ((crc & 1) * kPolynomial);
+    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ ((crc & 1) * kPolynomial);
     return std::rotr(~crc, 15) + kMask == header.checksum;
   };
   if (matches_after(static_cast<char>(header.type))) return true;
@@ -42,12 +41,9 @@ std::optional<size_t> FindDamagedHeader(std::string_view manifest) {
     const WalHeader header = WalHeader::Of(manifest.substr(at));
     const std::string_view rest = manifest.substr(at + kWalHeaderBytes);
     if (header.type == 0 && IsZeros(rest)) break;
-    if (!IsWalType(header.type) ||
-        kWalHeaderBytes + header.length > left_in_block)
-      return at;
+    if (!IsWalType(header.type) || kWalHeaderBytes + header.length > left_in_block) return at;
     // If all of its content is there, the record is not torn.
-    if (header.length > rest.size() && BeginsWithContentOf(header, rest))
-      return at;
+    if (header.length > rest.size() && BeginsWithContentOf(header, rest)) return at;
     at += kWalHeaderBytes + header.length;
   }
   return std::nullopt;

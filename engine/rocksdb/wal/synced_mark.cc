@@ -15,8 +15,7 @@ namespace {
 struct MarkWords {
   static MarkWords Of(const SyncedMark::Value& value) {
     const auto [serial, last_index] = value.content;
-    return {value.sequence, ~value.sequence, serial, last_index,
-            ~(serial ^ last_index)};
+    return {value.sequence, ~value.sequence, serial, last_index, ~(serial ^ last_index)};
   }
 
   uint64_t sequence = 0;
@@ -26,9 +25,7 @@ struct MarkWords {
   uint64_t content_check = 0;
 };
 
-std::string MarkPath(const std::string& dir) {
-  return dir + "/" + SyncedMark::kFileName;
-}
+std::string MarkPath(const std::string& dir) { return dir + "/" + SyncedMark::kFileName; }
 
 }  // namespace
 
@@ -38,8 +35,7 @@ std::optional<SyncedMark::Value> SyncedMark::Read(const std::string& dir) {
   const ssize_t got = pread(fd.get(), &read, sizeof read, 0);
   Value value{read.sequence, {read.serial, read.last_index}};
   const MarkWords right = MarkWords::Of(value);
-  if (got < 0 || read.sequence_check != right.sequence_check)
-    return std::nullopt;
+  if (got < 0 || read.sequence_check != right.sequence_check) return std::nullopt;
   if (read.content_check != right.content_check) value.content = {};
   return value;
 }
@@ -47,13 +43,11 @@ std::optional<SyncedMark::Value> SyncedMark::Read(const std::string& dir) {
 absl::Status SyncedMark::Create(const std::string& dir) {
   if (Read(dir).has_value()) return absl::OkStatus();
   const MarkWords zeros = MarkWords::Of({});
-  return ReplaceFile(MarkPath(dir),
-                     {reinterpret_cast<const char*>(&zeros), sizeof zeros});
+  return ReplaceFile(MarkPath(dir), {reinterpret_cast<const char*>(&zeros), sizeof zeros});
 }
 
 SyncedMark::SyncedMark(const std::string& dir)
-    : fd_(open(MarkPath(dir).c_str(), O_WRONLY | O_CLOEXEC)),
-      value_(Read(dir).value_or(Value{})) {}
+    : fd_(open(MarkPath(dir).c_str(), O_WRONLY | O_CLOEXEC)), value_(Read(dir).value_or(Value{})) {}
 
 uint64_t SyncedMark::sequence() const {
   MutexLock lock(mu_);
@@ -64,8 +58,7 @@ void SyncedMark::Advance(const Value& synced) {
   Value next;
   {
     MutexLock lock(mu_);
-    next = {std::max(value_.sequence, synced.sequence),
-            std::max(value_.content, synced.content)};
+    next = {std::max(value_.sequence, synced.sequence), std::max(value_.content, synced.content)};
     if (next == value_) return;
     value_ = next;
   }
@@ -73,8 +66,7 @@ void SyncedMark::Advance(const Value& synced) {
   for (Value written; written != next;) {
     written = next;
     const MarkWords words = MarkWords::Of(written);
-    [[maybe_unused]] const ssize_t ignored =
-        pwrite(fd_.get(), &words, sizeof words, 0);
+    [[maybe_unused]] const ssize_t ignored = pwrite(fd_.get(), &words, sizeof words, 0);
     MutexLock lock(mu_);
     next = value_;
   }

@@ -20,17 +20,13 @@ bool IsLog(std::string_view name) { return name.ends_with(".log"); }
 // Records a failure before RocksDB learns of it.
 class ManifestWriter final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
-  ManifestWriter(std::unique_ptr<FSWritableFile> file,
-                 std::shared_ptr<WalFailure> failure)
-      : rocksdb::FSWritableFileOwnerWrapper(std::move(file)),
-        failure_(std::move(failure)) {}
+  ManifestWriter(std::unique_ptr<FSWritableFile> file, std::shared_ptr<WalFailure> failure)
+      : rocksdb::FSWritableFileOwnerWrapper(std::move(file)), failure_(std::move(failure)) {}
 
-  IOStatus Append(const Slice& data, const IOOptions& options,
-                  IODebugContext* debug) override {
+  IOStatus Append(const Slice& data, const IOOptions& options, IODebugContext* debug) override {
     return failure_->KeepOfManifest(target()->Append(data, options, debug));
   }
-  IOStatus Append(const Slice& data, const IOOptions& options,
-                  const rocksdb::DataVerificationInfo&,
+  IOStatus Append(const Slice& data, const IOOptions& options, const rocksdb::DataVerificationInfo&,
                   IODebugContext* debug) override {
     return Append(data, options, debug);
   }
@@ -45,8 +41,7 @@ class ManifestWriter final : public rocksdb::FSWritableFileOwnerWrapper {
   }
   IOStatus RangeSync(uint64_t offset, uint64_t bytes, const IOOptions& options,
                      IODebugContext* debug) override {
-    return failure_->KeepOfManifest(
-        target()->RangeSync(offset, bytes, options, debug));
+    return failure_->KeepOfManifest(target()->RangeSync(offset, bytes, options, debug));
   }
 
  private:
@@ -55,12 +50,9 @@ class ManifestWriter final : public rocksdb::FSWritableFileOwnerWrapper {
 
 }  // namespace
 
-IOStatus WalFiles::NewWritableFile(const std::string& path,
-                                   const rocksdb::FileOptions& options,
-                                   std::unique_ptr<FSWritableFile>* file,
-                                   IODebugContext* debug) {
-  if (failure_->happened())
-    return IOStatus::IOError("an earlier write of a log failed");
+IOStatus WalFiles::NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+                                   std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) {
+  if (failure_->happened()) return IOStatus::IOError("an earlier write of a log failed");
   IOStatus s = target()->NewWritableFile(path, options, file, debug);
   if (!s.ok()) return s;
   if (IsLog(OwnName(path))) {
@@ -79,8 +71,7 @@ IOStatus WalFiles::DeleteFile(const std::string& path, const IOOptions& options,
   return target()->DeleteFile(path, options, debug);
 }
 
-IOStatus WalFiles::NewSequentialFile(const std::string& path,
-                                     const rocksdb::FileOptions& options,
+IOStatus WalFiles::NewSequentialFile(const std::string& path, const rocksdb::FileOptions& options,
                                      std::unique_ptr<FSSequentialFile>* file,
                                      IODebugContext* debug) {
   IOStatus s = target()->NewSequentialFile(path, options, file, debug);

@@ -43,18 +43,15 @@ class WalFiles final : public rocksdb::FileSystemWrapper {
       : rocksdb::FileSystemWrapper(target), dir_(std::move(dir)) {}
 
   const char* Name() const override { return "VigilWalFiles"; }
-  rocksdb::IOStatus NewWritableFile(
-      const std::string& path, const rocksdb::FileOptions& options,
-      std::unique_ptr<rocksdb::FSWritableFile>* file,
-      rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                    rocksdb::IODebugContext* debug) override;
 
-  rocksdb::IOStatus NewSequentialFile(
-      const std::string& path, const rocksdb::FileOptions& options,
-      std::unique_ptr<rocksdb::FSSequentialFile>* file,
-      rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                                      rocksdb::IODebugContext* debug) override;
 
-  rocksdb::IOStatus DeleteFile(const std::string& path,
-                               const rocksdb::IOOptions& options,
+  rocksdb::IOStatus DeleteFile(const std::string& path, const rocksdb::IOOptions& options,
                                rocksdb::IODebugContext* debug) override;
 
   // The first failed append or sync of a log or of the manifest.
@@ -63,16 +60,13 @@ class WalFiles final : public rocksdb::FileSystemWrapper {
  private:
   // The name of a file of the database itself. Empty for any other, such as a
   // copy that a backup makes.
-  std::string_view OwnName(std::string_view path) const {
-    return NameIn(dir_, path);
-  }
+  std::string_view OwnName(std::string_view path) const { return NameIn(dir_, path); }
 
   const std::string dir_;
   // Shared with the files, which may outlive this object.
   const std::shared_ptr<WalFailure> failure_ = std::make_shared<WalFailure>();
   // For the logs that one thread reads while the database opens.
-  const std::shared_ptr<WalSequence> sequence_ =
-      std::make_shared<WalSequence>();
+  const std::shared_ptr<WalSequence> sequence_ = std::make_shared<WalSequence>();
   std::atomic<bool> begun_{false};  // a log has been created
 };
 

@@ -26,9 +26,7 @@ inline constexpr uint8_t kWalLast = 4;
 
 // RocksDB would take some other types for the remains of a recycled file, and stop
 // reading there without looking at the checksum.
-constexpr bool IsWalType(uint8_t type) {
-  return type >= kWalFull && type <= kWalLast;
-}
+constexpr bool IsWalType(uint8_t type) { return type >= kWalFull && type <= kWalLast; }
 
 inline bool IsZeros(std::string_view bytes) {
   return bytes.find_first_not_of('\0') == std::string_view::npos;

@@ -8,9 +8,8 @@
 
 namespace vigil::engine {
 
-size_t RecordsEnd(
-    std::string_view block,
-    absl::FunctionRef<bool(uint8_t type, std::string_view part)> accepts) {
+size_t RecordsEnd(std::string_view block,
+                  absl::FunctionRef<bool(uint8_t type, std::string_view part)> accepts) {
   size_t at = 0;
   while (at + kWalHeaderBytes <= block.size()) {
     const auto [checksum, length, type] = WalHeader::Of(block.substr(at));
@@ -24,13 +23,11 @@ size_t RecordsEnd(
 
 WalReader::WalReader(std::unique_ptr<rocksdb::FSSequentialFile> file,
                      std::shared_ptr<WalSequence> sequence)
-    : rocksdb::FSSequentialFileOwnerWrapper(std::move(file)),
-      sequence_(std::move(sequence)) {
+    : rocksdb::FSSequentialFileOwnerWrapper(std::move(file)), sequence_(std::move(sequence)) {
   sequence_->BeginLog();
 }
 
-rocksdb::IOStatus WalReader::Read(size_t bytes,
-                                  const rocksdb::IOOptions& options,
+rocksdb::IOStatus WalReader::Read(size_t bytes, const rocksdb::IOOptions& options,
                                   rocksdb::Slice* result, char* scratch,
                                   rocksdb::IODebugContext* debug) {
   if (ended_) {
@@ -42,10 +39,9 @@ rocksdb::IOStatus WalReader::Read(size_t bytes,
   const std::string_view read(result->data(), result->size());
   for (size_t begin = 0; begin < read.size(); begin += kWalBlockBytes) {
     const std::string_view block = read.substr(begin, kWalBlockBytes);
-    const size_t end =
-        begin + RecordsEnd(block, [this](uint8_t type, std::string_view part) {
-          return sequence_->Add(type, part);
-        });
+    const size_t end = begin + RecordsEnd(block, [this](uint8_t type, std::string_view part) {
+                         return sequence_->Add(type, part);
+                       });
     if (end == begin + block.size()) continue;
     ended_ = true;
     if (IsZeros(read.substr(end)) && OnlyZerosFollow(options, debug)) {
@@ -61,15 +57,11 @@ rocksdb::IOStatus WalReader::Read(size_t bytes,
   return s;
 }
 
-bool WalReader::OnlyZerosFollow(const rocksdb::IOOptions& options,
-                                rocksdb::IODebugContext* debug) {
+bool WalReader::OnlyZerosFollow(const rocksdb::IOOptions& options, rocksdb::IODebugContext* debug) {
   std::string scratch(kWalBlockBytes, '\0');
   for (;;) {
     rocksdb::Slice more;
-    if (!target()
-             ->Read(scratch.size(), options, &more, scratch.data(), debug)
-             .ok())
-      return false;
+    if (!target()->Read(scratch.size(), options, &more, scratch.data(), debug).ok()) return false;
     if (more.empty()) return true;
     if (!IsZeros({more.data(), more.size()})) return false;
   }

@@ -28,25 +28,21 @@ namespace vigil::engine {
 // Returns where the records of a block end: where zeros begin, or at the first
 // part of a record that accepts(type, part) refuses, or else the size of the
 // block. Whether the records before are whole is checked by RocksDB.
-size_t RecordsEnd(
-    std::string_view block,
-    absl::FunctionRef<bool(uint8_t type, std::string_view part)> accepts);
+size_t RecordsEnd(std::string_view block,
+                  absl::FunctionRef<bool(uint8_t type, std::string_view part)> accepts);
 
 class WalReader final : public rocksdb::FSSequentialFileOwnerWrapper {
  public:
   // Reads the log that comes after those which `sequence` has followed already.
-  WalReader(std::unique_ptr<rocksdb::FSSequentialFile> file,
-            std::shared_ptr<WalSequence> sequence);
+  WalReader(std::unique_ptr<rocksdb::FSSequentialFile> file, std::shared_ptr<WalSequence> sequence);
 
   // REQUIRES: `bytes` are a whole number of blocks.
-  rocksdb::IOStatus Read(size_t bytes, const rocksdb::IOOptions& options,
-                         rocksdb::Slice* result, char* scratch,
-                         rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus Read(size_t bytes, const rocksdb::IOOptions& options, rocksdb::Slice* result,
+                         char* scratch, rocksdb::IODebugContext* debug) override;
 
  private:
   // Whether the rest of the file has only zeros.
-  bool OnlyZerosFollow(const rocksdb::IOOptions& options,
-                       rocksdb::IODebugContext* debug);
+  bool OnlyZerosFollow(const rocksdb::IOOptions& options, rocksdb::IODebugContext* debug);
 
   const std::shared_ptr<WalSequence> sequence_;
   bool ended_ = false;

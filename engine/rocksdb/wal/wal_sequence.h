@@ -61,9 +61,7 @@ class WalSequence {
   static constexpr size_t kCountAt = 8;
   static constexpr size_t kHeadBytes = 12;
 
-  bool FollowsOn(uint64_t first) const {
-    return next_.has_value() ? first == *next_ : !lost_;
-  }
+  bool FollowsOn(uint64_t first) const { return next_.has_value() ? first == *next_ : !lost_; }
 
   std::optional<uint64_t> next_;  // the number after the last record
   bool fresh_log_ = false;        // no record of it has been read yet

@@ -73,13 +73,11 @@ class WalStamps {
   uint64_t HighestInLog(std::string_view log) const {
     const std::string bytes = WithoutBlockHeaders(log);
     uint64_t highest = 0;
-    for (size_t at = bytes.find(tag_); at != bytes.npos;
-         at = bytes.find(tag_, at + 1)) {
+    for (size_t at = bytes.find(tag_); at != bytes.npos; at = bytes.find(tag_, at + 1)) {
       const std::string_view stamp = std::string_view(bytes).substr(at);
       rocksdb::Slice after_tag(stamp.substr(kTagBytes));
       const uint64_t synced = schema::TakeU64(after_tag).value_or(0);
-      if (stamp.starts_with(Encode(synced)))
-        highest = std::max(highest, synced);
+      if (stamp.starts_with(Encode(synced))) highest = std::max(highest, synced);
     }
     return highest;
   }

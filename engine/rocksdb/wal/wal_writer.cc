@@ -10,20 +10,16 @@ namespace vigil::engine {
 
 WalWriter::WalWriter(std::unique_ptr<rocksdb::FSWritableFile> file,
                      std::shared_ptr<WalFailure> failure)
-    : rocksdb::FSWritableFileOwnerWrapper(std::move(file)),
-      failure_(std::move(failure)) {}
+    : rocksdb::FSWritableFileOwnerWrapper(std::move(file)), failure_(std::move(failure)) {}
 
-rocksdb::IOStatus WalWriter::Append(const rocksdb::Slice& data,
-                                    const rocksdb::IOOptions& options,
+rocksdb::IOStatus WalWriter::Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                                     rocksdb::IODebugContext* debug) {
-  rocksdb::IOStatus s =
-      Do([&] { return target()->Append(data, options, debug); });
+  rocksdb::IOStatus s = Do([&] { return target()->Append(data, options, debug); });
   Grow(data.size(), options, debug);
   return s;
 }
 
-rocksdb::IOStatus WalWriter::Append(const rocksdb::Slice& data,
-                                    const rocksdb::IOOptions& options,
+rocksdb::IOStatus WalWriter::Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                                     const rocksdb::DataVerificationInfo&,
                                     rocksdb::IODebugContext* debug) {
   return Append(data, options, debug);
@@ -60,15 +56,12 @@ rocksdb::IOStatus WalWriter::Close(const rocksdb::IOOptions& options,
   // would miss them.
   if (ahead_ > 0) {
     const uint64_t length = std::max<uint64_t>(size_, ahead_);
-    Do([&] {
-      return target()->Truncate(length, options, debug);
-    }).PermitUncheckedError();
+    Do([&] { return target()->Truncate(length, options, debug); }).PermitUncheckedError();
   }
   return target()->Close(options, debug);
 }
 
-uint64_t WalWriter::GetFileSize(const rocksdb::IOOptions&,
-                                rocksdb::IODebugContext*) {
+uint64_t WalWriter::GetFileSize(const rocksdb::IOOptions&, rocksdb::IODebugContext*) {
   return size_;
 }
 

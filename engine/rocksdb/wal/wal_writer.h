@@ -36,14 +36,11 @@ class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
   static constexpr size_t kAheadBytes = 256 << 10;
 
   // `file` is new and empty.
-  WalWriter(std::unique_ptr<rocksdb::FSWritableFile> file,
-            std::shared_ptr<WalFailure> failure);
+  WalWriter(std::unique_ptr<rocksdb::FSWritableFile> file, std::shared_ptr<WalFailure> failure);
 
-  rocksdb::IOStatus Append(const rocksdb::Slice& data,
-                           const rocksdb::IOOptions& options,
+  rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                            rocksdb::IODebugContext* debug) override;
-  rocksdb::IOStatus Append(const rocksdb::Slice& data,
-                           const rocksdb::IOOptions& options,
+  rocksdb::IOStatus Append(const rocksdb::Slice& data, const rocksdb::IOOptions& options,
                            const rocksdb::DataVerificationInfo&,
                            rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus Flush(const rocksdb::IOOptions& options,
@@ -52,13 +49,11 @@ class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
                          rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus Fsync(const rocksdb::IOOptions& options,
                           rocksdb::IODebugContext* debug) override;
-  rocksdb::IOStatus RangeSync(uint64_t offset, uint64_t bytes,
-                              const rocksdb::IOOptions& options,
+  rocksdb::IOStatus RangeSync(uint64_t offset, uint64_t bytes, const rocksdb::IOOptions& options,
                               rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus Close(const rocksdb::IOOptions& options,
                           rocksdb::IODebugContext* debug) override;
-  uint64_t GetFileSize(const rocksdb::IOOptions&,
-                       rocksdb::IODebugContext*) override;
+  uint64_t GetFileSize(const rocksdb::IOOptions&, rocksdb::IODebugContext*) override;
 
  private:
   template <typename Operation>
@@ -71,8 +66,7 @@ class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
 
   // Writes zeros ahead. Called by Append() and not by Sync(), because nobody else
   // writes while RocksDB appends.
-  void Grow(size_t bytes, const rocksdb::IOOptions& options,
-            rocksdb::IODebugContext* debug);
+  void Grow(size_t bytes, const rocksdb::IOOptions& options, rocksdb::IODebugContext* debug);
 
   const std::shared_ptr<WalFailure> failure_;
   std::atomic<uint64_t> size_{0};    // of the records

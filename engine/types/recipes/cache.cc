@@ -16,8 +16,7 @@ namespace {
 static_assert(kOwnIndex == Draft::kVersionNotKnownYet);
 
 bool MayUseCaches(Invocation& op) {
-  if (!op.limits().formats.Allows(kProtocolWithCaches))
-    op.Fail(CachesNotAllowedError());
+  if (!op.limits().formats.Allows(kProtocolWithCaches)) op.Fail(CachesNotAllowedError());
   for (size_t i = 0; i < op.key_count(); ++i) {
     if (op.key(i).database != kCacheDatabase)
       op.Fail(absl::InvalidArgumentError("the key is not one of a cache"));
@@ -26,8 +25,7 @@ bool MayUseCaches(Invocation& op) {
 }
 
 KeyState BucketOf(Invocation& op, const MarkId& mark) {
-  return op.draft().Read(
-      op.workspace().locks().Find(kOwnDatabase, BucketKey(mark)));
+  return op.draft().Read(op.workspace().locks().Find(kOwnDatabase, BucketKey(mark)));
 }
 
 uint64_t MarkOfKey(Invocation& op, const KeyRef& key) {
@@ -58,12 +56,11 @@ void StoreEntry(Invocation& op, const KeyRef& key) {
   const WallTime expires_at{op.in.Integer()}, sent_at{op.in.Integer()};
   if (sent_at <= op.now()) return op.Set(key, op.value(), expires_at);
   const auto move_back = [ahead = sent_at.ms - op.now().ms](WallTime& time) {
-    if (time != CacheEntry::kNever)
-      time.ms = std::max(time.ms, ahead + 1) - ahead;
+    if (time != CacheEntry::kNever) time.ms = std::max(time.ms, ahead + 1) - ahead;
   };
   CacheEntry entry;
-  entry.value = *entry.DecodeHeader(
-      {.value = op.value(), .version = kOwnIndex, .expires_at = expires_at});
+  entry.value =
+      *entry.DecodeHeader({.value = op.value(), .version = kOwnIndex, .expires_at = expires_at});
   move_back(entry.fresh_until);
   move_back(entry.expires_at);
   op.Set(key, entry.Encode(), entry.cell_expiry());
@@ -72,11 +69,9 @@ void StoreEntry(Invocation& op, const KeyRef& key) {
 // Under kNoEviction an entry keeps its memory until it expires.
 bool WouldDisplaceKeys(Invocation& op, const KeyRef& key) {
   const size_t limit = op.workspace().max_memory();
-  return limit != 0 &&
-         key.stored.shard->options().eviction == Eviction::kNoEviction &&
+  return limit != 0 && key.stored.shard->options().eviction == Eviction::kNoEviction &&
          op.value().size() > op.draft().SizeOf(key) &&
-         op.workspace().locks().data().used_bytes() + op.value().size() >
-             limit / 4 * 3;
+         op.workspace().locks().data().used_bytes() + op.value().size() > limit / 4 * 3;
 }
 
 // The keys name entries, tags or whole caches. ─▶
@@ -113,18 +108,17 @@ void CacheFill(Invocation& op) {
   if (WouldDisplaceKeys(op, key)) {
     return op.Fail(WithReason(
         Reason::kOutOfMemory,
-        absl::ResourceExhaustedError("nothing could evict the entry, and the "
-                                     "rest of max_memory is left to keys")));
+        absl::ResourceExhaustedError(
+            "nothing could evict the entry, and the rest of max_memory is left to keys")));
   }
   CacheEntry present;
   const bool invalidated = MarkOfKey(op, key) > fill->position;
   const KeyState cell = op.Peek(key);
   // Of two loads that began at one position and overlap, the first to arrive stays. The other may
   // have hung for long.
-  const bool superseded =
-      present.DecodeHeader(cell) &&
-      (present.position > fill->position ||
-       (present.position == fill->position && cell.version > fill->position));
+  const bool superseded = present.DecodeHeader(cell) &&
+                          (present.position > fill->position ||
+                           (present.position == fill->position && cell.version > fill->position));
   op.out.Add(!invalidated && !superseded);
   if (!invalidated && !superseded) StoreEntry(op, key);
   if (op.key_count() > 1 && op.Peek(claim).exists) op.Delete(claim);
@@ -142,8 +136,7 @@ void CacheClaim(Invocation& op) {
   const KeyRef key = op.Locate();
   const KeyRef entry = op.Locate(1);
   if (!MayUseCaches(op)) return;
-  if (key.key.size() > op.limits().max_key_bytes + 1)
-    return op.Fail(op.limits().CheckKey(key.key));
+  if (key.key.size() > op.limits().max_key_bytes + 1) return op.Fail(op.limits().CheckKey(key.key));
   const KeyState claim = op.Peek(key);
   TupleReader stored(claim.value);
   const uint64_t holder = stored.Unsigned(), held_since = stored.Unsigned();
@@ -151,8 +144,7 @@ void CacheClaim(Invocation& op) {
   const bool is_own = claim.exists && holder == owner;
   const bool is_free = !claim.exists || held_since < mark;
   const bool is_current = std::max(mark, op.Peek(entry).version) <= seen;
-  const bool granted =
-      length_ms > 0 && (is_own || (!renews && is_free && is_current));
+  const bool granted = length_ms > 0 && (is_own || (!renews && is_free && is_current));
   op.out.Add(granted);
   if (granted) {
     op.Set(key, TupleOf(owner, seen), {op.now().ms + length_ms});
@@ -177,16 +169,13 @@ void CacheUpdateEntry(Invocation& op) {
   CacheEntry entry;
   const auto value = entry.DecodeHeader(op.Peek(key));
   const bool is_present = value && entry.kind == CacheEntry::Kind::kValue &&
-                          op.now() < entry.fresh_until &&
-                          MarkOfKey(op, cache) <= entry.position;
+                          op.now() < entry.fresh_until && MarkOfKey(op, cache) <= entry.position;
   // The marks of its tags are not locked.
   if (is_present && !entry.tags.empty())
-    op.Fail(absl::InvalidArgumentError(
-        "an entry with tags can only be set or invalidated"));
+    op.Fail(absl::InvalidArgumentError("an entry with tags can only be set or invalidated"));
   int64_t sum = 0;
   if (is_present && kind == kIncrement &&
-      (!absl::SimpleAtoi(std::string(*value), &sum) ||
-       __builtin_add_overflow(sum, number, &sum)))
+      (!absl::SimpleAtoi(std::string(*value), &sum) || __builtin_add_overflow(sum, number, &sum)))
     op.Fail(absl::InvalidArgumentError(
         "the value is not an integer, or the sum does not fit into 64 bits"));
   if (!op.ok()) return;

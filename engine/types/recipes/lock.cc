@@ -26,23 +26,16 @@ constexpr int kLockFormat = 1;
 // Whether the lock has no state. Version 0.2 stored a text that begins with the ttl, such as
 // "10s". No upgrade rewrites values, so a group may still have such a lock. It is free.
 bool IsBlank(const KeyState& lock) {
-  return !lock.exists ||
-         (!lock.value.empty() && lock.value[0] >= '0' && lock.value[0] <= '9');
+  return !lock.exists || (!lock.value.empty() && lock.value[0] >= '0' && lock.value[0] <= '9');
 }
 
-int64_t Bounded(int64_t ms) {
-  return std::clamp<int64_t>(ms, 0, kDurationMsMax);
-}
+int64_t Bounded(int64_t ms) { return std::clamp<int64_t>(ms, 0, kDurationMsMax); }
 
 // When somebody last wrote, and how long that counts.
 struct Heartbeat {
-  static auto Members(auto& self) {
-    return std::tie(self.caller, self.ttl_ms, self.at_ms);
-  }
+  static auto Members(auto& self) { return std::tie(self.caller, self.ttl_ms, self.at_ms); }
   // A clock that was set back must not keep the dead alive.
-  int64_t AgeAt(WallTime now) const {
-    return std::abs(now.ms - Bounded(at_ms));
-  }
+  int64_t AgeAt(WallTime now) const { return std::abs(now.ms - Bounded(at_ms)); }
 
   uint64_t caller = 0;  // one call of Acquire; 0: nobody
   int64_t ttl_ms = 0;
@@ -50,13 +43,10 @@ struct Heartbeat {
 };
 
 struct LockState {
-  static auto Members(auto& self) {
-    return std::tie(self.holder, self.beat, self.name);
-  }
+  static auto Members(auto& self) { return std::tie(self.holder, self.beat, self.name); }
 
   Heartbeat holder = {};
-  uint64_t beat =
-      0;  // changes with each renewal, and never returns; 0: the lock is free
+  uint64_t beat = 0;  // changes with each renewal, and never returns; 0: the lock is free
   std::string name = {};
 };
 
@@ -78,20 +68,16 @@ class OpenLock {
 
   bool held() const { return state.holder.caller != 0; }
   KeyState owner() const { return op_.Peek(owner_); }
-  bool WasGranted(uint64_t grant) const {
-    return held() && owner().value == std::to_string(grant);
-  }
+  bool WasGranted(uint64_t grant) const { return held() && owner().value == std::to_string(grant); }
 
   // A waiter writes five times in a ttl. So the next one notices this within the ttl.
   void DropSilentWaiters(uint64_t except) {
     std::erase_if(line, [&](const Heartbeat& waiter) {
-      return waiter.caller != except &&
-             waiter.AgeAt(op_.now()) > Bounded(waiter.ttl_ms) * 4 / 5;
+      return waiter.caller != except && waiter.AgeAt(op_.now()) > Bounded(waiter.ttl_ms) * 4 / 5;
     });
   }
   void Leave(uint64_t caller) {
-    std::erase_if(line,
-                  [&](const Heartbeat& each) { return each.caller == caller; });
+    std::erase_if(line, [&](const Heartbeat& each) { return each.caller == caller; });
   }
   void Grant(const Heartbeat& to, uint64_t grant, std::string_view name) {
     Leave(to.caller);
@@ -104,13 +90,11 @@ class OpenLock {
   }
   void Save() {
     const KeyState stored = op_.Peek(key_);
-    if (!held() && line.empty())
-      return stored.exists ? op_.Delete(key_) : void();
+    if (!held() && line.empty()) return stored.exists ? op_.Delete(key_) : void();
     // Waiters that have all died leave nothing behind.
     WallTime expires_at;
     for (size_t i = 0; i < line.size() && !held(); ++i)
-      expires_at =
-          std::max(expires_at, {op_.now().ms + Bounded(line[i].ttl_ms)});
+      expires_at = std::max(expires_at, {op_.now().ms + Bounded(line[i].ttl_ms)});
     const std::string bytes = TupleOf(kLockFormat, state, line);
     if (bytes == stored.value) return;
     if (!stored.exists) return op_.Set(key_, bytes, expires_at);
@@ -132,8 +116,7 @@ class OpenLock {
 // caller, ttl, grant, whether it waits, a heartbeat that has stood for its ttl, name
 // ─▶ whether it was taken, the holder's heartbeat, its ttl, its age
 void LockAcquire(Invocation& op) {
-  const Heartbeat self{std::max<uint64_t>(op.in.Unsigned(), 1), op.in.Integer(),
-                       op.now().ms};
+  const Heartbeat self{std::max<uint64_t>(op.in.Unsigned(), 1), op.in.Integer(), op.now().ms};
   const uint64_t grant = op.in.Unsigned();
   const bool waits = op.in.Bool();
   op.draft().SetSavepoint();
@@ -141,11 +124,9 @@ void LockAcquire(Invocation& op) {
   if (op.in.Unsigned() == lock.state.beat) lock.Free();
   lock.DropSilentWaiters(self.caller);
   // It is the holder already if an answer was lost.
-  const bool takes =
-      lock.held() ? lock.state.holder.caller == self.caller
-                  : lock.line.empty() || lock.line[0].caller == self.caller;
-  const auto place =
-      std::ranges::find(lock.line, self.caller, &Heartbeat::caller);
+  const bool takes = lock.held() ? lock.state.holder.caller == self.caller
+                                 : lock.line.empty() || lock.line[0].caller == self.caller;
+  const auto place = std::ranges::find(lock.line, self.caller, &Heartbeat::caller);
   if (takes) {
     lock.Grant(self, grant, op.in.String());
   } else if (!waits) {
@@ -221,8 +202,7 @@ constexpr Rule kLockRules[] = {
     {"lock.renew", "i", Rule::kWrites | Rule::kDrains, LockRenew},
     {"lock.release", "ii", Rule::kWrites | Rule::kDrains, LockRelease},
     {"lock.reap", "i", Rule::kWrites | Rule::kDrains, LockReap},
-    {"lock.turn", "i", Rule::kTakesTurns, LockTurn, OperationKind::kGet,
-     "lock"},
+    {"lock.turn", "i", Rule::kTakesTurns, LockTurn, OperationKind::kGet, "lock"},
     {"lock.status", "", Rule::kReads, LockDescribe},
 };
 

@@ -76,9 +76,7 @@ struct JobPlace {
 
 // The options of a push, until the job starts over with them.
 struct Rerun {
-  static auto Members(auto& self) {
-    return std::tie(self.priority, self.delay_ms);
-  }
+  static auto Members(auto& self) { return std::tie(self.priority, self.delay_ms); }
 
   int8_t priority = 0;
   int64_t delay_ms = 0;
@@ -86,9 +84,8 @@ struct Rerun {
 
 struct JobState {
   static auto Members(auto& self) {
-    return std::tie(self.place.stage, self.place.major, self.place.minor,
-                    self.priority, self.attempts, self.max_attempts, self.error,
-                    self.rerun);
+    return std::tie(self.place.stage, self.place.major, self.place.minor, self.priority,
+                    self.attempts, self.max_attempts, self.error, self.rerun);
   }
 
   std::string id;
@@ -110,25 +107,17 @@ class Jobs {
         index_(hash.tree(1, TreeOrder::kKey)) {}
 
   // The master's own time, also in a transaction that a replica has proposed.
-  uint64_t now() const {
-    return static_cast<uint64_t>(op_.workspace().LocalNow().ms);
-  }
+  uint64_t now() const { return static_cast<uint64_t>(op_.workspace().LocalNow().ms); }
   uint64_t After(int64_t ms) const {
-    return now() +
-           static_cast<uint64_t>(std::clamp<int64_t>(ms, 0, kDurationMsMax));
+    return now() + static_cast<uint64_t>(std::clamp<int64_t>(ms, 0, kDurationMsMax));
   }
 
-  uint64_t RankOf(const JobPlace& place) const {
-    return index_.LowerBound(place.KeyOf());
-  }
-  uint64_t Count(Stage stage) const {
-    return RankOf({Stage(stage + 1)}) - RankOf({stage});
-  }
+  uint64_t RankOf(const JobPlace& place) const { return index_.LowerBound(place.KeyOf()); }
+  uint64_t Count(Stage stage) const { return RankOf({Stage(stage + 1)}) - RankOf({stage}); }
   // Fails the rule if a job has an unknown stage, or if the timer cannot get past one. Or else the
   // queue would seem to have fewer jobs than it has.
   void CheckAllAreSeen() const {
-    if (Count(kReady) + Count(kRunning) + Count(kDelayed) + Count(kDead) !=
-        data_.size())
+    if (Count(kReady) + Count(kRunning) + Count(kDelayed) + Count(kDead) != data_.size())
       RefuseFormat(op_, "a job of this queue");
     First(kRunning);
     First(kDelayed);
@@ -136,8 +125,7 @@ class Jobs {
   // The first entry of the index from `place` on, if it is of that stage.
   std::optional<Element> From(const JobPlace& place, uint64_t skip = 0) const {
     const Element entry = index_.At(RankOf(place) + skip);
-    return entry.key.starts_with(place.stage) ? std::optional(entry)
-                                              : std::nullopt;
+    return entry.key.starts_with(place.stage) ? std::optional(entry) : std::nullopt;
   }
   std::optional<JobState> First(Stage stage, uint64_t skip = 0) const {
     const std::optional<Element> entry = From({stage}, skip);
@@ -154,26 +142,22 @@ class Jobs {
     return std::nullopt;
   }
   // The job, if the attempt with this token is running. Without an id, any job.
-  std::optional<JobState> FindAttempt(std::string_view id,
-                                      uint64_t token) const {
+  std::optional<JobState> FindAttempt(std::string_view id, uint64_t token) const {
     const auto runs = [&](const JobPlace& place) {
       return place.stage == kRunning && place.minor == token;
     };
     if (id.empty()) {
-      index_.Visit(RankOf({kRunning}), RankOf({kDelayed}), false,
-                   [&](const Element& entry) {
-                     if (runs(JobPlace::In(entry.key)))
-                       id = entry.key.substr(JobPlace::kBytes);
-                     return id.empty();
-                   });
+      index_.Visit(RankOf({kRunning}), RankOf({kDelayed}), false, [&](const Element& entry) {
+        if (runs(JobPlace::In(entry.key))) id = entry.key.substr(JobPlace::kBytes);
+        return id.empty();
+      });
     }
     const std::optional<JobState> job = Find(id);
     return job && runs(job->place) ? job : std::nullopt;
   }
   // As vigil::Job.
   void Describe(const JobState& job) const {
-    op_.out.Add(data_.Find(job.id).value_or(""), job.id, job.attempts,
-                job.error);
+    op_.out.Add(data_.Find(job.id).value_or(""), job.id, job.attempts, job.error);
   }
 
   void Add(JobState& job, std::string_view data, const Rerun& push) {
@@ -193,10 +177,8 @@ class Jobs {
     Enqueue(job, push.delay_ms);
   }
   void Enqueue(JobState& job, int64_t delay_ms) {
-    if (delay_ms > 0)
-      return Move(job, {kDelayed, After(delay_ms), NextSequence()});
-    Move(job, {kReady, static_cast<uint64_t>(INT8_MAX - job.priority),
-               NextSequence()});
+    if (delay_ms > 0) return Move(job, {kDelayed, After(delay_ms), NextSequence()});
+    Move(job, {kReady, static_cast<uint64_t>(INT8_MAX - job.priority), NextSequence()});
   }
   void Fail(JobState& job, std::string_view error, int64_t delay_ms) {
     constexpr size_t kErrorBytesMax = 1024;
@@ -227,14 +209,12 @@ class Jobs {
   }
   void SetTimer() {
     const uint64_t lease = EndOf(kRunning), delay = EndOf(kDelayed);
-    const uint64_t due =
-        lease && delay ? std::min(lease, delay) : lease + delay;
+    const uint64_t due = lease && delay ? std::min(lease, delay) : lease + delay;
     hash_.set_due({static_cast<int64_t>(due)});
   }
   // How many jobs a short turn and one record allow to move.
   size_t TurnMax() const {
-    constexpr size_t kPagesPerJob =
-        9;  // as for the field of a hash (fields.cc)
+    constexpr size_t kPagesPerJob = 9;  // as for the field of a hash (fields.cc)
     const WriteLimits& limits = op_.limits();
     return 1 + std::min<size_t>(1 << 20, limits.entry_bytes_max / 2) /
                    (kPagesPerJob * (limits.page_bytes_max + 256));
@@ -257,8 +237,7 @@ template <void (*rule)(Invocation&, Jobs&)>
 void OnQueue(Invocation& op) {
   Collection* const hash = op.Open(ValueType::kHash);
   if (hash == nullptr) return;
-  if (hash->existed() && hash->metadata().empty())
-    return op.Fail(WrongTypeError());
+  if (hash->existed() && hash->metadata().empty()) return op.Fail(WrongTypeError());
   TupleReader metadata(hash->metadata());
   metadata.Unsigned();
   if (!metadata.read_all()) return RefuseFormat(op, "this queue");
@@ -272,8 +251,7 @@ std::optional<JobState> ReadAttempt(Invocation& op, const Jobs& jobs) {
   const std::string_view id = op.in.String();
   std::optional<JobState> job = jobs.FindAttempt(id, op.in.Unsigned());
   if (!job)
-    op.Fail(absl::NotFoundError(
-        "the job is done, or was queued again; nothing was applied"));
+    op.Fail(absl::NotFoundError("the job is done, or was queued again; nothing was applied"));
   return job;
 }
 
@@ -282,8 +260,7 @@ void QueuePush(Invocation& op, Jobs& jobs) {
   const std::string_view id = op.in.String();
   op.Fail(op.limits().CheckKey(id));
   std::optional<JobState> job = jobs.Find(id);
-  const bool waits =
-      job && (job->place.stage == kReady || job->place.stage == kDelayed);
+  const bool waits = job && (job->place.stage == kReady || job->place.stage == kDelayed);
   op.out.Add(!waits);
   if (waits) return;
   if (!job) job = JobState{std::string(id)};
@@ -334,8 +311,7 @@ void QueueGiveBack(Invocation& op, Jobs& jobs) {
 void QueueExtend(Invocation& op, Jobs& jobs) {
   const std::string_view id = op.in.String();
   std::optional<JobState> job = jobs.FindAttempt(id, op.in.Unsigned());
-  if (job)
-    jobs.Move(*job, {kRunning, jobs.After(op.in.Integer()), job->place.minor});
+  if (job) jobs.Move(*job, {kRunning, jobs.After(op.in.Integer()), job->place.minor});
   op.out.Add(job.has_value());
 }
 
@@ -371,8 +347,7 @@ void QueueRedrive(Invocation& op, Jobs& jobs) {
 void QueueDeadLetters(Invocation& op, Jobs& jobs) {
   uint64_t count = op.in.Unsigned();
   const uint64_t all = jobs.Count(kDead);
-  for (uint64_t i = op.in.Unsigned(); i < all && count > 0 && !op.out.full();
-       ++i, --count) {
+  for (uint64_t i = op.in.Unsigned(); i < all && count > 0 && !op.out.full(); ++i, --count) {
     op.out.Item();
     jobs.Describe(jobs.First(kDead, i).value_or(JobState{}));
   }
@@ -385,8 +360,8 @@ void QueueCount(Invocation& op, Jobs& jobs) {
   for (auto first = jobs.From({kReady}); first;  // of each priority
        first = jobs.From({kReady, JobPlace::In(first->key).major + 1}))
     oldest = std::min(oldest, TupleReader(first->value).Unsigned());
-  op.out.Add(jobs.Count(kReady), jobs.Count(kRunning), jobs.Count(kDelayed),
-             jobs.Count(kDead), jobs.now() - oldest);
+  op.out.Add(jobs.Count(kReady), jobs.Count(kRunning), jobs.Count(kDelayed), jobs.Count(kDead),
+             jobs.now() - oldest);
 }
 
 void QueueTimer(Invocation&, Jobs& jobs) {
@@ -408,12 +383,10 @@ void QueueTimer(Invocation&, Jobs& jobs) {
 constexpr int kMovesJob = Rule::kWrites | Rule::kDrains;
 constexpr Rule kQueueRules[] = {
     {"queue.push", "sii", Rule::kWrites | Rule::kOnMaster, OnQueue<QueuePush>},
-    {"queue.pop", "iii", kMovesJob, OnQueue<QueuePop>,
-     OperationKind::kCollection, "jobs"},
+    {"queue.pop", "iii", kMovesJob, OnQueue<QueuePop>, OperationKind::kCollection, "jobs"},
     {"queue.done", "si", kMovesJob | Rule::kOnMaster, OnQueue<QueueDone>},
     {"queue.retry", "sisi", kMovesJob | Rule::kOnMaster, OnQueue<QueueRetry>},
-    {"queue.give_back", "si", kMovesJob | Rule::kOnMaster,
-     OnQueue<QueueGiveBack>},
+    {"queue.give_back", "si", kMovesJob | Rule::kOnMaster, OnQueue<QueueGiveBack>},
     {"queue.extend", "sii", kMovesJob, OnQueue<QueueExtend>},
     {"queue.cancel", "s", kMovesJob, OnQueue<QueueCancel>},
     {"queue.redrive", "bi(s)", kMovesJob, OnQueue<QueueRedrive>},

@@ -16,18 +16,14 @@ namespace {
 struct ScoredOperand {
   bool sorted() const { return collection->type() == ValueType::kSortedSet; }
   Tree members() const { return collection->tree(0, TreeOrder::kHash); }
-  uint64_t size() const {
-    return sorted() ? SortedSet(*collection).size() : members().size();
-  }
+  uint64_t size() const { return sorted() ? SortedSet(*collection).size() : members().size(); }
   std::optional<double> Score(std::string_view member) const {
     if (sorted()) return SortedSet(*collection).Score(member);
     return members().Find(member) ? std::optional(1.0) : std::nullopt;
   }
   void Visit(SortedSet::Visitor visit) const {
     if (sorted()) return SortedSet(*collection).Visit({0, size()}, visit);
-    members().Visit([&](const Element& element) {
-      return visit({1, element.key});
-    });
+    members().Visit([&](const Element& element) { return visit({1, element.key}); });
   }
 
   Collection* collection;
@@ -38,31 +34,26 @@ struct ScoredOperand {
 class ScoredCombination {
  public:
   // Of the keys from `first` on. If the rule has failed, it has no operands.
-  ScoredCombination(Invocation& op, size_t first)
-      : operation_(op.in.Integer()) {
+  ScoredCombination(Invocation& op, size_t first) : operation_(op.in.Integer()) {
     std::vector<double> weights;
     while (op.in.More()) weights.push_back(op.in.Real());
     aggregate_ = op.in.Integer();
     if (weights.empty()) weights.resize(op.key_count() - first, 1);
     if (weights.size() != op.key_count() - first ||
         std::ranges::any_of(weights, [](double w) { return std::isnan(w); })) {
-      op.Fail(absl::InvalidArgumentError(
-          "weights must have one number for each set"));
+      op.Fail(absl::InvalidArgumentError("weights must have one number for each set"));
       return;
     }
     for (const double weight : weights) {
       const KeyName& key = op.key(first++);
       const bool plain = op.Find(key).type == ValueType::kSet;
-      operands_.push_back(
-          {op.Open(plain ? ValueType::kSet : ValueType::kSortedSet, key),
-           weight});
+      operands_.push_back({op.Open(plain ? ValueType::kSet : ValueType::kSortedSet, key), weight});
       if (operands_.back().collection != nullptr) continue;
       operands_.clear();
       return;
     }
     // An intersection walks the smallest. A union gets the rounding errors of Redis.
-    if (operation_ != kDifference)
-      std::ranges::stable_sort(operands_, {}, &ScoredOperand::size);
+    if (operation_ != kDifference) std::ranges::stable_sort(operands_, {}, &ScoredOperand::size);
   }
 
   // In no order.
@@ -107,8 +98,7 @@ class ScoredCombination {
     for (const ScoredOperand& operand : operands_) {
       operand.Visit([&](const SortedSet::Entry& entry) {
         const double score = Defined(entry.score * operand.weight);
-        const auto [known, is_new] =
-            places.try_emplace(entry.member, united.size());
+        const auto [known, is_new] = places.try_emplace(entry.member, united.size());
         if (is_new) {
           united.push_back({score, entry.member});
         } else {
@@ -153,8 +143,7 @@ void SortedSetStoreCombined(Invocation& op) {
   if (op.key_count() == 1)
     return op.Fail(absl::InvalidArgumentError("at least one source is needed"));
   SortedSet result = SortedSet::Replace(op);
-  for (const SortedSet::Entry& entry : ScoredCombination(op, 1).Sorted())
-    result.Put(entry);
+  for (const SortedSet::Entry& entry : ScoredCombination(op, 1).Sorted()) result.Put(entry);
   op.out.Add(result.size());
 }
 
@@ -162,8 +151,7 @@ void SortedSetStoreCombined(Invocation& op) {
 void SortedSetCountCombined(Invocation& op) {
   const uint64_t limit = op.in.Unsigned();
   uint64_t count = 0;
-  ScoredCombination(op, 0).Visit(
-      [&](const SortedSet::Entry&) { return ++count != limit; });
+  ScoredCombination(op, 0).Visit([&](const SortedSet::Entry&) { return ++count != limit; });
   op.out.Add(count);
 }
 
@@ -175,8 +163,6 @@ constexpr Rule kSortedSetAlgebraRules[] = {
 
 }  // namespace
 
-absl::Span<const Rule> SortedSetAlgebraRules() {
-  return kSortedSetAlgebraRules;
-}
+absl::Span<const Rule> SortedSetAlgebraRules() { return kSortedSetAlgebraRules; }
 
 }  // namespace vigil::engine

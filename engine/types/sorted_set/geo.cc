@@ -22,37 +22,33 @@ std::nullopt_t GeoRefuse(Invocation& op, const std::string& why) {
 std::optional<Coordinates> GeoTakePoint(Invocation& op) {
   const Coordinates point{op.in.Real(), op.in.Real()};
   if (point.on_map()) return point;
-  return GeoRefuse(op, Sprintf("invalid longitude,latitude pair %f,%f",
-                               point.longitude, point.latitude));
+  return GeoRefuse(
+      op, Sprintf("invalid longitude,latitude pair %f,%f", point.longitude, point.latitude));
 }
 
 std::optional<Coordinates> GeoTakeCenter(Invocation& op, const SortedSet& set) {
   const bool by_point = op.in.More();
   const auto point = by_point ? GeoTakePoint(op) : std::nullopt;
-  if (op.in.More() == by_point)
-    return GeoRefuse(op, "a search needs either a center or a member");
+  if (op.in.More() == by_point) return GeoRefuse(op, "a search needs either a center or a member");
   if (by_point) return point;
   const std::optional<double> score = set.Score(op.in.String());
   if (score || set.size() == 0) return Coordinates::Of(score.value_or(0));
   return GeoRefuse(op, "could not decode requested zset member");
 }
 
-std::optional<GeoArea> GeoTakeArea(Invocation& op, const SortedSet& set,
-                                   double unit) {
+std::optional<GeoArea> GeoTakeArea(Invocation& op, const SortedSet& set, double unit) {
   const std::optional<Coordinates> center = GeoTakeCenter(op, set);
   if (!center) return std::nullopt;
   const bool is_circle = op.in.More();
   const double radius = is_circle ? op.in.Real() * unit : 0;
   GeoArea area{*center, op.in.More(), radius, radius};
-  if (area.is_box == is_circle)
-    return GeoRefuse(op, "a search needs either a radius or a box");
+  if (area.is_box == is_circle) return GeoRefuse(op, "a search needs either a radius or a box");
   if (area.is_box) {
     area.half_width = op.in.Real() * unit / 2;
     area.half_height = op.in.Real() * unit / 2;
   }
   if (unit > 0 && area.half_width >= 0 && area.half_height >= 0) return area;
-  return GeoRefuse(op,
-                   "lengths cannot be negative, and the unit must be positive");
+  return GeoRefuse(op, "lengths cannot be negative, and the unit must be positive");
 }
 
 struct GeoHit {
@@ -62,30 +58,24 @@ struct GeoHit {
 
 // Runs the query on the key `i`.
 std::vector<GeoHit> GeoFind(Invocation& op, size_t i) {
-  enum Order : int64_t {
-    kNearestFirst = 0,
-    kFarthestFirst = 1,
-    kUnsorted = 2
-  };  // vigil::GeoOrder
+  enum Order : int64_t { kNearestFirst = 0, kFarthestFirst = 1, kUnsorted = 2 };  // vigil::GeoOrder
   const auto set = SortedSet::Open(op, i);
   const double unit = op.in.Real();
   const auto area = set ? GeoTakeArea(op, *set, unit) : std::nullopt;
   if (!area) return {};
   const int64_t order = op.in.Integer();
   const uint64_t count = op.in.Unsigned();
-  const uint64_t enough =
-      op.in.Bool() || order == kUnsorted ? count : UINT64_MAX;
+  const uint64_t enough = op.in.Bool() || order == kUnsorted ? count : UINT64_MAX;
 
   std::vector<GeoHit> hits;
   for (const auto& [first, end] : area->Cells()) {
-    set->Visit(
-        {set->CountBelow(first, false), set->CountBelow(end, false)},
-        [&](const SortedSet::Entry& entry) {
-          if (hits.size() == enough) return false;
-          if (const auto meters = area->MetersTo(Coordinates::Of(entry.score)))
-            hits.push_back({*meters / unit, entry});
-          return true;
-        });
+    set->Visit({set->CountBelow(first, false), set->CountBelow(end, false)},
+               [&](const SortedSet::Entry& entry) {
+                 if (hits.size() == enough) return false;
+                 if (const auto meters = area->MetersTo(Coordinates::Of(entry.score)))
+                   hits.push_back({*meters / unit, entry});
+                 return true;
+               });
   }
   if (order != kUnsorted) {
     std::ranges::stable_sort(hits, {}, [order](const GeoHit& hit) {
@@ -130,16 +120,14 @@ void GeoDistance(Invocation& op, SortedSet& set) {
   const std::optional<double> from = set.Score(op.in.String());
   const std::optional<double> to = set.Score(op.in.String());
   op.out.Add(from && to);
-  if (from && to)
-    op.out.Add(Coordinates::Of(*from).MetersTo(Coordinates::Of(*to)));
+  if (from && to) op.out.Add(Coordinates::Of(*from).MetersTo(Coordinates::Of(*to)));
 }
 
 // query ─▶ list of (member, distance, point, score)
 void GeoSearch(Invocation& op) {
   for (const auto& [distance, entry] : GeoFind(op, 0)) {
     const Coordinates point = Coordinates::Of(entry.score);
-    op.out.Item(entry.member, distance, point.longitude, point.latitude,
-                entry.score);
+    op.out.Item(entry.member, distance, point.longitude, point.latitude, entry.score);
   }
   op.out.End();
 }

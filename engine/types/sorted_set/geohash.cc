@@ -17,34 +17,28 @@ constexpr double kDegree = std::numbers::pi / 180;
 
 // Which of the 2^level parts of [-max, max) has `degrees`; beyond the map, the count goes on.
 int64_t UnboundedPart(double degrees, double max, int level) {
-  return static_cast<int64_t>(
-      std::floor(std::ldexp((degrees + max) / (2 * max), level)));
+  return static_cast<int64_t>(std::floor(std::ldexp((degrees + max) / (2 * max), level)));
 }
 
 int64_t PartOf(double degrees, double max, int level = kGeoLevels) {
-  return std::clamp<int64_t>(UnboundedPart(degrees, max, level), 0,
-                             (1 << level) - 1);
+  return std::clamp<int64_t>(UnboundedPart(degrees, max, level), 0, (1 << level) - 1);
 }
 
 double MiddleOf(double part, double max) {
-  const auto edge = [max](double i) {
-    return i / (1 << kGeoLevels) * (2 * max) - max;
-  };
+  const auto edge = [max](double i) { return i / (1 << kGeoLevels) * (2 * max) - max; };
   return std::min((edge(part) + edge(part + 1)) / 2, max);
 }
 
 // Of the low `level` bits, so columns wrap around the earth.
 int64_t Interleave(int64_t column, int64_t row, int level = kGeoLevels) {
   int64_t bits = 0;
-  while (level-- > 0)
-    bits = bits << 2 | (column >> level & 1) << 1 | (row >> level & 1);
+  while (level-- > 0) bits = bits << 2 | (column >> level & 1) << 1 | (row >> level & 1);
   return bits;
 }
 
 uint32_t EvenBits(uint64_t bits) {
   uint32_t even = 0;
-  for (int i = 0; bits != 0; ++i, bits >>= 2)
-    even |= static_cast<uint32_t>(bits & 1) << i;
+  for (int i = 0; bits != 0; ++i, bits >>= 2) even |= static_cast<uint32_t>(bits & 1) << i;
   return even;
 }
 
@@ -52,34 +46,29 @@ uint32_t EvenBits(uint64_t bits) {
 // with the same, so that unsorted results mostly have its order.
 int LevelFor(double meters) {
   int level = 1;
-  while (level < kGeoLevels &&
-         std::ldexp(meters, level + 1) < kHalfEquatorMeters)
-    ++level;
+  while (level < kGeoLevels && std::ldexp(meters, level + 1) < kHalfEquatorMeters) ++level;
   return level;
 }
 
 }  // namespace
 
 Coordinates Coordinates::Of(double score) {
-  const auto bits = static_cast<uint64_t>(
-      std::abs(score) < 0x1p63 ? static_cast<int64_t>(score) : 0);
-  return {MiddleOf(EvenBits(bits >> 1), kLongitudeMax),
-          MiddleOf(EvenBits(bits), kLatitudeMax)};
+  const auto bits =
+      static_cast<uint64_t>(std::abs(score) < 0x1p63 ? static_cast<int64_t>(score) : 0);
+  return {MiddleOf(EvenBits(bits >> 1), kLongitudeMax), MiddleOf(EvenBits(bits), kLatitudeMax)};
 }
 
 bool Coordinates::on_map() const {
-  return std::abs(longitude) <= kLongitudeMax &&
-         std::abs(latitude) <= kLatitudeMax;
+  return std::abs(longitude) <= kLongitudeMax && std::abs(latitude) <= kLatitudeMax;
 }
 
 double Coordinates::Score() const {
-  return static_cast<double>(Interleave(PartOf(longitude, kLongitudeMax),
-                                        PartOf(latitude, kLatitudeMax)));
+  return static_cast<double>(
+      Interleave(PartOf(longitude, kLongitudeMax), PartOf(latitude, kLatitudeMax)));
 }
 
 std::string Coordinates::Geohash() const {
-  const int64_t bits =
-      Interleave(PartOf(longitude, kLongitudeMax), PartOf(latitude, 90));
+  const int64_t bits = Interleave(PartOf(longitude, kLongitudeMax), PartOf(latitude, 90));
   std::string text;
   for (int shift = 2 * kGeoLevels - 5; shift >= 0; shift -= 5)
     text += "0123456789bcdefghjkmnpqrstuvwxyz"[bits >> shift & 31];
@@ -89,14 +78,11 @@ std::string Coordinates::Geohash() const {
 // The haversine formula.
 double Coordinates::MetersTo(const Coordinates& other) const {
   const double from = latitude * kDegree, to = other.latitude * kDegree;
-  const double east =
-      std::sin((other.longitude * kDegree - longitude * kDegree) / 2);
+  const double east = std::sin((other.longitude * kDegree - longitude * kDegree) / 2);
   if (east == 0) return kEarthRadiusMeters * std::abs(to - from);
   const double north = std::sin((to - from) / 2);
-  const double haversine =
-      north * north + std::cos(from) * std::cos(to) * east * east;
-  return 2 * kEarthRadiusMeters *
-         std::asin(std::sqrt(std::min(haversine, 1.0)));
+  const double haversine = north * north + std::cos(from) * std::cos(to) * east * east;
+  return 2 * kEarthRadiusMeters * std::asin(std::sqrt(std::min(haversine, 1.0)));
 }
 
 std::vector<std::pair<double, double>> GeoArea::Cells() const {
@@ -106,24 +92,19 @@ std::vector<std::pair<double, double>> GeoArea::Cells() const {
   // How many degrees the area reaches. Those of longitude are shortest nearest to a pole.
   const double up = angle(half_height) / kDegree;
   const double polar = std::min(std::abs(center.latitude) + up, kLatitudeMax);
-  const double sine =
-      std::sin(angle(half_width) / 2) / std::cos(polar * kDegree);
+  const double sine = std::sin(angle(half_width) / 2) / std::cos(polar * kDegree);
   const double across = 2 * std::asin(std::min(sine, 1.0)) / kDegree;
 
-  constexpr std::pair<int, int> kNeighbors[] = {{0, 0},  {0, 1},  {0, -1},
-                                                {1, 0},  {-1, 0}, {1, 1},
-                                                {-1, 1}, {1, -1}, {-1, -1}};
-  for (int level =
-           LevelFor(is_box ? std::hypot(half_width, half_height) : half_width);
-       ; --level) {
+  constexpr std::pair<int, int> kNeighbors[] = {{0, 0}, {0, 1},  {0, -1}, {1, 0},  {-1, 0},
+                                                {1, 1}, {-1, 1}, {1, -1}, {-1, -1}};
+  for (int level = LevelFor(is_box ? std::hypot(half_width, half_height) : half_width);; --level) {
     const auto column = [&](double offset) {
       return UnboundedPart(center.longitude + offset, kLongitudeMax, level);
     };
     const auto row = [&](double offset) {
       return PartOf(center.latitude + offset, kLatitudeMax, level);
     };
-    const int64_t x = column(0), west = x - column(-across),
-                  east = column(across) - x;
+    const int64_t x = column(0), west = x - column(-across), east = column(across) - x;
     const int64_t y = row(0), south = y - row(-up), north = row(up) - y;
     if (level > 1 && std::max({west, east, south, north}) > 1) continue;
 
@@ -131,8 +112,7 @@ std::vector<std::pair<double, double>> GeoArea::Cells() const {
     std::vector<std::pair<double, double>> cells;
     for (const auto& [dx, dy] : kNeighbors) {
       if (dx < -west || dx > east || dy < -south || dy > north) continue;
-      const double first =
-          scores * static_cast<double>(Interleave(x + dx, y + dy, level));
+      const double first = scores * static_cast<double>(Interleave(x + dx, y + dy, level));
       const std::pair cell(first, first + scores);
       if (std::ranges::find(cells, cell) == cells.end()) cells.push_back(cell);
     }
@@ -142,8 +122,7 @@ std::vector<std::pair<double, double>> GeoArea::Cells() const {
 
 std::optional<double> GeoArea::MetersTo(const Coordinates& place) const {
   const Coordinates corner{center.longitude, place.latitude};
-  if (is_box && (center.MetersTo(corner) > half_height ||
-                 place.MetersTo(corner) > half_width))
+  if (is_box && (center.MetersTo(corner) > half_height || place.MetersTo(corner) > half_width))
     return std::nullopt;
   const double meters = center.MetersTo(place);
   if (!is_box && meters > half_width) return std::nullopt;

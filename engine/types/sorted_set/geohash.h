@@ -23,8 +23,7 @@ struct Coordinates {
   bool on_map() const;
   // These two REQUIRE: on_map().
   double Score() const;
-  std::string Geohash()
-      const;  // the standard text, whose map includes the poles
+  std::string Geohash() const;  // the standard text, whose map includes the poles
 
   double MetersTo(const Coordinates& other) const;
 

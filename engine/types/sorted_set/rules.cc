@@ -14,21 +14,18 @@ namespace {
 
 // --- Ranges. Each of the first three functions reads a part of one, and narrows `ranks`.
 
-void NarrowByScores(Invocation& op, const SortedSet& set,
-                    SortedSet::Ranks& ranks) {
+void NarrowByScores(Invocation& op, const SortedSet& set, SortedSet::Ranks& ranks) {
   for (const bool upper : {false, true}) {
     const bool or_equal = op.in.Bool() != upper;
     if (!op.in.More()) continue;
     const double bound = op.in.Real();
-    if (std::isnan(bound))
-      op.Fail(absl::InvalidArgumentError("min or max is not a float"));
+    if (std::isnan(bound)) op.Fail(absl::InvalidArgumentError("min or max is not a float"));
     (upper ? ranks.end : ranks.begin) = set.CountBelow(bound, or_equal);
   }
 }
 
 // By bisection, which also works where the scores rise with the members, as it does in Redis.
-void NarrowByMembers(Invocation& op, const SortedSet& set,
-                     SortedSet::Ranks& ranks) {
+void NarrowByMembers(Invocation& op, const SortedSet& set, SortedSet::Ranks& ranks) {
   for (const bool upper : {false, true}) {
     const bool or_equal = op.in.Bool() != upper;
     if (!op.in.More()) continue;
@@ -66,8 +63,7 @@ SortedSet::Ranks TakeSortedRange(Invocation& op, const SortedSet& set) {
   return ranks.Slice(0, op.in.Unsigned());
 }
 
-void ReturnScoredEntries(Invocation& op, const SortedSet& set,
-                         const SortedSet::Ranks& ranks) {
+void ReturnScoredEntries(Invocation& op, const SortedSet& set, const SortedSet::Ranks& ranks) {
   set.Visit(ranks, [&](const SortedSet::Entry& entry) {
     op.out.Item(entry.member, entry.score);
     return !op.out.full();
@@ -81,9 +77,7 @@ void ReturnScoredEntries(Invocation& op, const SortedSet& set,
 void SortedSetSize(Invocation& op, SortedSet& set) { op.out.Add(set.size()); }
 
 // member ─▶ optional score
-void SortedSetScore(Invocation& op, SortedSet& set) {
-  op.out.Add(set.Score(op.in.String()));
-}
+void SortedSetScore(Invocation& op, SortedSet& set) { op.out.Add(set.Score(op.in.String())); }
 
 // list of members ─▶ list of optional scores
 void SortedSetScores(Invocation& op, SortedSet& set) {
@@ -102,9 +96,7 @@ void SortedSetRank(Invocation& op, SortedSet& set) {
 }
 
 // range ─▶ its size
-void SortedSetCount(Invocation& op, SortedSet& set) {
-  op.out.Add(TakeSortedRange(op, set).size());
-}
+void SortedSetCount(Invocation& op, SortedSet& set) { op.out.Add(TakeSortedRange(op, set).size()); }
 
 // range ─▶ list of entries
 void SortedSetRange(Invocation& op, SortedSet& set) {
@@ -167,8 +159,7 @@ void SortedSetRemoveRange(Invocation& op, SortedSet& set) {
   const SortedSet::Ranks ranks = TakeSortedRange(op, set);
   op.out.Add(ranks.size());
   if (ranks.size() == set.size()) {
-    SortedSet::Replace(
-        op);  // by nothing: the pages are freed in the background
+    SortedSet::Replace(op);  // by nothing: the pages are freed in the background
   } else {
     set.Erase(ranks);
   }
@@ -195,11 +186,10 @@ void SortedSetStoreRange(Invocation& op) {
   const auto source = SortedSet::Open(op, 1);
   if (!source) return;
   SortedSet result = SortedSet::Replace(op);
-  source->Visit(TakeSortedRange(op, *source),
-                [&](const SortedSet::Entry& entry) {
-                  result.Put(entry);
-                  return true;
-                });
+  source->Visit(TakeSortedRange(op, *source), [&](const SortedSet::Entry& entry) {
+    result.Put(entry);
+    return true;
+  });
   op.out.Add(result.size());
 }
 
@@ -208,21 +198,16 @@ constexpr Rule kSortedSetRules[] = {
     {"zset.score", "s", Rule::kReads, OnSortedSet<SortedSetScore>},
     {"zset.scores", "[s]", Rule::kReads, OnSortedSet<SortedSetScores>},
     {"zset.rank", "sb", Rule::kReads, OnSortedSet<SortedSetRank>},
-    {"zset.count", "bb(d)b(d)b(s)b(s)iii", Rule::kReads,
-     OnSortedSet<SortedSetCount>},
-    {"zset.range", "bb(d)b(d)b(s)b(s)iii", Rule::kReads,
-     OnSortedSet<SortedSetRange>},
+    {"zset.count", "bb(d)b(d)b(s)b(s)iii", Rule::kReads, OnSortedSet<SortedSetCount>},
+    {"zset.range", "bb(d)b(d)b(s)b(s)iii", Rule::kReads, OnSortedSet<SortedSetRange>},
     {"zset.sample", "ib", Rule::kReads, OnSortedSet<SortedSetSample>},
     {"zset.scan", "isi", Rule::kReads, OnSortedSet<SortedSetScan>},
     {"zset.add", "22b[sd]", Rule::kWrites, OnSortedSet<SortedSetAdd>},
     {"zset.increment", "ds", Rule::kWrites, OnSortedSet<SortedSetIncrement>},
     {"zset.remove", "[s]", Rule::kWrites, OnSortedSet<SortedSetRemove>},
-    {"zset.remove_range", "bb(d)b(d)b(s)b(s)iii", Rule::kWrites,
-     OnSortedSet<SortedSetRemoveRange>},
-    {"zset.pop", "bi", Rule::kPops, SortedSetPop, OperationKind::kCollection,
-     "zset"},
-    {"zset.store_range", "bb(d)b(d)b(s)b(s)iii", Rule::kWrites,
-     SortedSetStoreRange},
+    {"zset.remove_range", "bb(d)b(d)b(s)b(s)iii", Rule::kWrites, OnSortedSet<SortedSetRemoveRange>},
+    {"zset.pop", "bi", Rule::kPops, SortedSetPop, OperationKind::kCollection, "zset"},
+    {"zset.store_range", "bb(d)b(d)b(s)b(s)iii", Rule::kWrites, SortedSetStoreRange},
 };
 
 }  // namespace

@@ -45,12 +45,10 @@ double SortedSet::ScoreIn(std::string_view bytes) {
   char padded[kScoreBytes] = {};
   bytes.copy(padded, kScoreBytes);
   const uint64_t ordinal = LoadBigEndian64(padded);
-  return std::bit_cast<double>(ordinal < kSignBit ? ~ordinal
-                                                  : ordinal - kSignBit);
+  return std::bit_cast<double>(ordinal < kSignBit ? ~ordinal : ordinal - kSignBit);
 }
 
-SortedSet::Ranks SortedSet::Ranks::Slice(uint64_t offset,
-                                         uint64_t count) const {
+SortedSet::Ranks SortedSet::Ranks::Slice(uint64_t offset, uint64_t count) const {
   offset = std::min(offset, size());
   count = std::min(count, size() - offset);
   const uint64_t first = reverse ? end - offset - count : begin + offset;
@@ -63,9 +61,7 @@ std::optional<SortedSet> SortedSet::Open(Invocation& op, size_t i) {
   return SortedSet(*collection);
 }
 
-SortedSet::Entry SortedSet::At(uint64_t rank) const {
-  return ScoredEntryOf(order_.At(rank));
-}
+SortedSet::Entry SortedSet::At(uint64_t rank) const { return ScoredEntryOf(order_.At(rank)); }
 
 std::optional<double> SortedSet::Score(std::string_view member) const {
   std::optional<std::string_view> found;
@@ -90,9 +86,8 @@ uint64_t SortedSet::CountBelow(double score, bool or_equal) const {
 }
 
 void SortedSet::Visit(const Ranks& ranks, Visitor visit) const {
-  order_.Visit(
-      ranks.begin, ranks.end, ranks.reverse,
-      [&](const Element& element) { return visit(ScoredEntryOf(element)); });
+  order_.Visit(ranks.begin, ranks.end, ranks.reverse,
+               [&](const Element& element) { return visit(ScoredEntryOf(element)); });
 }
 
 void SortedSet::Put(const Entry& entry, std::optional<double> former) {
@@ -123,23 +118,18 @@ bool SortedSet::Erase(std::string_view member) {
 
 void SortedSet::Erase(const Ranks& ranks) {
   if (ranks.size() == 0) return;
-  collection_.Report({.kind = ElementChange::Kind::kRemoveRange,
-                      .position = ranks.begin,
-                      .count = ranks.size()});
-  if (!index_.empty())
-    Visit(ranks,
-          [&](const Entry& entry) { return index_.Erase(entry.member); });
+  collection_.Report(
+      {.kind = ElementChange::Kind::kRemoveRange, .position = ranks.begin, .count = ranks.size()});
+  if (!index_.empty()) Visit(ranks, [&](const Entry& entry) { return index_.Erase(entry.member); });
   order_.EraseRange(ranks.begin, ranks.end);
 }
 
-std::optional<double> ScoreUpdate::Apply(Invocation& op, SortedSet& set,
-                                         SortedSet::Entry entry) {
+std::optional<double> ScoreUpdate::Apply(Invocation& op, SortedSet& set, SortedSet::Entry entry) {
   const std::optional<double> former = set.Score(entry.member);
   if (when == (former ? kIfAbsent : kIfPresent)) return std::nullopt;
   if (former && increment) entry.score += *former;
   if (std::isnan(entry.score)) {
-    op.Fail(
-        absl::InvalidArgumentError("resulting score is not a number (NaN)"));
+    op.Fail(absl::InvalidArgumentError("resulting score is not a number (NaN)"));
     return std::nullopt;
   }
   if (former && ((only_if == kGreater && entry.score <= *former) ||

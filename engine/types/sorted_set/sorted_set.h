@@ -91,8 +91,7 @@ struct ScoreUpdate {
   enum ScoreIf : int64_t { kAny = 0, kGreater = 1, kLess = 2 };
 
   // The member's score afterwards. nullopt: a condition does not hold, or the rule has failed.
-  std::optional<double> Apply(Invocation& op, SortedSet& set,
-                              SortedSet::Entry entry);
+  std::optional<double> Apply(Invocation& op, SortedSet& set, SortedSet::Entry entry);
 
   int64_t when = kAlways;
   int64_t only_if = kAny;

@@ -10,8 +10,7 @@ std::string_view WithoutPrefix(std::string_view key, std::string_view prefix) {
   return key.substr(std::min(key.size(), prefix.size()));
 }
 
-ConsumerGroup::Consumer DecodeConsumer(std::string_view name,
-                                       std::string_view value) {
+ConsumerGroup::Consumer DecodeConsumer(std::string_view name, std::string_view value) {
   TupleReader in(value);
   ConsumerGroup::Consumer consumer{name, in.Unsigned(), {in.Integer()}, {}};
   // The time is left out if it is that of the last contact.
@@ -50,8 +49,7 @@ uint64_t ConsumerGroup::CountIn(const Stream& stream) {
   return stream.groups().LowerBound(NumericKey({1}));
 }
 
-void ConsumerGroup::ForEachIn(
-    Stream& stream, absl::FunctionRef<void(const ConsumerGroup&)> visit) {
+void ConsumerGroup::ForEachIn(Stream& stream, absl::FunctionRef<void(const ConsumerGroup&)> visit) {
   const auto decode = [&](const Element& group) {
     visit({stream, WithoutPrefix(group.key, NumericKey({0}))});
     return true;
@@ -66,28 +64,24 @@ void ConsumerGroup::Destroy() {
 }
 
 void ConsumerGroup::Save() {
-  if (exists())
-    Put(OwnKey(), number_, last_id.ms, last_id.sequence, entries_read);
-  if (changed_)
-    stream_.collection().Report({ElementChange::Kind::kGroup, name_});
+  if (exists()) Put(OwnKey(), number_, last_id.ms, last_id.sequence, entries_read);
+  if (changed_) stream_.collection().Report({ElementChange::Kind::kGroup, name_});
 }
 
 // --- The position
 
 void ConsumerGroup::Advance(EntryId id) {
   // Counting on is right only if nothing was trimmed or deleted behind the position.
-  entries_read =
-      entries_read && last_id >= stream_.IdAt(0) && !stream_.HasGapFrom(last_id)
-          ? *entries_read + 1
-          : stream_.AddedUpTo(id);
+  entries_read = entries_read && last_id >= stream_.IdAt(0) && !stream_.HasGapFrom(last_id)
+                     ? *entries_read + 1
+                     : stream_.AddedUpTo(id);
   last_id = id;
 }
 
 // By rank. Redis 7.0 goes by entries_read, and is wrong after XTRIM and XDEL.
 uint64_t ConsumerGroup::Lag() const {
   if (last_id >= stream_.last_id) return 0;
-  return stream_.entries().size() -
-         stream_.entries().LowerBound(last_id.KeyAfter());
+  return stream_.entries().size() - stream_.entries().LowerBound(last_id.KeyAfter());
 }
 
 // --- Consumers
@@ -96,15 +90,13 @@ uint64_t ConsumerGroup::CountConsumers() const {
   return RankOf({number_, kNames}) - RankOf({number_, kConsumers});
 }
 
-std::optional<ConsumerGroup::Consumer> ConsumerGroup::FindConsumer(
-    std::string_view name) const {
+std::optional<ConsumerGroup::Consumer> ConsumerGroup::FindConsumer(std::string_view name) const {
   const auto value = tree_.Find(ConsumerKey(name));
   if (!value) return std::nullopt;
   return DecodeConsumer(name, *value);
 }
 
-void ConsumerGroup::ForEachConsumer(
-    absl::FunctionRef<void(const Consumer&)> visit) const {
+void ConsumerGroup::ForEachConsumer(absl::FunctionRef<void(const Consumer&)> visit) const {
   const std::string prefix = ConsumerKey("");
   const auto decode = [&](const Element& each) {
     visit(DecodeConsumer(WithoutPrefix(each.key, prefix), each.value));
@@ -143,20 +135,17 @@ void ConsumerGroup::EraseConsumer(const Consumer& consumer) {
 // --- Pending entries
 
 uint64_t ConsumerGroup::CountPending(uint64_t consumer) const {
-  return RankOf({number_, kPending, consumer + 1}) -
-         RankOf({number_, kPending, consumer});
+  return RankOf({number_, kPending, consumer + 1}) - RankOf({number_, kPending, consumer});
 }
 
-std::optional<ConsumerGroup::Pending> ConsumerGroup::FindPending(
-    EntryId id) const {
+std::optional<ConsumerGroup::Pending> ConsumerGroup::FindPending(EntryId id) const {
   const auto value = tree_.Find(PendingKey(kAnyone, id));
   if (!value) return std::nullopt;
   return DecodePending(id, *value);
 }
 
-void ConsumerGroup::VisitPending(
-    uint64_t consumer, EntryId first,
-    absl::FunctionRef<bool(const Pending&)> visit) const {
+void ConsumerGroup::VisitPending(uint64_t consumer, EntryId first,
+                                 absl::FunctionRef<bool(const Pending&)> visit) const {
   const std::string prefix = NumericKey({number_, kPending, consumer});
   const auto decode = [&](const Element& each) {
     if (!each.key.starts_with(prefix)) return false;
@@ -184,8 +173,7 @@ void ConsumerGroup::EditPending(uint64_t consumer, EntryId first,
 
 EntryId ConsumerGroup::PendingIdAt(uint64_t rank) const {
   const std::string prefix = NumericKey({number_, kPending, kAnyone});
-  return EntryId::OfKey(
-      WithoutPrefix(tree_.At(tree_.LowerBound(prefix) + rank).key, prefix));
+  return EntryId::OfKey(WithoutPrefix(tree_.At(tree_.LowerBound(prefix) + rank).key, prefix));
 }
 
 void ConsumerGroup::PutPending(const Pending& pending) {
@@ -194,8 +182,8 @@ void ConsumerGroup::PutPending(const Pending& pending) {
     if (old) tree_.Erase(PendingKey(old->consumer, pending.id));
     tree_.Put(PendingKey(pending.consumer, pending.id));
   }
-  Put(PendingKey(kAnyone, pending.id), pending.consumer,
-      pending.delivered_at.ms, pending.deliveries);
+  Put(PendingKey(kAnyone, pending.id), pending.consumer, pending.delivered_at.ms,
+      pending.deliveries);
 }
 
 bool ConsumerGroup::ErasePending(EntryId id) {

@@ -45,8 +45,7 @@ class ConsumerGroup {
   // If it does not exist, call Create before anything else.
   ConsumerGroup(Stream& stream, std::string_view name);
   static uint64_t CountIn(const Stream& stream);
-  static void ForEachIn(Stream& stream,
-                        absl::FunctionRef<void(const ConsumerGroup&)> visit);
+  static void ForEachIn(Stream& stream, absl::FunctionRef<void(const ConsumerGroup&)> visit);
 
   Stream& stream() const { return stream_; }
   std::string_view name() const { return name_; }
@@ -66,8 +65,7 @@ class ConsumerGroup {
   void ForEachConsumer(absl::FunctionRef<void(const Consumer&)> visit) const;
   std::string_view NameOf(uint64_t consumer) const;
   // Creates the consumer if it is new, and returns its number. Without `active_at`, that time stays.
-  uint64_t MarkSeen(std::string_view name, WallTime now,
-                    std::optional<WallTime> active_at = {});
+  uint64_t MarkSeen(std::string_view name, WallTime now, std::optional<WallTime> active_at = {});
   // With its pending entries.
   void EraseConsumer(const Consumer& consumer);
 
@@ -77,8 +75,7 @@ class ConsumerGroup {
   void VisitPending(uint64_t consumer, EntryId first,
                     absl::FunctionRef<bool(const Pending&)> visit) const;
   // Like that, but `visit` may change the group.
-  void EditPending(uint64_t consumer, EntryId first,
-                   absl::FunctionRef<bool(Pending)> visit);
+  void EditPending(uint64_t consumer, EntryId first, absl::FunctionRef<bool(Pending)> visit);
   // REQUIRES: rank < CountPending(kAnyone).
   EntryId PendingIdAt(uint64_t rank) const;
   void PutPending(const Pending& pending);

@@ -38,22 +38,17 @@ inline uint64_t TakeKeyNumber(std::string_view& key) {
   const auto more = static_cast<size_t>(std::countl_one(first));
   const std::string_view tail = key.substr(1, more);
   uint64_t number = first & (0xffu >> more);
-  for (const char byte : tail)
-    number = number << 8 | static_cast<uint8_t>(byte);
+  for (const char byte : tail) number = number << 8 | static_cast<uint8_t>(byte);
   key.remove_prefix(1 + tail.size());
   return number;
 }
 
 struct EntryId {
   static constexpr EntryId Max() { return {UINT64_MAX, UINT64_MAX}; }
-  static EntryId Read(TupleReader& in) {
-    return {in.Unsigned(), in.Unsigned()};
-  }
+  static EntryId Read(TupleReader& in) { return {in.Unsigned(), in.Unsigned()}; }
 
   // Any bytes are some id.
-  static EntryId OfKey(std::string_view key) {
-    return {TakeKeyNumber(key), TakeKeyNumber(key)};
-  }
+  static EntryId OfKey(std::string_view key) { return {TakeKeyNumber(key), TakeKeyNumber(key)}; }
 
   void WriteTo(TupleWriter<>& out) const { out.Add(ms, sequence); }
   std::string Key() const { return NumericKey({ms, sequence}); }

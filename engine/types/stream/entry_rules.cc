@@ -23,15 +23,13 @@ struct Retention {
 // About as many entries as Redis has in the first node of its radix tree.
 uint64_t ApproximateTrimStep(const Tree& entries) {
   constexpr uint64_t kNodeBytes = 4096, kNodeEntries = 100, kEntryOverhead = 8;
-  return std::clamp<uint64_t>(
-      kNodeBytes / (entries.At(0).value.size() + kEntryOverhead), 1,
-      kNodeEntries);
+  return std::clamp<uint64_t>(kNodeBytes / (entries.At(0).value.size() + kEntryOverhead), 1,
+                              kNodeEntries);
 }
 
 uint64_t TrimTo(const Retention& retention, Stream& stream) {
   const Tree entries = stream.entries();
-  uint64_t count =
-      entries.size() - std::min(entries.size(), retention.max_size);
+  uint64_t count = entries.size() - std::min(entries.size(), retention.max_size);
   if (retention.min_id != EntryId{})
     count = std::max(count, entries.LowerBound(retention.min_id.Key()));
   count = std::min(count, retention.max_count);
@@ -45,16 +43,13 @@ uint64_t TrimTo(const Retention& retention, Stream& stream) {
 absl::StatusOr<EntryId> NewEntryId(Invocation& op, EntryId last) {
   const bool given = op.in.More();
   EntryId id = given ? EntryId::Read(op.in)
-                     : std::max(last.Next(),
-                                EntryId{static_cast<uint64_t>(op.now().ms)});
-  if (op.in.Bool() && given)
-    id.sequence = id.ms == last.ms ? last.sequence + 1 : 0;
+                     : std::max(last.Next(), EntryId{static_cast<uint64_t>(op.now().ms)});
+  if (op.in.Bool() && given) id.sequence = id.ms == last.ms ? last.sequence + 1 : 0;
   if (id > last) return id;
-  return absl::OutOfRangeError(last == EntryId::Max()
-                                   ? "The stream has exhausted the last "
-                                     "possible ID, unable to add more items"
-                                   : "The ID specified in XADD is equal or "
-                                     "smaller than the target stream top item");
+  return absl::OutOfRangeError(
+      last == EntryId::Max()
+          ? "The stream has exhausted the last possible ID, unable to add more items"
+          : "The ID specified in XADD is equal or smaller than the target stream top item");
 }
 
 // create, optional id, choose its sequence number, optional retention, list of (name, value)
@@ -91,20 +86,17 @@ void StreamSetLastId(Invocation& op) {
   if (!stream) return;
   stream->last_id = EntryId::Read(op.in);
   if (stream->last_id < stream->max_deleted_id)
-    return op.Fail(
-        absl::OutOfRangeError("The ID specified in XSETID is smaller than "
-                              "current max_deleted_entry_id"));
+    return op.Fail(absl::OutOfRangeError(
+        "The ID specified in XSETID is smaller than current max_deleted_entry_id"));
   if (op.in.More()) stream->entries_added = op.in.Unsigned();
   if (op.in.More()) stream->max_deleted_id = EntryId::Read(op.in);
   const uint64_t size = stream->entries().size();
   if (size > 0 && stream->last_id < stream->IdAt(size - 1))
-    return op.Fail(
-        absl::OutOfRangeError("The ID specified in XSETID is smaller than the "
-                              "target stream top item"));
+    return op.Fail(absl::OutOfRangeError(
+        "The ID specified in XSETID is smaller than the target stream top item"));
   if (stream->entries_added < size)
-    return op.Fail(
-        absl::OutOfRangeError("The entries_added specified in XSETID is "
-                              "smaller than the target stream length"));
+    return op.Fail(absl::OutOfRangeError(
+        "The entries_added specified in XSETID is smaller than the target stream length"));
   const bool changed = stream->Save();
   if (changed) stream->collection().Report({ElementChange::Kind::kGroup});
   op.out.Add(changed);
@@ -129,8 +121,7 @@ void StreamRange(Invocation& op, Stream& stream) {
 void StreamRead(Invocation& op) {
   const bool with_keys = op.in.Bool();
   const uint64_t count = op.in.Unsigned();
-  for (size_t i = 0; i < op.key_count() && op.in.More() && !op.out.full();
-       ++i) {
+  for (size_t i = 0; i < op.key_count() && op.in.More() && !op.out.full(); ++i) {
     const auto stream = Stream::Open(op, i);
     if (!stream) return;
     stream->VisitAfter(EntryId::Read(op.in), count, [&](const Element& entry) {
@@ -145,16 +136,13 @@ void StreamRead(Invocation& op) {
 }
 
 // ─▶ how many entries
-void StreamSize(Invocation& op, Stream& stream) {
-  op.out.Add(stream.entries().size());
-}
+void StreamSize(Invocation& op, Stream& stream) { op.out.Add(stream.entries().size()); }
 
 // ─▶ exists, entries, entries added, groups, first id, last id, highest deleted id
 void StreamInfo(Invocation& op, Stream& stream) {
-  op.out.Add(stream.collection().existed(), stream.entries().size(),
-             stream.entries_added, ConsumerGroup::CountIn(stream));
-  for (const EntryId id :
-       {stream.IdAt(0), stream.last_id, stream.max_deleted_id})
+  op.out.Add(stream.collection().existed(), stream.entries().size(), stream.entries_added,
+             ConsumerGroup::CountIn(stream));
+  for (const EntryId id : {stream.IdAt(0), stream.last_id, stream.max_deleted_id})
     id.WriteTo(op.out);
 }
 

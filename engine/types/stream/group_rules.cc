@@ -16,8 +16,7 @@ using PendingEntry = ConsumerGroup::Pending;
 enum class IfNoGroup { kFail, kReturnZero };
 
 // Makes a rule of a function on a group. It runs for each key, with the same arguments.
-template <void (*kRun)(Invocation&, ConsumerGroup&),
-          IfNoGroup kOtherwise = IfNoGroup::kFail>
+template <void (*kRun)(Invocation&, ConsumerGroup&), IfNoGroup kOtherwise = IfNoGroup::kFail>
 void OnGroup(Invocation& op) {
   const std::string_view name = op.in.String();
   const TupleReader arguments = op.in;
@@ -79,16 +78,14 @@ void GroupAddConsumer(Invocation& op, ConsumerGroup& group) {
 // delivered, how often) ─▶ true
 void GroupRestoreConsumer(Invocation& op, ConsumerGroup& group) {
   const auto read_time = [&] {
-    return WallTime{
-        std::max<int64_t>(0, std::min(op.in.Integer(), op.now().ms))};
+    return WallTime{std::max<int64_t>(0, std::min(op.in.Integer(), op.now().ms))};
   };
   const std::string_view name = op.in.String();
   const WallTime seen_at = read_time();
-  const uint64_t consumer = group.MarkSeen(
-      name, seen_at, op.in.More() ? std::optional(read_time()) : std::nullopt);
+  const uint64_t consumer =
+      group.MarkSeen(name, seen_at, op.in.More() ? std::optional(read_time()) : std::nullopt);
   while (op.in.More())
-    group.PutPending(
-        {EntryId::Read(op.in), consumer, read_time(), op.in.Unsigned()});
+    group.PutPending({EntryId::Read(op.in), consumer, read_time(), op.in.Unsigned()});
   op.out.Add(true);
 }
 
@@ -112,8 +109,7 @@ class Recipient {
       : group_(group), name_(op.in.String()), now_(op.now()) {}
 
   uint64_t Number() {
-    if (number_ == 0)
-      number_ = group_.MarkSeen(name_, now_, /*active_at=*/now_);
+    if (number_ == 0) number_ = group_.MarkSeen(name_, now_, /*active_at=*/now_);
     return number_;
   }
 
@@ -132,9 +128,7 @@ void GroupRead(Invocation& op, ConsumerGroup& group) {
   const uint64_t count = op.in.Unsigned();
   const bool keep_pending = op.in.Bool();
   // It would wait in vain, and hold up the consumers behind it.
-  if (count == 0)
-    return op.Fail(
-        absl::InvalidArgumentError("count is 0; allowed: at least 1"));
+  if (count == 0) return op.Fail(absl::InvalidArgumentError("count is 0; allowed: at least 1"));
   const Stream& stream = group.stream();
   stream.VisitAfter(group.last_id, count, [&](const Element& entry) {
     const uint64_t consumer = recipient.Number();
@@ -157,18 +151,15 @@ void GroupReadPending(Invocation& op, ConsumerGroup& group) {
   const EntryId after = EntryId::Read(op.in);
   uint64_t count = op.in.Unsigned();
   const auto known = group.FindConsumer(name);
-  const uint64_t consumer =
-      known && known->seen_at.ms > op.now().ms - kSeenResolutionMs
-          ? known->number
-          : group.MarkSeen(name, op.now());
+  const uint64_t consumer = known && known->seen_at.ms > op.now().ms - kSeenResolutionMs
+                                ? known->number
+                                : group.MarkSeen(name, op.now());
   group.EditPending(consumer, after, [&](const PendingEntry& pending) {
     if (pending.id == after) return true;
     if (count-- == 0) return false;
     const std::string key = pending.id.Key();
     const auto fields = group.stream().entries().Find(key);
-    if (fields)
-      group.PutPending(
-          {pending.id, consumer, op.now(), pending.deliveries + 1});
+    if (fields) group.PutPending({pending.id, consumer, op.now(), pending.deliveries + 1});
     op.out.Item();
     return group.stream().WriteEntry({key, fields.value_or("")}, op.out);
   });
@@ -194,8 +185,7 @@ struct Claimant {
       group.ErasePending(pending.id);
       return Outcome::kRemoved;
     }
-    if (pending.consumer != ConsumerGroup::kAnyone &&
-        !IsIdle(pending, idle_ms_min, op.now()))
+    if (pending.consumer != ConsumerGroup::kAnyone && !IsIdle(pending, idle_ms_min, op.now()))
       return Outcome::kNotIdle;
     group.PutPending({pending.id, recipient.Number(), delivered_at,
                       deliveries.value_or(pending.deliveries + !ids_only)});
@@ -222,8 +212,7 @@ Claimant ReadClaimant(Invocation& op, ConsumerGroup& group) {
 // ─▶ list of entries
 void GroupClaim(Invocation& op, ConsumerGroup& group) {
   Claimant claimant = ReadClaimant(op, group);
-  if (const WallTime at{op.in.Integer()}; at.ms >= 0 && at < op.now())
-    claimant.delivered_at = at;
+  if (const WallTime at{op.in.Integer()}; at.ms >= 0 && at < op.now()) claimant.delivered_at = at;
   if (op.in.More()) claimant.deliveries = op.in.Unsigned();
   const bool force = op.in.Bool();
   group.last_id = std::max(group.last_id, EntryId::Read(op.in));
@@ -269,8 +258,7 @@ void GroupExists(Invocation& op, ConsumerGroup&) { op.out.Add(true); }
 // and highest pending id
 void GroupInfo(Invocation& op, ConsumerGroup& group) {
   const uint64_t pending = group.CountPending(ConsumerGroup::kAnyone);
-  op.out.Add(group.name(), group.CountConsumers(), pending, group.entries_read,
-             group.Lag());
+  op.out.Add(group.name(), group.CountConsumers(), pending, group.entries_read, group.Lag());
   group.last_id.WriteTo(op.out);
   for (const uint64_t rank : {uint64_t{0}, pending - 1})
     (pending == 0 ? EntryId{} : group.PendingIdAt(rank)).WriteTo(op.out);
@@ -312,8 +300,8 @@ void GroupPending(Invocation& op, ConsumerGroup& group) {
     if (count == 0 || each.id > last) return false;
     if (!IsIdle(each, idle_ms_min, op.now())) return true;
     --count;
-    op.out.Item(each.id.ms, each.id.sequence, group.NameOf(each.consumer),
-                each.delivered_at.ms, each.deliveries);
+    op.out.Item(each.id.ms, each.id.sequence, group.NameOf(each.consumer), each.delivered_at.ms,
+                each.deliveries);
     return !op.out.full();
   });
   op.out.End();
@@ -322,26 +310,18 @@ void GroupPending(Invocation& op, ConsumerGroup& group) {
 constexpr Rule kConsumerGroupRules[] = {
     {"group.create", "s(ii)(i)", Rule::kWrites, OnStream<GroupCreate>},
     {"group.seek", "s(ii)(i)", Rule::kWrites, OnGroup<GroupSeek>},
-    {"group.destroy", "s", Rule::kWrites,
-     OnGroup<GroupDestroy, IfNoGroup::kReturnZero>},
+    {"group.destroy", "s", Rule::kWrites, OnGroup<GroupDestroy, IfNoGroup::kReturnZero>},
     {"group.add_consumer", "ss", Rule::kWrites, OnGroup<GroupAddConsumer>},
-    {"group.restore_consumer", "ssi(i)[iiii]", Rule::kWrites,
-     OnGroup<GroupRestoreConsumer>},
-    {"group.remove_consumer", "ss", Rule::kWrites,
-     OnGroup<GroupRemoveConsumer>},
-    {"group.read", "ssbib",
-     Rule::kWrites | Rule::kDrains | Rule::kQueueByArgument, OnGroup<GroupRead>,
-     OperationKind::kCollection, "group "},
-    {"group.read_pending", "ssiii", Rule::kWrites | Rule::kDrains,
-     OnGroup<GroupReadPending>},
+    {"group.restore_consumer", "ssi(i)[iiii]", Rule::kWrites, OnGroup<GroupRestoreConsumer>},
+    {"group.remove_consumer", "ss", Rule::kWrites, OnGroup<GroupRemoveConsumer>},
+    {"group.read", "ssbib", Rule::kWrites | Rule::kDrains | Rule::kQueueByArgument,
+     OnGroup<GroupRead>, OperationKind::kCollection, "group "},
+    {"group.read_pending", "ssiii", Rule::kWrites | Rule::kDrains, OnGroup<GroupReadPending>},
     {"group.acknowledge", "s[ii]", Rule::kWrites,
      OnGroup<GroupAcknowledge, IfNoGroup::kReturnZero>},
-    {"group.claim", "ssibi(i)bii[ii]", Rule::kWrites | Rule::kDrains,
-     OnGroup<GroupClaim>},
-    {"group.claim_idle", "ssibiii", Rule::kWrites | Rule::kDrains,
-     OnGroup<GroupClaimIdle>},
-    {"group.exists", "s", Rule::kReads,
-     OnGroup<GroupExists, IfNoGroup::kReturnZero>},
+    {"group.claim", "ssibi(i)bii[ii]", Rule::kWrites | Rule::kDrains, OnGroup<GroupClaim>},
+    {"group.claim_idle", "ssibiii", Rule::kWrites | Rule::kDrains, OnGroup<GroupClaimIdle>},
+    {"group.exists", "s", Rule::kReads, OnGroup<GroupExists, IfNoGroup::kReturnZero>},
     {"group.info", "s", Rule::kReads, OnGroup<GroupInfo>},
     {"group.consumers", "s", Rule::kReads, OnGroup<GroupConsumers>},
     {"group.pending", "siiiiii(s)", Rule::kReads, OnGroup<GroupPending>},

@@ -34,8 +34,7 @@ std::optional<Stream> Stream::OpenExisting(Invocation& op) {
   return std::nullopt;
 }
 
-Stream::Stream(Collection& collection, std::string_view key)
-    : collection_(collection), key_(key) {
+Stream::Stream(Collection& collection, std::string_view key) : collection_(collection), key_(key) {
   TupleReader in(collection.metadata());
   last_id = EntryId::Read(in);
   entries_added = in.Unsigned();
@@ -46,9 +45,8 @@ Stream::Stream(Collection& collection, std::string_view key)
 
 bool Stream::Save() {
   SmallBuffer<64 + kSharedNamesBytesMax> metadata;
-  TupleWriter<>(metadata).Add(last_id.ms, last_id.sequence, entries_added,
-                              max_deleted_id.ms, max_deleted_id.sequence,
-                              last_number_);
+  TupleWriter<>(metadata).Add(last_id.ms, last_id.sequence, entries_added, max_deleted_id.ms,
+                              max_deleted_id.sequence, last_number_);
   const size_t names_at = metadata.size();
   metadata.append(shared_names_);
   const bool changed = metadata.view() != collection_.metadata();
@@ -115,13 +113,11 @@ bool Stream::Erase(EntryId id) {
 void Stream::EraseOldest(uint64_t count) {
   if (count == 0) return;
   entries().EraseRange(0, count);
-  collection_.Report(
-      {.kind = ElementChange::Kind::kRemoveRange, .count = count});
+  collection_.Report({.kind = ElementChange::Kind::kRemoveRange, .count = count});
 }
 
 bool Stream::HasGapFrom(EntryId id) const {
-  return max_deleted_id >= id && !entries().empty() &&
-         max_deleted_id >= IdAt(0);
+  return max_deleted_id >= id && !entries().empty() && max_deleted_id >= IdAt(0);
 }
 
 std::optional<uint64_t> Stream::AddedUpTo(EntryId id) const {

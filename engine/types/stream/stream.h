@@ -33,9 +33,7 @@ class Stream {
   Tree groups() const { return collection_.tree(1, TreeOrder::kKey); }
 
   // 0-0 beyond the end.
-  EntryId IdAt(uint64_t rank) const {
-    return EntryId::OfKey(entries().At(rank).key);
-  }
+  EntryId IdAt(uint64_t rank) const { return EntryId::OfKey(entries().At(rank).key); }
   // At most `count` entries.
   void VisitAfter(EntryId id, uint64_t count, Tree::Visitor visit) const;
   // Writes the id and a list of (name, value). Returns whether there is room for more.

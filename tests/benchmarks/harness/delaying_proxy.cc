@@ -34,20 +34,17 @@ bool AtPort(decltype(connect) call, int fd, int port) {
   const sockaddr_in address{.sin_family = AF_INET,
                             .sin_port = htons(static_cast<uint16_t>(port)),
                             .sin_addr = {htonl(INADDR_LOOPBACK)}};
-  return call(fd, reinterpret_cast<const sockaddr*>(&address),
-              sizeof(address)) == 0;
+  return call(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
 }
 
 }  // namespace
 
-DelayingProxy::DelayingProxy(int port, int server_port,
-                             absl::Duration round_trip)
+DelayingProxy::DelayingProxy(int port, int server_port, absl::Duration round_trip)
     : server_port_(server_port),
       delay_ns_(absl::ToInt64Nanoseconds(round_trip / 2)),
       listener_(NewSocket()) {
   Enable(listener_.get(), SOL_SOCKET, SO_REUSEADDR);
-  if (!AtPort(bind, listener_.get(), port) ||
-      listen(listener_.get(), SOMAXCONN) != 0)
+  if (!AtPort(bind, listener_.get(), port) || listen(listener_.get(), SOMAXCONN) != 0)
     Must(absl::ErrnoToStatus(errno, "the proxy cannot listen"));
   thread_ = std::jthread([this](std::stop_token stop) { Run(stop); });
 }
@@ -57,13 +54,11 @@ void DelayingProxy::Run(std::stop_token stop) {
   std::vector<pollfd> polled;
   while (!stop.stop_requested()) {
     polled.clear();
-    for (const Direction& each : directions_)
-      polled.push_back({each.from->get(), POLLIN, 0});
+    for (const Direction& each : directions_) polled.push_back({each.from->get(), POLLIN, 0});
     polled.push_back({listener_.get(), POLLIN, 0});
     const timespec wait = absl::ToTimespec(absl::Nanoseconds(
-        in_flight_.empty()
-            ? kIdleWaitNs
-            : std::max<int64_t>(0, in_flight_.front().due_ns - MonoNs())));
+        in_flight_.empty() ? kIdleWaitNs
+                           : std::max<int64_t>(0, in_flight_.front().due_ns - MonoNs())));
     ppoll(polled.data(), polled.size(), &wait, nullptr);
     SendWhatIsDue();
     for (size_t i = directions_.size(); i-- > 0;) {
@@ -75,8 +70,8 @@ void DelayingProxy::Run(std::stop_token stop) {
 }
 
 void DelayingProxy::Accept() {
-  const auto caller = std::make_shared<process::UniqueFd>(
-      accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+  const auto caller =
+      std::make_shared<process::UniqueFd>(accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
   const auto server = std::make_shared<process::UniqueFd>(NewSocket());
   if (!caller->valid() || !AtPort(connect, server->get(), server_port_)) return;
   Enable(caller->get(), IPPROTO_TCP, TCP_NODELAY);
@@ -88,8 +83,8 @@ void DelayingProxy::Accept() {
 bool DelayingProxy::Receive(const Direction& direction) {
   char bytes[64 << 10];
   const ssize_t size = recv(direction.from->get(), bytes, sizeof(bytes), 0);
-  in_flight_.push_back({MonoNs() + delay_ns_, direction.to,
-                        std::string(bytes, std::max<ssize_t>(0, size))});
+  in_flight_.push_back(
+      {MonoNs() + delay_ns_, direction.to, std::string(bytes, std::max<ssize_t>(0, size))});
   return size > 0;
 }
 

@@ -22,10 +22,8 @@ struct IsolatedResult {
 
 }  // namespace
 
-absl::StatusOr<std::string> RunIsolated(
-    const std::function<std::string()>& run) {
-  const auto child =
-      process::Child::Fork([&] { process::SendReport(IsolatedResult{run()}); });
+absl::StatusOr<std::string> RunIsolated(const std::function<std::string()>& run) {
+  const auto child = process::Child::Fork([&] { process::SendReport(IsolatedResult{run()}); });
   if (!child.ok()) return child.status();
   const auto line = (*child)->AwaitLine();
   if (!line) return absl::InternalError("the process " + (*child)->Reap());
@@ -35,8 +33,7 @@ absl::StatusOr<std::string> RunIsolated(
 }
 
 double MeasureIsolated(const std::function<double()>& run) {
-  const std::string text =
-      Must(RunIsolated([&] { return absl::StrFormat("%.17g", run()); }));
+  const std::string text = Must(RunIsolated([&] { return absl::StrFormat("%.17g", run()); }));
   return std::strtod(text.c_str(), nullptr);
 }
 

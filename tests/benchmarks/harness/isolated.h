@@ -17,8 +17,7 @@ namespace vigil::bench {
 // if this process dies.
 //   kInternal  the process could not be created, or failed
 // REQUIRES: this process has one thread.
-absl::StatusOr<std::string> RunIsolated(
-    const std::function<std::string()>& run);
+absl::StatusOr<std::string> RunIsolated(const std::function<std::string()>& run);
 
 // The same for a number. A failure ends this process.
 double MeasureIsolated(const std::function<double()>& run);

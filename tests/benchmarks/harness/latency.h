@@ -28,8 +28,7 @@ class Latency {
 
   // The smallest duration that `part` of the calls did not exceed. 0 < part <= 1
   double QuantileNs(double part) const {
-    const auto wanted =
-        static_cast<uint64_t>(part * static_cast<double>(count_));
+    const auto wanted = static_cast<uint64_t>(part * static_cast<double>(count_));
     uint64_t below = 0;
     for (size_t i = 0; i < buckets_.size(); ++i) {
       below += buckets_[i];

@@ -22,8 +22,8 @@ double CpuSecondsOf(pid_t pid) {
 
 std::map<std::string, double> WakeupsByThread(pid_t pid) {
   std::map<std::string, double> wakeups;
-  for (const auto& thread : std::filesystem::directory_iterator(
-           absl::StrCat("/proc/", pid, "/task"))) {
+  for (const auto& thread :
+       std::filesystem::directory_iterator(absl::StrCat("/proc/", pid, "/task"))) {
     std::ifstream status(thread.path() / "status");
     for (std::string word; status >> word;) {
       if (word == "voluntary_ctxt_switches:") status >> wakeups[thread.path()];
@@ -41,11 +41,10 @@ int NextNumberOf(process::Child& child) {
 
 ProcessMeter::ProcessMeter(pid_t pid, bool counts_system_calls) : pid_(pid) {
   if (counts_system_calls) {
-    perf_ = process::Child::Spawn(
-                "perf",
-                {"stat", "-x,", "--log-fd=1", "--event=raw_syscalls:sys_enter",
-                 absl::StrCat("--pid=", pid), "sh", "-c", "echo $$; exec cat"},
-                "/dev/null")
+    perf_ = process::Child::Spawn("perf",
+                                  {"stat", "-x,", "--log-fd=1", "--event=raw_syscalls:sys_enter",
+                                   absl::StrCat("--pid=", pid), "sh", "-c", "echo $$; exec cat"},
+                                  "/dev/null")
                 .value_or(nullptr);
   }
   if (perf_) perf_command_ = NextNumberOf(*perf_);

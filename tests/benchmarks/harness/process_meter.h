@@ -18,10 +18,8 @@ class ProcessMeter {
  public:
   struct Usage {
     double cpu_seconds = 0;
-    double wakeups =
-        0;  // voluntary context switches of the threads that still live
-    std::optional<double>
-        system_calls;  // if perf is installed, and may count them
+    double wakeups = 0;  // voluntary context switches of the threads that still live
+    std::optional<double> system_calls;  // if perf is installed, and may count them
   };
 
   // To count system calls slows the process a little.
@@ -31,7 +29,7 @@ class ProcessMeter {
  private:
   const pid_t pid_;
   std::unique_ptr<process::Child> perf_;
-  pid_t perf_command_ = 0;  // perf counts for as long as this process lives
+  pid_t perf_command_ = 0;                 // perf counts for as long as this process lives
   std::map<std::string, double> wakeups_;  // by thread
   double cpu_seconds_ = 0;
 };

@@ -15,8 +15,7 @@ std::string Report::Encode() const {
   std::string out;
   for (const auto& [row, n] : numbers_) {
     absl::StrAppendFormat(&out, "%s\t%.17g\t%s\t%s\n", row, n.ours,
-                          n.peer ? absl::StrFormat("%.17g", *n.peer) : "",
-                          n.note);
+                          n.peer ? absl::StrFormat("%.17g", *n.peer) : "", n.note);
   }
   for (const auto& [row, reason] : left_out_) {
     absl::StrAppend(&out, row, "\t", reason, "\n");
@@ -25,13 +24,11 @@ std::string Report::Encode() const {
 }
 
 void Report::Decode(std::string_view text) {
-  for (const auto line :
-       absl::StrSplit(absl::string_view(text.data(), text.size()), '\n')) {
+  for (const auto line : absl::StrSplit(absl::string_view(text.data(), text.size()), '\n')) {
     const std::vector<std::string> fields = absl::StrSplit(line, '\t');
     if (fields.size() == 2) LeaveOut(fields[0], fields[1]);
     if (fields.size() != 4) continue;
-    Numbers n{.ours = std::strtod(fields[1].c_str(), nullptr),
-              .note = fields[3]};
+    Numbers n{.ours = std::strtod(fields[1].c_str(), nullptr), .note = fields[3]};
     if (!fields[2].empty()) n.peer = std::strtod(fields[2].c_str(), nullptr);
     Add(fields[0], std::move(n));
   }

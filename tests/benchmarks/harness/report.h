@@ -16,8 +16,7 @@ namespace vigil::bench {
 
 class Report {
  public:
-  explicit Report(std::function<bool(const std::string&)> wanted)
-      : wanted_(std::move(wanted)) {}
+  explicit Report(std::function<bool(const std::string&)> wanted) : wanted_(std::move(wanted)) {}
 
   // Whether the row was asked for. Slow measurements run only if it was.
   bool Wanted(const std::string& row) const { return wanted_(row); }
@@ -30,9 +29,7 @@ class Report {
   }
 
   const std::map<std::string, Numbers>& numbers() const { return numbers_; }
-  const std::map<std::string, std::string>& left_out() const {
-    return left_out_;
-  }
+  const std::map<std::string, std::string>& left_out() const { return left_out_; }
 
   // Converts to text, which is sent through a pipe, and back.
   std::string Encode() const;

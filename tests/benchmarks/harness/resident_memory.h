@@ -26,16 +26,14 @@ inline double ResidentBytes(pid_t pid = getpid()) {
 // that has more than its limit of these is killed.
 inline double AnonymousBytes(pid_t pid = getpid()) {
   double total = 0, resident = 0, of_files = 0;
-  std::ifstream("/proc/" + std::to_string(pid) + "/statm") >> total >>
-      resident >> of_files;
+  std::ifstream("/proc/" + std::to_string(pid) + "/statm") >> total >> resident >> of_files;
   return (resident - of_files) * static_cast<double>(sysconf(_SC_PAGESIZE));
 }
 
 // Samples a number of bytes in a thread of its own, and keeps the highest.
 class PeakMemory {
  public:
-  explicit PeakMemory(std::function<double()> sample =
-                          [] { return ResidentBytes(); })
+  explicit PeakMemory(std::function<double()> sample = [] { return ResidentBytes(); })
       : sample_(std::move(sample)), thread_([this] { Run(); }) {}
   double StopMib() {
     stopped_ = true;

@@ -50,11 +50,10 @@ std::string Row::Json() const {
   std::optional<double> target;
   if (spec.target.bound != Bound::kNone) target = spec.target.value;
   const std::optional<bool> ok = Ok();
-  return absl::StrCat(
-      "{\"row\":\"", spec.name, "\",\"ours\":", JsonNumber(numbers.ours),
-      ",\"peer\":", JsonNumber(numbers.peer),
-      ",\"ratio\":", JsonNumber(Ratio()), ",\"target\":", JsonNumber(target),
-      ",\"ok\":", !ok ? "null" : (*ok ? "true" : "false"), "}");
+  return absl::StrCat("{\"row\":\"", spec.name, "\",\"ours\":", JsonNumber(numbers.ours),
+                      ",\"peer\":", JsonNumber(numbers.peer), ",\"ratio\":", JsonNumber(Ratio()),
+                      ",\"target\":", JsonNumber(target),
+                      ",\"ok\":", !ok ? "null" : (*ok ? "true" : "false"), "}");
 }
 
 }  // namespace vigil::bench

@@ -9,8 +9,7 @@ namespace vigil::bench {
 namespace {
 
 Row Make(Target target, Numbers numbers) {
-  return {{.name = "get", .unit = "ns", .what = "a Get", .target = target},
-          numbers};
+  return {{.name = "get", .unit = "ns", .what = "a Get", .target = target}, numbers};
 }
 
 TEST(Row, EachBoundDecides) {
@@ -55,17 +54,14 @@ TEST(Row, APeerOfZeroIsANumber) {
 }
 
 TEST(Row, IsALineOfJson) {
-  EXPECT_EQ(
-      Make({Bound::kRatioAtMost, 0.7}, {.ours = 1, .peer = 2}).Json(),
-      R"({"row":"get","ours":1,"peer":2,"ratio":0.5,"target":0.7,"ok":true})");
-  EXPECT_EQ(
-      Make({}, {.ours = 1234.5}).Json(),
-      R"({"row":"get","ours":1234.5,"peer":null,"ratio":null,"target":null,"ok":null})");
+  EXPECT_EQ(Make({Bound::kRatioAtMost, 0.7}, {.ours = 1, .peer = 2}).Json(),
+            R"({"row":"get","ours":1,"peer":2,"ratio":0.5,"target":0.7,"ok":true})");
+  EXPECT_EQ(Make({}, {.ours = 1234.5}).Json(),
+            R"({"row":"get","ours":1234.5,"peer":null,"ratio":null,"target":null,"ok":null})");
 }
 
 TEST(Table, SaysWhatIsMissed) {
-  const std::string text =
-      Table({Make({Bound::kOursAtMost, 2}, {.ours = 3, .note = "Set 17"})});
+  const std::string text = Table({Make({Bound::kOursAtMost, 2}, {.ours = 3, .note = "Set 17"})});
   EXPECT_NE(text.find("MISSED"), std::string::npos) << text;
   EXPECT_NE(text.find("ours <= 2"), std::string::npos) << text;
   EXPECT_NE(text.find("Set 17"), std::string::npos) << text;

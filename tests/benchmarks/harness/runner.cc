@@ -38,14 +38,11 @@ class Run {
     }
   }
 
-  int ExitStatus(bool strict) const {
-    return failed_ || (strict && missed_) ? 1 : 0;
-  }
+  int ExitStatus(bool strict) const { return failed_ || (strict && missed_) ? 1 : 0; }
   const std::vector<Row>& rows() const { return rows_; }
 
  private:
-  void Take(const RowSpec& spec, const Report& report,
-            const absl::Status& status) {
+  void Take(const RowSpec& spec, const Report& report, const absl::Status& status) {
     const auto numbers = report.numbers().find(spec.name);
     if (numbers == report.numbers().end()) {
       const auto reason = report.left_out().find(spec.name);
@@ -70,17 +67,14 @@ class Run {
 
 }  // namespace
 
-int RunSuite(int argc, char** argv,
-             const std::vector<std::vector<Measurement> (*)()>& suite) {
+int RunSuite(int argc, char** argv, const std::vector<std::vector<Measurement> (*)()>& suite) {
   Settings settings;
   bool strict = false;
   bool list = false;
   process::FlagSet flags;
-  flags.Add("row", &settings.row, "NAME",
-            "Only rows whose name contains NAME.");
+  flags.Add("row", &settings.row, "NAME", "Only rows whose name contains NAME.");
   flags.Add("only", &settings.only, "A,B", "Only the rows with these names.");
-  flags.Add("quick", &settings.quick,
-            "Fewer keys, rounds and seconds: to see that it runs.");
+  flags.Add("quick", &settings.quick, "Fewer keys, rounds and seconds: to see that it runs.");
   flags.Add("strict", &strict, "Exit with 1 if a target is missed.");
   flags.Add("dir", &settings.dir, "DIR", "Where data goes; not a tmpfs.");
   flags.Add("list", &list, "Print the names of the rows.");

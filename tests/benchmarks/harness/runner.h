@@ -13,8 +13,7 @@ namespace vigil::bench {
 // rows were left out, and why. Returns the exit status: 1 if a measurement
 // failed, or if a target was missed with --strict; 2 for a bad command line.
 // REQUIRES: this process has one thread.
-int RunSuite(int argc, char** argv,
-             const std::vector<std::vector<Measurement> (*)()>& suite);
+int RunSuite(int argc, char** argv, const std::vector<std::vector<Measurement> (*)()>& suite);
 
 }  // namespace vigil::bench
 

@@ -30,8 +30,7 @@ class StolenTime {
     std::string name;
     stat >> name;
     Ticks ticks;
-    for (int i = 0; i < kColumns && stat >> ticks.stolen; ++i)
-      ticks.all += ticks.stolen;
+    for (int i = 0; i < kColumns && stat >> ticks.stolen; ++i) ticks.all += ticks.stolen;
     return ticks;
   }
 

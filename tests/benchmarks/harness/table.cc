@@ -48,20 +48,17 @@ std::string Table(const std::vector<Row>& rows) {
   const int name_width = static_cast<int>(width);
 
   std::string out;
-  const auto line = [&](const std::string& name, const std::string& ours,
-                        const std::string& peer, const std::string& unit,
-                        const std::string& ratio, const std::string& target,
-                        const std::string& verdict) {
-    absl::StrAppendFormat(&out, "%-*s %9s %9s %-12s %7s  %-14s %s\n",
-                          name_width, name, ours, peer, unit, ratio, target,
-                          verdict);
+  const auto line = [&](const std::string& name, const std::string& ours, const std::string& peer,
+                        const std::string& unit, const std::string& ratio,
+                        const std::string& target, const std::string& verdict) {
+    absl::StrAppendFormat(&out, "%-*s %9s %9s %-12s %7s  %-14s %s\n", name_width, name, ours, peer,
+                          unit, ratio, target, verdict);
   };
   line("row", "ours", "peer", "unit", "ratio", "target", "");
   for (const Row& row : rows) {
     const std::optional<bool> ok = row.Ok();
-    line(row.spec.name, Number(row.numbers.ours), Number(row.numbers.peer),
-         row.spec.unit, Number(row.Ratio()), Wanted(row.spec.target),
-         !ok ? "" : (*ok ? "ok" : "MISSED"));
+    line(row.spec.name, Number(row.numbers.ours), Number(row.numbers.peer), row.spec.unit,
+         Number(row.Ratio()), Wanted(row.spec.target), !ok ? "" : (*ok ? "ok" : "MISSED"));
     absl::StrAppend(&out, "    ", row.spec.what, "\n");
     if (!row.numbers.note.empty()) {
       absl::StrAppend(&out, "    ", row.numbers.note, "\n");

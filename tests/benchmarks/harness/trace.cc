@@ -14,8 +14,7 @@ Trace ZipfTrace(double exponent) {
   return {absl::StrFormat("zipf_%.1f", exponent),
           absl::StrFormat("Zipf %.1f over 6 times the keys that fit", exponent),
           /*polluted=*/false, [exponent](const TraceSize& size) {
-            return Keys::Zipfian(KeySpace(size), exponent, size.requests,
-                                 kSeed);
+            return Keys::Zipfian(KeySpace(size), exponent, size.requests, kSeed);
           }};
 }
 
@@ -49,9 +48,8 @@ Keys ZipfAndLoop(const TraceSize& size) {
   Zipf ranks(KeySpace(size), 1.0, kSeed);
   std::vector<uint32_t> numbers(size.requests);
   for (size_t i = 0; i < numbers.size(); ++i) {
-    numbers[i] = i % 2 == 0
-                     ? static_cast<uint32_t>(ranks.Next())
-                     : KeySpace(size) + static_cast<uint32_t>(i / 2 % period);
+    numbers[i] = i % 2 == 0 ? static_cast<uint32_t>(ranks.Next())
+                            : KeySpace(size) + static_cast<uint32_t>(i / 2 % period);
   }
   return Keys::Of(numbers);
 }

@@ -38,8 +38,7 @@ Keys Keys::Uniform(uint64_t keys, size_t count, uint64_t seed) {
   return out;
 }
 
-Keys Keys::Zipfian(uint64_t keys, double exponent, size_t count,
-                   uint64_t seed) {
+Keys Keys::Zipfian(uint64_t keys, double exponent, size_t count, uint64_t seed) {
   Zipf ranks(keys, exponent, seed);
   Keys out(count, kKeyBytes);
   for (size_t i = 0; i < count; ++i) out.Put(i, Mixed(ranks.Next(), keys));

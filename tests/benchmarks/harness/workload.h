@@ -29,8 +29,7 @@ class Keys {
   static Keys Uniform(uint64_t keys, size_t count, uint64_t seed);
   // `count` keys, drawn from `keys` keys by Zipf's distribution. The ranks are
   // spread over the keys.
-  static Keys Zipfian(uint64_t keys, double exponent, size_t count,
-                      uint64_t seed);
+  static Keys Zipfian(uint64_t keys, double exponent, size_t count, uint64_t seed);
   static Keys Of(const std::vector<uint32_t>& numbers);
 
   size_t size() const { return bytes_.size() / key_bytes_; }
@@ -39,8 +38,7 @@ class Keys {
   }
 
  private:
-  Keys(size_t count, size_t key_bytes)
-      : key_bytes_(key_bytes), bytes_(count * key_bytes, '\0') {}
+  Keys(size_t count, size_t key_bytes) : key_bytes_(key_bytes), bytes_(count * key_bytes, '\0') {}
   void Put(size_t i, uint64_t number) {
     WriteKey(number, bytes_.data() + i * key_bytes_, key_bytes_);
   }

@@ -26,8 +26,7 @@ TEST(Keys, AreOfTheKeysThatAStoreWasFilledWith) {
   const Keys each = Keys::Each(100);
   std::set<std::string_view> known;
   for (size_t i = 0; i < each.size(); ++i) known.insert(each[i]);
-  for (const Keys& keys :
-       {Keys::Uniform(100, 1000, 1), Keys::Zipfian(100, 0.99, 1000, 1)}) {
+  for (const Keys& keys : {Keys::Uniform(100, 1000, 1), Keys::Zipfian(100, 0.99, 1000, 1)}) {
     for (size_t i = 0; i < keys.size(); ++i) {
       ASSERT_TRUE(known.contains(keys[i])) << keys[i];
     }

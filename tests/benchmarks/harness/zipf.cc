@@ -7,12 +7,8 @@ namespace vigil::bench {
 namespace {
 
 // log1p(x) / x and expm1(x) / x, continued to x = 0, which is the exponent 1.
-double LogOver(double x) {
-  return std::abs(x) > 1e-8 ? std::log1p(x) / x : 1 - x / 2;
-}
-double ExpOver(double x) {
-  return std::abs(x) > 1e-8 ? std::expm1(x) / x : 1 + x / 2;
-}
+double LogOver(double x) { return std::abs(x) > 1e-8 ? std::log1p(x) / x : 1 - x / 2; }
+double ExpOver(double x) { return std::abs(x) > 1e-8 ? std::expm1(x) / x : 1 + x / 2; }
 
 }  // namespace
 
@@ -40,8 +36,7 @@ uint64_t Zipf::Next() {
     const double u = top_ + unit(random_) * (bottom_ - top_);
     const double x = IntegralInverse(u);
     const double k = std::clamp(std::floor(x + 0.5), 1.0, ranks_);
-    if (k - x <= shortcut_ ||
-        u >= Integral(k + 0.5) - std::pow(k, -exponent_)) {
+    if (k - x <= shortcut_ || u >= Integral(k + 0.5) - std::pow(k, -exponent_)) {
       return static_cast<uint64_t>(k) - 1;
     }
   }

@@ -31,8 +31,7 @@ void Serve() {
   test::BlockingSyncService service(Echo);
   int port = 0;
   grpc::ServerBuilder builder;
-  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(),
-                           &port);
+  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
   builder.RegisterService(&service);
   const std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
   if (server == nullptr) return;
@@ -52,8 +51,8 @@ GrpcEcho::GrpcEcho() : impl_(std::make_unique<Impl>()) {
   impl_->server = Must(process::Child::Fork([] { Serve(); }));
   const auto port = impl_->server->AwaitLine();
   if (!port) Must(absl::InternalError("no gRPC server"));
-  const auto channel = grpc::CreateChannel("127.0.0.1:" + std::string(*port),
-                                           grpc::InsecureChannelCredentials());
+  const auto channel =
+      grpc::CreateChannel("127.0.0.1:" + std::string(*port), grpc::InsecureChannelCredentials());
   impl_->stream = test::OpenSync(channel, impl_->context);
 }
 

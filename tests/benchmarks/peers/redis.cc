@@ -26,19 +26,15 @@ struct FreeReply {
 };
 using Reply = std::unique_ptr<redisReply, FreeReply>;
 
-absl::string_view Abseil(std::string_view text) {
-  return {text.data(), text.size()};
-}
+absl::string_view Abseil(std::string_view text) { return {text.data(), text.size()}; }
 
 // Waits until the server listens, or has exited.
-absl::StatusOr<Context> Connect(const std::string& socket,
-                                process::Child& server) {
+absl::StatusOr<Context> Connect(const std::string& socket, process::Child& server) {
   for (int tries = 0; tries < 1000; ++tries) {
     Context context(redisConnectUnix(socket.c_str()));
     if (context != nullptr && context->err == 0) return context;
     if (!server.Read()) {
-      return absl::UnavailableError(
-          "redis-server does not run (apt: redis-server)");
+      return absl::UnavailableError("redis-server does not run (apt: redis-server)");
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
@@ -73,14 +69,13 @@ struct Redis::Impl {
 Redis::Redis(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Redis::~Redis() = default;
 
-absl::StatusOr<std::unique_ptr<Redis>> Redis::Start(
-    const std::string& dir, const std::vector<std::string>& configuration,
-    const std::string& program) {
+absl::StatusOr<std::unique_ptr<Redis>> Redis::Start(const std::string& dir,
+                                                    const std::vector<std::string>& configuration,
+                                                    const std::string& program) {
   const std::string socket = dir + "/redis.sock";
   const std::string log = dir + "/redis.log";
-  std::vector<std::string> words = {"--port",      "0",  "--unixsocket", socket,
-                                    "--save",      "",   "--appendonly", "no",
-                                    "--daemonize", "no", "--logfile",    log};
+  std::vector<std::string> words = {"--port",       "0",  "--unixsocket", socket, "--save",    "",
+                                    "--appendonly", "no", "--daemonize",  "no",   "--logfile", log};
   words.insert(words.end(), configuration.begin(), configuration.end());
   auto server = process::Child::Spawn(program, words, log);
   if (!server.ok()) return server.status();
@@ -119,26 +114,21 @@ std::vector<bool> Redis::GetMany(const std::vector<std::string_view>& keys) {
   return found;
 }
 
-void Redis::SetMany(const std::vector<std::string_view>& keys,
-                    std::string_view value) {
+void Redis::SetMany(const std::vector<std::string_view>& keys, std::string_view value) {
   // Format the commands by hand: hiredis' formatting takes longer than the
   // server.
   std::string commands;
   for (std::string_view key : keys) {
-    absl::StrAppend(&commands, "*3\r\n$3\r\nSET\r\n$", key.size(), "\r\n",
-                    Abseil(key), "\r\n$", value.size(), "\r\n", Abseil(value),
-                    "\r\n");
+    absl::StrAppend(&commands, "*3\r\n$3\r\nSET\r\n$", key.size(), "\r\n", Abseil(key), "\r\n$",
+                    value.size(), "\r\n", Abseil(value), "\r\n");
   }
-  redisAppendFormattedCommand(impl_->context.get(), commands.data(),
-                              commands.size());
+  redisAppendFormattedCommand(impl_->context.get(), commands.data(), commands.size());
   for (size_t i = 0; i < keys.size(); ++i) impl_->Read();
 }
 
 void Redis::RunLines(std::string_view inline_commands) {
-  redisAppendFormattedCommand(impl_->context.get(), inline_commands.data(),
-                              inline_commands.size());
-  for (auto n = std::ranges::count(inline_commands, '\n'); n > 0; --n)
-    impl_->Read();
+  redisAppendFormattedCommand(impl_->context.get(), inline_commands.data(), inline_commands.size());
+  for (auto n = std::ranges::count(inline_commands, '\n'); n > 0; --n) impl_->Read();
 }
 
 std::string Redis::Command(const std::vector<std::string>& words) {
@@ -148,8 +138,8 @@ std::string Redis::Command(const std::vector<std::string>& words) {
     argv.push_back(word.data());
     sizes.push_back(word.size());
   }
-  redisAppendCommandArgv(impl_->context.get(), static_cast<int>(argv.size()),
-                         argv.data(), sizes.data());
+  redisAppendCommandArgv(impl_->context.get(), static_cast<int>(argv.size()), argv.data(),
+                         sizes.data());
   const Reply reply = impl_->Read();
   if (reply->type == REDIS_REPLY_INTEGER) return absl::StrCat(reply->integer);
   return std::string(reply->str == nullptr ? "" : reply->str, reply->len);
@@ -157,8 +147,7 @@ std::string Redis::Command(const std::vector<std::string>& words) {
 
 void Redis::AwaitLink() {
   for (int tries = 0; tries < 60'000; ++tries) {
-    if (Command({"INFO", "replication"}).find("master_link_status:up") !=
-        std::string::npos) {
+    if (Command({"INFO", "replication"}).find("master_link_status:up") != std::string::npos) {
       return;
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(2));

@@ -43,8 +43,7 @@ class Redis {
 
   // Pipelined: sends all commands before it reads the first reply.
   std::vector<bool> GetMany(const std::vector<std::string_view>& keys);
-  void SetMany(const std::vector<std::string_view>& keys,
-               std::string_view value);
+  void SetMany(const std::vector<std::string_view>& keys, std::string_view value);
   void RunLines(std::string_view inline_commands);
 
  private:

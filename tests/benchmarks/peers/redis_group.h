@@ -24,28 +24,23 @@ class RedisGroup {
  public:
   // With a `round_trip`, users and replicas reach the master through a proxy that delays all
   // bytes. `configuration` has more arguments for each server.
-  RedisGroup(const std::string& parent, int users,
-             absl::Duration round_trip = {},
+  RedisGroup(const std::string& parent, int users, absl::Duration round_trip = {},
              const std::vector<std::string>& configuration = {}) {
     const std::vector<int> ports = Must(process::FreePorts(2));
-    if (round_trip > absl::ZeroDuration())
-      proxy_.emplace(ports[1], ports[0], round_trip);
+    if (round_trip > absl::ZeroDuration()) proxy_.emplace(ports[1], ports[0], round_trip);
     const int port = ports[proxy_ ? 1 : 0];
     for (int i = 0; i < 3; ++i) {
-      const std::string dir =
-          dirs_.emplace_back(std::make_unique<TempDir>(parent))->path();
+      const std::string dir = dirs_.emplace_back(std::make_unique<TempDir>(parent))->path();
       std::vector<std::string> words = {
-          "--dir", dir, "--appendonly", "yes", "--repl-diskless-sync-delay",
-          "0"};
-      words.insert(words.end(), {i == 0 ? "--port" : "--replicaof",
-                                 i == 0 ? absl::StrCat(ports[0])
-                                        : absl::StrCat("127.0.0.1 ", port)});
+          "--dir", dir, "--appendonly", "yes", "--repl-diskless-sync-delay", "0"};
+      words.insert(words.end(),
+                   {i == 0 ? "--port" : "--replicaof",
+                    i == 0 ? absl::StrCat(ports[0]) : absl::StrCat("127.0.0.1 ", port)});
       words.insert(words.end(), configuration.begin(), configuration.end());
       servers_.push_back(Must(Redis::Start(dir, words)));
       if (i > 0) servers_.back()->AwaitLink();
     }
-    for (int user = 0; user < users; ++user)
-      users_.push_back(servers_[0]->Connect(port));
+    for (int user = 0; user < users; ++user) users_.push_back(servers_[0]->Connect(port));
   }
 
   Redis& connection(int user) { return *users_[user]; }
@@ -57,8 +52,7 @@ class RedisGroup {
   }
   // The script and its WAIT share a round trip.
   void Run(int user, const std::string& script, const std::string& arguments) {
-    users_[user]->RunLines(
-        absl::StrCat("EVALSHA ", script, " 0 ", arguments, "\r\nWAIT 1 0\r\n"));
+    users_[user]->RunLines(absl::StrCat("EVALSHA ", script, " 0 ", arguments, "\r\nWAIT 1 0\r\n"));
   }
 
  private:

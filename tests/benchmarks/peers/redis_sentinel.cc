@@ -42,9 +42,7 @@ std::string Ask(int port, const std::vector<const char*>& commands) {
 }
 
 // As Ack::kQuorum does, it waits for one replica.
-bool Write(int port) {
-  return std::atoi(Ask(port, {"SET k v", "WAIT 1 40"}).c_str()) > 0;
-}
+bool Write(int port) { return std::atoi(Ask(port, {"SET k v", "WAIT 1 40"}).c_str()) > 0; }
 
 absl::Status Await(const char* what, absl::FunctionRef<bool()> done) {
   const absl::Time deadline = absl::Now() + absl::Seconds(60);
@@ -65,30 +63,25 @@ class RedisGroup {
   absl::Status Start(absl::Duration down_after) {
     for (size_t i = 0; i < kServers; ++i) {
       std::string lines = "save \"\"\nrepl-diskless-sync-delay 0\n";
-      if (i > 0)
-        absl::StrAppend(&lines, "replicaof 127.0.0.1 ", ports_[0], "\n");
+      if (i > 0) absl::StrAppend(&lines, "replicaof 127.0.0.1 ", ports_[0], "\n");
       if (absl::Status s = Spawn(lines, {}); !s.ok()) return s;
     }
     // A Sentinel asks for the replicas at its start, and then only every 10 s.
-    if (absl::Status s =
-            Await("replicas",
-                  [&] {
-                    return Ask(ports_[0], {"SET k v", "WAIT 2 40"}) == "2";
-                  });
+    if (absl::Status s = Await("replicas",
+                               [&] {
+                                 return Ask(ports_[0], {"SET k v", "WAIT 2 40"}) == "2";
+                               });
         !s.ok())
       return s;
-    const std::string lines =
-        absl::StrCat("sentinel monitor g 127.0.0.1 ", ports_[0],
-                     " 2\nsentinel down-after-milliseconds g ",
-                     absl::ToInt64Milliseconds(down_after),
-                     "\nsentinel failover-timeout g 10000\n");
+    const std::string lines = absl::StrCat(
+        "sentinel monitor g 127.0.0.1 ", ports_[0], " 2\nsentinel down-after-milliseconds g ",
+        absl::ToInt64Milliseconds(down_after), "\nsentinel failover-timeout g 10000\n");
     for (size_t i = 0; i < kServers; ++i) {
       if (absl::Status s = Spawn(lines, {"--sentinel"}); !s.ok()) return s;
     }
     return Await("Sentinels", [&] {
       return std::all_of(ports_.begin() + kServers, ports_.end(), [](int port) {
-        return absl::StrContains(Ask(port, {"INFO sentinel"}),
-                                 "slaves=2,sentinels=3");
+        return absl::StrContains(Ask(port, {"INFO sentinel"}), "slaves=2,sentinels=3");
       });
     });
   }
@@ -97,22 +90,18 @@ class RedisGroup {
   // Asks each Sentinel in turn.
   int MasterPort() {
     const int sentinel = ports_[kServers + asked_++ % kServers];
-    return std::atoi(
-        Ask(sentinel, {"SENTINEL get-master-addr-by-name g"}).c_str());
+    return std::atoi(Ask(sentinel, {"SENTINEL get-master-addr-by-name g"}).c_str());
   }
 
  private:
-  absl::Status Spawn(const std::string& lines,
-                     std::vector<std::string> arguments) {
+  absl::Status Spawn(const std::string& lines, std::vector<std::string> arguments) {
     const int port = ports_[processes_.size()];
     const std::string base = absl::StrCat(dir_, "/", port);
-    std::ofstream(base + ".conf")
-        << "bind 127.0.0.1\nport " << port << "\ndir " << dir_
-        << "\ndbfilename " << port << ".rdb\nlogfile " << base << ".log\n"
-        << lines;
+    std::ofstream(base + ".conf") << "bind 127.0.0.1\nport " << port << "\ndir " << dir_
+                                  << "\ndbfilename " << port << ".rdb\nlogfile " << base << ".log\n"
+                                  << lines;
     arguments.insert(arguments.begin(), base + ".conf");
-    auto child =
-        process::Child::Spawn("redis-server", arguments, base + ".log");
+    auto child = process::Child::Spawn("redis-server", arguments, base + ".log");
     if (!child.ok()) return child.status();
     process::Child& server = *processes_.emplace_back(*std::move(child));
     bool runs = true;
@@ -120,9 +109,7 @@ class RedisGroup {
       runs = server.Read();
       return !runs || Ask(port, {"PING"}) == "PONG";
     });
-    return runs ? listens
-                : absl::UnavailableError(
-                      "redis-server does not run (apt: redis-server)");
+    return runs ? listens : absl::UnavailableError("redis-server does not run (apt: redis-server)");
   }
 
   const std::string dir_;
@@ -133,8 +120,7 @@ class RedisGroup {
 
 }  // namespace
 
-absl::StatusOr<absl::Duration> RedisFailoverPause(const std::string& dir,
-                                                  Stop stop,
+absl::StatusOr<absl::Duration> RedisFailoverPause(const std::string& dir, Stop stop,
                                                   absl::Duration down_after) {
   const auto ports = process::FreePorts(2 * kServers);
   if (!ports.ok()) return ports.status();

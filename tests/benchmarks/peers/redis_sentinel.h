@@ -16,8 +16,7 @@ enum class Stop { kKill, kPause };
 // time between the last write that a replica had before, and the first after. The
 // client asks a Sentinel for the master after each failure.
 // kUnavailable: there is no redis-server, or this program was built without hiredis.
-absl::StatusOr<absl::Duration> RedisFailoverPause(const std::string& dir,
-                                                  Stop stop,
+absl::StatusOr<absl::Duration> RedisFailoverPause(const std::string& dir, Stop stop,
                                                   absl::Duration down_after);
 
 }  // namespace vigil::bench

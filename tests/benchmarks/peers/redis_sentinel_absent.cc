@@ -3,8 +3,7 @@
 
 namespace vigil::bench {
 
-absl::StatusOr<absl::Duration> RedisFailoverPause(const std::string&, Stop,
-                                                  absl::Duration) {
+absl::StatusOr<absl::Duration> RedisFailoverPause(const std::string&, Stop, absl::Duration) {
   return absl::UnavailableError("built without hiredis (libhiredis-dev)");
 }
 

@@ -13,8 +13,7 @@ namespace vigil::bench {
 inline std::vector<std::string> PeerServers() {
   std::vector<std::string> peers;
   for (const char* program : {"new-redis-server", "new-valkey-server"}) {
-    const auto child =
-        process::Child::Spawn(program, {"--version"}, "/dev/null");
+    const auto child = process::Child::Spawn(program, {"--version"}, "/dev/null");
     if (child.ok() && (*child)->AwaitLine()) peers.push_back(program);
   }
   if (peers.empty()) peers.push_back("redis-server");

@@ -34,9 +34,8 @@ constexpr int kLarge = 200'000;
 
 enum class Better { kLower, kHigher };
 
-Numbers AgainstBestPeer(
-    Better better,
-    absl::FunctionRef<Medians(const std::string& program)> measure) {
+Numbers AgainstBestPeer(Better better,
+                        absl::FunctionRef<Medians(const std::string& program)> measure) {
   Numbers best;
   for (const std::string& program : PeerServers()) {
     const Medians medians = measure(program);
@@ -46,16 +45,14 @@ Numbers AgainstBestPeer(
   return best;
 }
 
-Numbers BytesPerElement(const CollectionType& type, int size,
-                        const Settings& settings) {
+Numbers BytesPerElement(const CollectionType& type, int size, const Settings& settings) {
   const int elements = settings.Choose(size, 1000);
   const int keys = settings.Choose(1'000'000 / size, 5);
   const auto measure = [&](auto& store, pid_t pid) {
     // The log and other buffers shall have their full size.
     type.Fill(store, "warm-up", settings.Choose(50'000, 100));
     const double before = ResidentBytes(pid);
-    for (int i = 0; i < keys; ++i)
-      type.Fill(store, absl::StrCat("key:", i), elements);
+    for (int i = 0; i < keys; ++i) type.Fill(store, absl::StrCat("key:", i), elements);
     return (ResidentBytes(pid) - before) / keys / elements;
   };
   const double ours = measure(*OpenMaster(WithSmallLog(OneMember())), getpid());
@@ -74,51 +71,41 @@ struct Lookup {
 
 const Lookup kLookups[] = {
     {"hget", &kHash,
-     [](Node& node, const std::string& name) {
-       return node.Hash("key").Get(name).ok();
-     }},
+     [](Node& node, const std::string& name) { return node.Hash("key").Get(name).ok(); }},
     {"sismember", &kSet,
      [](Node& node, const std::string& name) {
        return Must(node.UnorderedSet("key").Contains(name));
      }},
     {"zscore", &kSortedSet,
-     [](Node& node, const std::string& name) {
-       return node.SortedSet("key").Score(name).ok();
-     }},
-    {"zrank", &kSortedSet, [](Node& node, const std::string& name) {
-       return node.SortedSet("key").Rank(name).ok();
-     }}};
+     [](Node& node, const std::string& name) { return node.SortedSet("key").Score(name).ok(); }},
+    {"zrank", &kSortedSet,
+     [](Node& node, const std::string& name) { return node.SortedSet("key").Rank(name).ok(); }}};
 
 Numbers LookupNs(const Lookup& lookup, const Settings& settings) {
   const int elements = settings.Choose(kLarge, 1000);
   uint64_t turn = 0;
-  const auto median_ns =
-      [&](absl::FunctionRef<bool(const std::string&)> finds) {
-        Latency latency;
-        for (int i = 0; i < settings.Choose(10'000, 100); ++i) {
-          const Element element(++turn * 7919 % elements);
-          const Stopwatch watch;
-          if (!finds(element.name))
-            Must(absl::InternalError("an element was not found"));
-          latency.Add(watch.ns());
-        }
-        return latency.QuantileNs(0.5);
-      };
+  const auto median_ns = [&](absl::FunctionRef<bool(const std::string&)> finds) {
+    Latency latency;
+    for (int i = 0; i < settings.Choose(10'000, 100); ++i) {
+      const Element element(++turn * 7919 % elements);
+      const Stopwatch watch;
+      if (!finds(element.name)) Must(absl::InternalError("an element was not found"));
+      latency.Add(watch.ns());
+    }
+    return latency.QuantileNs(0.5);
+  };
   const auto node = OpenMaster(OneMember());
   lookup.type->Fill(*node, "key", elements);
   return AgainstBestPeer(Better::kLower, [&](const std::string& program) {
     const TempDir dir(settings.dir);
     const auto redis = Must(Redis::Start(dir.path(), {}, program));
     lookup.type->Fill(*redis, "key", elements);
-    const auto here = [&](const std::string& name) {
-      return lookup.finds(*node, name);
-    };
+    const auto here = [&](const std::string& name) { return lookup.finds(*node, name); };
     const auto there = [&](const std::string& name) {
       return !redis->Command({lookup.command, "key", name}).empty();
     };
     return Alternate(
-        settings.Choose(5, 1), [&] { return median_ns(here); },
-        [&] { return median_ns(there); });
+        settings.Choose(5, 1), [&] { return median_ns(here); }, [&] { return median_ns(there); });
   });
 }
 
@@ -131,8 +118,7 @@ Numbers AdditionNs(const CollectionType& type, const Settings& settings) {
   };
   return AgainstBestPeer(Better::kLower, [&](const std::string& program) {
     return Alternate(
-        settings.Choose(3, 1),
-        [&] { return fill_ns(*OpenMaster(OneMember())); },
+        settings.Choose(3, 1), [&] { return fill_ns(*OpenMaster(OneMember())); },
         [&] {
           const TempDir dir(settings.dir);
           return fill_ns(*Must(Redis::Start(dir.path(), {}, program)));
@@ -151,9 +137,7 @@ Numbers PipelinedWrites(const CollectionType& type, const Settings& settings) {
     for (const std::string& program : programs) {
       ServerGroup server({.program = program, .dir = settings.dir});
       rates[program].push_back(
-          server.Benchmark(command, settings.Choose(kLarge, 3200), 32)
-              .per_second /
-          1000);
+          server.Benchmark(command, settings.Choose(kLarge, 3200), 32).per_second / 1000);
     }
   }
   return AgainstBestPeer(Better::kHigher, [&](const std::string& program) {
@@ -167,10 +151,8 @@ void GrowAndDelete(Node& node, const CollectionType& type, int elements) {
   const size_t grown = node.status().memory.used_bytes - before;
   Must(node.Delete("key"));
   // Its pages are freed in the background.
-  for (const Stopwatch watch;
-       node.status().memory.used_bytes > before + grown / 10;) {
-    if (watch.seconds() > 60)
-      Must(absl::DeadlineExceededError("the memory did not come back"));
+  for (const Stopwatch watch; node.status().memory.used_bytes > before + grown / 10;) {
+    if (watch.seconds() > 60) Must(absl::DeadlineExceededError("the memory did not come back"));
     absl::SleepFor(absl::Milliseconds(50));
   }
 }
@@ -204,17 +186,15 @@ void HotKey(const Settings& settings, Report& report) {
       group.IncrementEverywhere(absl::Seconds(settings.Choose(3.0, 0.3)));
   const std::vector<double>& each = turns.by_server;
   report.Add("hot_key_errors", {.ours = turns.errors});
-  report.Add(
-      "hot_key_least_share",
-      {.ours = 100 * std::ranges::min(each) / (each[0] + each[1] + each[2]),
-       .note = "turns, the master's first: " + absl::StrJoin(each, " ")});
+  report.Add("hot_key_least_share",
+             {.ours = 100 * std::ranges::min(each) / (each[0] + each[1] + each[2]),
+              .note = "turns, the master's first: " + absl::StrJoin(each, " ")});
 }
 
 std::vector<Measurement> CollectionRows() {
   std::vector<Measurement> all;
-  const auto add = [&all](
-                       const RowSpec& row,
-                       const std::function<Numbers(const Settings&)>& measure) {
+  const auto add = [&all](const RowSpec& row,
+                          const std::function<Numbers(const Settings&)>& measure) {
     all.push_back({{row}, [=](const Settings& settings, Report& report) {
                      report.Add(row.name, measure(settings));
                    }});

@@ -16,53 +16,46 @@ Element::Element(uint64_t i) {
   score = static_cast<uint32_t>(mixed >> 40);
 }
 
-void CollectionType::Fill(Node& node, const std::string& key,
-                          int elements) const {
+void CollectionType::Fill(Node& node, const std::string& key, int elements) const {
   for (int i = 0; i < elements; ++i) Must(add(node, key, Element(i)));
 }
 
-void CollectionType::Fill(Redis& redis, const std::string& key,
-                          int elements) const {
+void CollectionType::Fill(Redis& redis, const std::string& key, int elements) const {
   for (int i = 0; i < elements;) {
     std::string lines;
     for (const int end = std::min(i + 500, elements); i < end; ++i) {
       const Element element(i);
-      absl::SubstituteAndAppend(&lines, command + "\r\n", key, element.name,
-                                element.score);
+      absl::SubstituteAndAppend(&lines, command + "\r\n", key, element.name, element.score);
     }
     redis.RunLines(lines);
   }
 }
 
-const CollectionType kHash = {
-    "hash", "hset $0 $1 $1",
-    [](Node& node, const std::string& key, const Element& element) {
-      return node.Hash(key).Set(element.name, element.name).status();
-    },
-    0.8};
-const CollectionType kList = {
-    "list", "lpush $0 $1",
-    [](Node& node, const std::string& key, const Element& element) {
-      return node.List(key).PushFront(element.name).status();
-    },
-    1};
-const CollectionType kSet = {
-    "set", "sadd $0 $1",
-    [](Node& node, const std::string& key, const Element& element) {
-      return node.UnorderedSet(key).Add(element.name).status();
-    },
-    0.8};
+const CollectionType kHash = {"hash", "hset $0 $1 $1",
+                              [](Node& node, const std::string& key, const Element& element) {
+                                return node.Hash(key).Set(element.name, element.name).status();
+                              },
+                              0.8};
+const CollectionType kList = {"list", "lpush $0 $1",
+                              [](Node& node, const std::string& key, const Element& element) {
+                                return node.List(key).PushFront(element.name).status();
+                              },
+                              1};
+const CollectionType kSet = {"set", "sadd $0 $1",
+                             [](Node& node, const std::string& key, const Element& element) {
+                               return node.UnorderedSet(key).Add(element.name).status();
+                             },
+                             0.8};
 const CollectionType kSortedSet = {
     "zset", "zadd $0 $2 $1",
     [](Node& node, const std::string& key, const Element& element) {
       return node.SortedSet(key).Add(element.name, element.score).status();
     },
     0.8};
-const CollectionType kStream = {
-    "stream", "xadd $0 * field $1",
-    [](Node& node, const std::string& key, const Element& element) {
-      return node.Stream(key).Add({{"field", element.name}}).status();
-    },
-    1};
+const CollectionType kStream = {"stream", "xadd $0 * field $1",
+                                [](Node& node, const std::string& key, const Element& element) {
+                                  return node.Stream(key).Add({{"field", element.name}}).status();
+                                },
+                                1};
 
 }  // namespace vigil::bench

@@ -44,8 +44,7 @@ class FilledNode {
   void Write(uint64_t number) {
     char name[kNameBytes];
     WriteKey(fields_ ? number % kFieldsOfAHash : number, name, sizeof name);
-    if (!fields_)
-      return Must(node_->Set({name, sizeof name}, values_[number]).status());
+    if (!fields_) return Must(node_->Set({name, sizeof name}, values_[number]).status());
     Must(node_->Hash(absl::StrCat("hash:", number / kFieldsOfAHash))
              .Set({name, sizeof name}, values_[number])
              .status());
@@ -65,8 +64,7 @@ class FilledNode {
     for (uint64_t writes = 1;; ++writes) {
       WriteAny(random);
       if (together != 0 && writes % together == 0) Must(node_->PersistLog());
-      if (writes % 20'000 == 0 && node_->status().checkpoint_index != before)
-        return writes;
+      if (writes % 20'000 == 0 && node_->status().checkpoint_index != before) return writes;
     }
   }
 
@@ -90,10 +88,8 @@ double BytesWritten() {
 
 // At 5,000 writes a second, the log gets a blob for every five of them. This has the same blobs, but
 // does not wait. So many writes come during the snapshot, and only the next one is paid by them.
-void DiskBytes(const Settings& settings, Report& report, const char* row,
-               uint64_t entries) {
-  FilledNode node(settings, settings.Choose(entries, uint64_t{100'000}),
-                  row == kBytesFields);
+void DiskBytes(const Settings& settings, Report& report, const char* row, uint64_t entries) {
+  FilledNode node(settings, settings.Choose(entries, uint64_t{100'000}), row == kBytesFields);
   Must(node->admin().Checkpoint());
   const uint64_t begin = node->status().checkpoint_index;
   const double before = BytesWritten();
@@ -102,10 +98,8 @@ void DiskBytes(const Settings& settings, Report& report, const char* row,
   constexpr double kSet = kNameBytes + kValueBytes;
   const auto state = static_cast<double>(after.state_disk_bytes);
   const double log = (BytesWritten() - before - state) / writes / kSet;
-  const double snapshot =
-      state / static_cast<double>(after.checkpoint_index - begin) / kSet;
-  report.Add(row, {.ours = log + snapshot,
-                   .note = absl::StrCat("the log's share: ", log)});
+  const double snapshot = state / static_cast<double>(after.checkpoint_index - begin) / kSet;
+  report.Add(row, {.ours = log + snapshot, .note = absl::StrCat("the log's share: ", log)});
 }
 
 // Makes 5,000 calls a second until it is stopped. Calls that fall due during a slow one count as
@@ -127,14 +121,12 @@ void Cycle(const Settings& settings, Report& report) {
   FilledNode node(settings, settings.Choose(10'000'000, 100'000));
   Latency gets, sets;
   {
-    const std::jthread loops[] = {
-        OpenLoop([&](Random& random) { node.GetAny(random); }, gets),
-        OpenLoop([&](Random& random) { node.WriteAny(random); }, sets)};
+    const std::jthread loops[] = {OpenLoop([&](Random& random) { node.GetAny(random); }, gets),
+                                  OpenLoop([&](Random& random) { node.WriteAny(random); }, sets)};
     Must(node->admin().Checkpoint());
   }
   report.Add(kGetTail, {.ours = gets.QuantileNs(0.999) / 1e6,
-                        .note = absl::StrCat(
-                            "Set: ", sets.QuantileNs(0.999) / 1e6, " ms")});
+                        .note = absl::StrCat("Set: ", sets.QuantileNs(0.999) / 1e6, " ms")});
   const int64_t all = ProcessCpuNs(), own = ThreadCpuNs();
   const auto writes = static_cast<double>(node.RunCycle(/*together=*/0));
   report.Add(kCpu, {.ours = static_cast<double>(ProcessCpuNs() - all) / writes,
@@ -147,24 +139,19 @@ void GrowTo20M(const Settings& settings, Report& report) {
   Latency sets;
   const Stopwatch watch;
   {
-    const std::jthread other =
-        OpenLoop([&](Random& random) { node.WriteAny(random); }, sets);
+    const std::jthread other = OpenLoop([&](Random& random) { node.WriteAny(random); }, sets);
     for (uint64_t i = 0; i < keys; ++i) node.Write(i);
   }
-  report.Add(kGrowingRate,
-             {.ours = static_cast<double>(keys) / watch.seconds() / 1e3});
+  report.Add(kGrowingRate, {.ours = static_cast<double>(keys) / watch.seconds() / 1e3});
   report.Add(kGrowingTail, {.ours = sets.QuantileNs(0.99) / 1e6});
 }
 
-Measurement DiskBytesOf(const char* row, const char* what, uint64_t entries,
-                        double most) {
+Measurement DiskBytesOf(const char* row, const char* what, uint64_t entries, double most) {
   return {.rows = {{.name = row,
                     .unit = "bytes/byte",
                     .what = what,
                     .target = {Bound::kOursAtMost, most}}},
-          .measure = [=](const Settings& s, Report& r) {
-            DiskBytes(s, r, row, entries);
-          }};
+          .measure = [=](const Settings& s, Report& r) { DiskBytes(s, r, row, entries); }};
 }
 
 }  // namespace
@@ -186,20 +173,16 @@ std::vector<Measurement> CheckpointRows() {
                           .unit = "k Sets/s",
                           .what = "one thread adds 20 M keys, with a directory",
                           .target = {Bound::kOursAtLeast, 345}};
-  const RowSpec growth_tail = {
-      .name = kGrowingTail,
-      .unit = "ms",
-      .what = "the p99 of another thread's Sets meanwhile",
-      .target = {Bound::kOursAtMost, 20}};
-  return {
-      DiskBytesOf(kBytes1M,
-                  "to disk for each byte set, over a cycle of log and snapshot",
-                  1'000'000, 4.5),
-      DiskBytesOf(kBytes10M, "the same with 10 M keys", 10'000'000, 4.5),
-      DiskBytesOf(kBytesFields, "the same with 9,000 hashes of 1,000 fields",
-                  9'000'000, 15),
-      {.rows = {get_tail, cpu}, .measure = Cycle},
-      {.rows = {growth, growth_tail}, .measure = GrowTo20M}};
+  const RowSpec growth_tail = {.name = kGrowingTail,
+                               .unit = "ms",
+                               .what = "the p99 of another thread's Sets meanwhile",
+                               .target = {Bound::kOursAtMost, 20}};
+  return {DiskBytesOf(kBytes1M, "to disk for each byte set, over a cycle of log and snapshot",
+                      1'000'000, 4.5),
+          DiskBytesOf(kBytes10M, "the same with 10 M keys", 10'000'000, 4.5),
+          DiskBytesOf(kBytesFields, "the same with 9,000 hashes of 1,000 fields", 9'000'000, 15),
+          {.rows = {get_tail, cpu}, .measure = Cycle},
+          {.rows = {growth, growth_tail}, .measure = GrowTo20M}};
 }
 
 }  // namespace vigil::bench

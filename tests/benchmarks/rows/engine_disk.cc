@@ -104,20 +104,15 @@ void Writers(const Settings& settings, Report& report) {
   const auto ours = [&](std::string_view key, std::string_view value) {
     Must(node->Set(key, value, {.ack = Ack::kDisk}).status());
   };
-  const auto peer = [&](std::string_view key, std::string_view value) {
-    rocksdb.Set(key, value);
-  };
+  const auto peer = [&](std::string_view key, std::string_view value) { rocksdb.Set(key, value); };
   AsyncWriters async(*node, keys);
   const auto add = [&](const char* row, const std::function<double()>& own) {
-    const Medians rate = Alternate(settings.Choose(5, 1), own, [&] {
-      return DurableRate(peer, keys, seconds);
-    });
+    const Medians rate =
+        Alternate(settings.Choose(5, 1), own, [&] { return DurableRate(peer, keys, seconds); });
     report.Add(row, {.ours = rate.ours / 1e3, .peer = rate.peer / 1e3});
   };
-  if (report.Wanted(kWriters))
-    add(kWriters, [&] { return DurableRate(ours, keys, seconds); });
-  if (report.Wanted(kAsyncWriters))
-    add(kAsyncWriters, [&] { return async.Rate(seconds); });
+  if (report.Wanted(kWriters)) add(kWriters, [&] { return DurableRate(ours, keys, seconds); });
+  if (report.Wanted(kAsyncWriters)) add(kAsyncWriters, [&] { return async.Rate(seconds); });
 }
 
 constexpr size_t kLoadKeyBytes = 16;
@@ -144,8 +139,7 @@ double Load(const Options& options, uint64_t keys) {
   const std::unique_ptr<Node> node = Must(Node::Open(options));
   const double seconds = watch.seconds();
   if (node->status().keys != keys) {
-    Must(absl::InternalError(
-        absl::StrCat(node->status().keys, " of ", keys, " keys loaded")));
+    Must(absl::InternalError(absl::StrCat(node->status().keys, " of ", keys, " keys loaded")));
   }
   return seconds;
 }
@@ -155,8 +149,7 @@ void LoadAtStart(const Settings& settings, Report& report, bool state) {
   const TempDir dir(settings.dir);
   // Reuse the options: the directory belongs to a group at this address.
   const Options options = OneMember(dir.path());
-  const double created =
-      MeasureIsolated([&] { return Create(options, keys, state); });
+  const double created = MeasureIsolated([&] { return Create(options, keys, state); });
   std::vector<double> seconds;
   for (int i = 0; i < settings.Choose(3, 1); ++i) {
     seconds.push_back(MeasureIsolated([&] { return Load(options, keys); }));
@@ -164,18 +157,17 @@ void LoadAtStart(const Settings& settings, Report& report, bool state) {
   const double millions = static_cast<double>(keys) / 1e6;
   report.Add(state ? kLoad : kReplay,
              {.ours = millions / Median(seconds),
-              .note = absl::StrCat("Open took ", Median(seconds),
-                                   " s; creating the data ", created, " s")});
+              .note = absl::StrCat("Open took ", Median(seconds), " s; creating the data ", created,
+                                   " s")});
 }
 
 }  // namespace
 
 std::vector<Measurement> DiskRows() {
-  const RowSpec writers = {
-      .name = kWriters,
-      .unit = "k Sets/s",
-      .what = "Set kDisk, 32 threads; peer: RocksDB, sync = true, 32 threads",
-      .target = {Bound::kRatioAtLeast, 3}};
+  const RowSpec writers = {.name = kWriters,
+                           .unit = "k Sets/s",
+                           .what = "Set kDisk, 32 threads; peer: RocksDB, sync = true, 32 threads",
+                           .target = {Bound::kRatioAtLeast, 3}};
   const RowSpec async_writers = {
       .name = kAsyncWriters,
       .unit = "k Sets/s",
@@ -187,18 +179,15 @@ std::vector<Measurement> DiskRows() {
                             "Open of a directory with 10 M keys of 16 + 100 "
                             "bytes, page cache warm",
                         .target = {Bound::kOursAtLeast, 2}};
-  const RowSpec replay = {
-      .name = kReplay,
-      .unit = "M keys/s",
-      .what = "the same after a crash before the first checkpoint",
-      .target = {}};
+  const RowSpec replay = {.name = kReplay,
+                          .unit = "M keys/s",
+                          .what = "the same after a crash before the first checkpoint",
+                          .target = {}};
   return {{.rows = {writers, async_writers}, .measure = Writers},
           {.rows = {load},
-           .measure = [](const Settings& s,
-                         Report& r) { LoadAtStart(s, r, /*state=*/true); }},
-          {.rows = {replay}, .measure = [](const Settings& s, Report& r) {
-             LoadAtStart(s, r, /*state=*/false);
-           }}};
+           .measure = [](const Settings& s, Report& r) { LoadAtStart(s, r, /*state=*/true); }},
+          {.rows = {replay},
+           .measure = [](const Settings& s, Report& r) { LoadAtStart(s, r, /*state=*/false); }}};
 }
 
 }  // namespace vigil::bench

@@ -32,9 +32,7 @@ struct Kind {
   Eviction eviction = Eviction::kNoEviction;
   std::string what;
 
-  std::string back_row() const {
-    return absl::StrCat("expiry_900k_of_1m", name, "_memory_back");
-  }
+  std::string back_row() const { return absl::StrCat("expiry_900k_of_1m", name, "_memory_back"); }
   std::string worst_row() const {
     return absl::StrCat("expiry_900k_of_1m", name, "_worst_operation");
   }
@@ -101,8 +99,7 @@ Expiry MeasureExpiry(const Settings& settings, const Kind& kind, bool expire) {
   fill(0, stay);
   // Late enough that the remaining keys are set before they expire, even on a
   // slow machine.
-  const absl::Time at =
-      absl::Now() + absl::Seconds(20 * watch.seconds() + settings.Choose(2, 1));
+  const absl::Time at = absl::Now() + absl::Seconds(20 * watch.seconds() + settings.Choose(2, 1));
   if (expire) set.expires_at = at;
   fill(stay, keys);
   const double filled = ResidentBytes();
@@ -119,9 +116,9 @@ Expiry MeasureExpiry(const Settings& settings, const Kind& kind, bool expire) {
     const bool back = ResidentBytes() < empty + (filled - empty) * allowed;
     if (back && result.back_seconds == 0) result.back_seconds = since.seconds();
     if (since.seconds() > 60)
-      Must(absl::DeadlineExceededError(absl::StrCat(
-          "the memory did not come back: ", ResidentBytes(), " of ", filled,
-          " bytes; ", InfoText(node->status(), "memory"))));
+      Must(absl::DeadlineExceededError(
+          absl::StrCat("the memory did not come back: ", ResidentBytes(), " of ", filled,
+                       " bytes; ", InfoText(node->status(), "memory"))));
     return since.seconds() > kSeconds && (result.back_seconds > 0 || !expire);
   });
   if (node->status().keys < stay || node->status().evicted_keys != 0)
@@ -135,8 +132,7 @@ std::string Listed(const std::vector<double>& numbers) {
   });
 }
 
-void ExpireTogether(const Settings& settings, const Kind& kind,
-                    Report& report) {
+void ExpireTogether(const Settings& settings, const Kind& kind, Report& report) {
   std::vector<double> back, with, without;
   for (int i = 0; i < settings.Choose(5, 1); ++i) {
     for (const bool expire : {true, false}) {
@@ -151,31 +147,27 @@ void ExpireTogether(const Settings& settings, const Kind& kind,
     }
   }
   report.Add(kind.back_row(), {.ours = Median(back)});
-  report.Add(kind.worst_row(),
-             {.ours = Median(with),
-              .peer = Median(without),
-              .note = absl::StrCat("each run: ", Listed(with),
-                                   "; nothing expires: ", Listed(without))});
+  report.Add(kind.worst_row(), {.ours = Median(with),
+                                .peer = Median(without),
+                                .note = absl::StrCat("each run: ", Listed(with),
+                                                     "; nothing expires: ", Listed(without))});
 }
 
 Measurement Of(const Kind& kind) {
   const RowSpec back = {
       .name = kind.back_row(),
       .unit = "s",
-      .what = absl::StrCat(
-          "from the moment when 9 of 10 keys expire until four fifths of the "
-          "resident memory are back",
-          kind.what),
+      .what = absl::StrCat("from the moment when 9 of 10 keys expire until four fifths of the "
+                           "resident memory are back",
+                           kind.what),
       .target = {Bound::kOursAtMost, 5}};
   const RowSpec worst = {
       .name = kind.worst_row(),
       .unit = "ms",
-      .what = absl::StrCat(
-          "longest Get or Set of keys that stay while the others are deleted",
-          kind.what, "; peer: the same node, nothing expires"),
+      .what = absl::StrCat("longest Get or Set of keys that stay while the others are deleted",
+                           kind.what, "; peer: the same node, nothing expires"),
       .target = {Bound::kAddsAtMost, 1}};
-  return {.rows = {back, worst},
-          .measure = [kind](const Settings& settings, Report& report) {
+  return {.rows = {back, worst}, .measure = [kind](const Settings& settings, Report& report) {
             ExpireTogether(settings, kind, report);
           }};
 }
@@ -183,9 +175,9 @@ Measurement Of(const Kind& kind) {
 }  // namespace
 
 std::vector<Measurement> ExpiryRows() {
-  return {Of({}), Of({.name = "_s3fifo",
-                      .eviction = Eviction::kS3Fifo,
-                      .what = ", max_memory with S3-FIFO"})};
+  return {
+      Of({}),
+      Of({.name = "_s3fifo", .eviction = Eviction::kS3Fifo, .what = ", max_memory with S3-FIFO"})};
 }
 
 }  // namespace vigil::bench

@@ -37,8 +37,7 @@ void AgainstMaps(const Settings& settings, Report& report, const Keys& keys,
     if (!report.Wanted(row)) return;
     Fill(peer, KeyCount(settings));
     const Medians ns = Alternate(
-        Rounds(settings), [&] { return GetNs(ours, keys); },
-        [&] { return GetNs(peer, keys); });
+        Rounds(settings), [&] { return GetNs(ours, keys); }, [&] { return GetNs(peer, keys); });
     report.Add(row, {.ours = ns.ours, .peer = ns.peer});
   };
   const auto sharded = std::make_unique<ShardedMap>();
@@ -56,8 +55,7 @@ void Uniform(const Settings& settings, Report& report) {
 }
 
 void Zipfian(const Settings& settings, Report& report) {
-  const Keys keys =
-      Keys::Zipfian(KeyCount(settings), 0.99, GetCount(settings), 1);
+  const Keys keys = Keys::Zipfian(KeyCount(settings), 0.99, GetCount(settings), 1);
   AgainstMaps(settings, report, keys, kZipfSharded, kZipfTbb);
 }
 
@@ -65,8 +63,7 @@ void Zipfian(const Settings& settings, Report& report) {
 // is one thread for each sequence of keys. The threads share a store, or have
 // one each.
 template <typename Store>
-double GetRate(const std::vector<Store*>& stores,
-               const std::vector<Keys>& keys) {
+double GetRate(const std::vector<Store*>& stores, const std::vector<Keys>& keys) {
   std::latch start(static_cast<ptrdiff_t>(keys.size()) + 1);
   std::vector<std::thread> threads;
   size_t gets = 0;
@@ -113,8 +110,7 @@ void TwoThreads(const Settings& settings, Report& report) {
               .peer = rate.peer,
               .note = absl::StrFormat("with a node for each thread: ratio "
                                       "%.2f; the 64 locked maps: ratio %.2f",
-                                      apart.ours / apart.peer,
-                                      of_map.ours / of_map.peer)});
+                                      apart.ours / apart.peer, of_map.ours / of_map.peer)});
 }
 
 constexpr char kMany[] = "getmany_32_vs_gets";
@@ -147,8 +143,7 @@ double GetsRate(const Node& node, const Keys& keys) {
   for (; reads + kManyKeys <= keys.size(); reads += kManyKeys) {
     std::vector<std::optional<Value>> values(kManyKeys);
     for (size_t i = 0; i < kManyKeys; ++i) {
-      if (auto value = node.Get(keys[reads + i]); value.ok())
-        values[i] = *std::move(value);
+      if (auto value = node.Get(keys[reads + i]); value.ok()) values[i] = *std::move(value);
     }
     for (const std::optional<Value>& value : values) {
       if (value) bytes += value->data.size();
@@ -173,31 +168,26 @@ void Many(const Settings& settings, Report& report) {
 }  // namespace
 
 std::vector<Measurement> GetRows() {
-  const RowSpec sharded = {
-      .name = kSharded,
-      .unit = "ns/Get",
-      .what = "Get with copy, uniform; peer: 64 locked flat_hash_maps",
-      .target = {Bound::kRatioAtMost, 0.7}};
-  const RowSpec tbb = {
-      .name = kTbb,
-      .unit = "ns/Get",
-      .what = "Get with copy, uniform; peer: tbb::concurrent_hash_map",
-      .target = {}};
-  const RowSpec zipf_sharded = {
-      .name = kZipfSharded,
-      .unit = "ns/Get",
-      .what = "Get with copy, Zipf 0.99; peer: 64 locked flat_hash_maps",
-      .target = {}};
-  const RowSpec zipf_tbb = {
-      .name = kZipfTbb,
-      .unit = "ns/Get",
-      .what = "Get with copy, Zipf 0.99; peer: tbb::concurrent_hash_map",
-      .target = {}};
-  const RowSpec two_threads = {
-      .name = kTwoThreads,
-      .unit = "M Gets/s",
-      .what = "Get with copy, uniform, two threads; peer: one thread",
-      .target = {Bound::kRatioAtLeast, 1.8}};
+  const RowSpec sharded = {.name = kSharded,
+                           .unit = "ns/Get",
+                           .what = "Get with copy, uniform; peer: 64 locked flat_hash_maps",
+                           .target = {Bound::kRatioAtMost, 0.7}};
+  const RowSpec tbb = {.name = kTbb,
+                       .unit = "ns/Get",
+                       .what = "Get with copy, uniform; peer: tbb::concurrent_hash_map",
+                       .target = {}};
+  const RowSpec zipf_sharded = {.name = kZipfSharded,
+                                .unit = "ns/Get",
+                                .what = "Get with copy, Zipf 0.99; peer: 64 locked flat_hash_maps",
+                                .target = {}};
+  const RowSpec zipf_tbb = {.name = kZipfTbb,
+                            .unit = "ns/Get",
+                            .what = "Get with copy, Zipf 0.99; peer: tbb::concurrent_hash_map",
+                            .target = {}};
+  const RowSpec two_threads = {.name = kTwoThreads,
+                               .unit = "M Gets/s",
+                               .what = "Get with copy, uniform, two threads; peer: one thread",
+                               .target = {Bound::kRatioAtLeast, 1.8}};
   std::vector<Measurement> all = {
       {.rows = {sharded, tbb}, .measure = Uniform},
       {.rows = {zipf_sharded, zipf_tbb}, .measure = Zipfian},

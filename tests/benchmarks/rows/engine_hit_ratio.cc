@@ -41,8 +41,7 @@ class OurCache {
     }
     return found;
   }
-  void SetMany(const std::vector<std::string_view>& keys,
-               std::string_view value) {
+  void SetMany(const std::vector<std::string_view>& keys, std::string_view value) {
     for (std::string_view key : keys) Must(node_->Set(key, value).status());
   }
 
@@ -81,13 +80,11 @@ double HitRatio(Cache& cache, const Keys& trace) {
 constexpr size_t kMib = size_t{1} << 20;
 size_t MaxMemory(const Settings& s) { return s.Choose(64, 8) * kMib; }
 
-absl::StatusOr<double> RedisHitRatio(const Settings& settings,
-                                     const Keys& trace,
+absl::StatusOr<double> RedisHitRatio(const Settings& settings, const Keys& trace,
                                      const std::string& policy) {
   const TempDir dir(settings.dir);
-  auto redis = Redis::Start(dir.path(),
-                            {"--maxmemory", absl::StrCat(MaxMemory(settings)),
-                             "--maxmemory-policy", policy});
+  auto redis = Redis::Start(
+      dir.path(), {"--maxmemory", absl::StrCat(MaxMemory(settings)), "--maxmemory-policy", policy});
   if (!redis.ok()) return redis.status();
   return HitRatio(**redis, trace);
 }
@@ -114,16 +111,14 @@ Target TargetOf(const Trace& trace, const Policy& policy) {
 
 const char* const kRedisPolicies[] = {"lru", "lfu"};
 
-std::string RowName(const Trace& trace, const Policy& ours,
-                    const std::string& redis) {
+std::string RowName(const Trace& trace, const Policy& ours, const std::string& redis) {
   return absl::StrCat("hit_ratio_", trace.name, "_", ours.name, "_vs_", redis);
 }
 
 // Fills the rows against one of Redis' policies. `own` keeps the hit ratios of
 // our policies, so that each runs only once per trace.
-void Against(const std::string& redis_policy, const Settings& settings,
-             Report& report, const Trace& trace, const Keys& keys,
-             std::map<std::string, double>& own) {
+void Against(const std::string& redis_policy, const Settings& settings, Report& report,
+             const Trace& trace, const Keys& keys, std::map<std::string, double>& own) {
   std::vector<Policy> wanted;
   for (const Policy& ours : OurPolicies()) {
     if (report.Wanted(RowName(trace, ours, redis_policy))) {
@@ -131,8 +126,7 @@ void Against(const std::string& redis_policy, const Settings& settings,
     }
   }
   if (wanted.empty()) return;
-  const absl::StatusOr<double> redis =
-      RedisHitRatio(settings, keys, "allkeys-" + redis_policy);
+  const absl::StatusOr<double> redis = RedisHitRatio(settings, keys, "allkeys-" + redis_policy);
   for (const Policy& ours : wanted) {
     const std::string row = RowName(trace, ours, redis_policy);
     if (!redis.ok()) {
@@ -153,8 +147,7 @@ void Measure(const Settings& settings, Report& report, const Trace& trace) {
   constexpr size_t kBytesPerKey = 216;
   const Keys keys =
       trace.make({.requests = settings.Choose<size_t>(4'000'000, 400'000),
-                  .cached_keys = static_cast<uint32_t>(MaxMemory(settings) /
-                                                       kBytesPerKey)});
+                  .cached_keys = static_cast<uint32_t>(MaxMemory(settings) / kBytesPerKey)});
   std::map<std::string, double> own;
   for (const char* redis_policy : kRedisPolicies) {
     Against(redis_policy, settings, report, trace, keys, own);
@@ -167,8 +160,7 @@ Measurement Of(const Trace& trace) {
     for (const Policy& ours : OurPolicies()) {
       m.rows.push_back({.name = RowName(trace, ours, redis_policy),
                         .unit = "hit ratio",
-                        .what = absl::StrCat(trace.what, "; ", ours.name,
-                                             "; peer: Redis allkeys-",
+                        .what = absl::StrCat(trace.what, "; ", ours.name, "; peer: Redis allkeys-",
                                              redis_policy, ", equal memory"),
                         .target = TargetOf(trace, ours)});
     }

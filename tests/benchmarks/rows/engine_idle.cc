@@ -23,9 +23,7 @@ namespace {
 constexpr char kLoneSet[] = "set_idle_node_p50";
 constexpr char kIdleCpu[] = "idle_node_cpu";
 
-uint64_t IdleKeyCount(const Settings& s) {
-  return s.Choose(1'000'000, 100'000);
-}
+uint64_t IdleKeyCount(const Settings& s) { return s.Choose(1'000'000, 100'000); }
 
 // Returns the median latency in nanoseconds of Sets that are 100 us apart. The
 // thread spins in between, so that its own wake-up is not measured.
@@ -45,8 +43,7 @@ double LoneSetNs(Store& store, const Keys& keys) {
 }
 
 void LoneSet(const Settings& settings, Report& report) {
-  const Keys keys =
-      Keys::Uniform(IdleKeyCount(settings), settings.Choose(10'000, 2'000), 1);
+  const Keys keys = Keys::Uniform(IdleKeyCount(settings), settings.Choose(10'000, 2'000), 1);
   const TempDir dir(settings.dir);
   const std::unique_ptr<Node> node = OpenMaster(OneMember(dir.path()));
   Ours ours(*node);
@@ -90,8 +87,7 @@ std::vector<Measurement> IdleRows() {
                                 "all threads of a node with a directory and 1 "
                                 "M unused keys",
                             .target = {}};
-  return {{.rows = {lone_set}, .measure = LoneSet},
-          {.rows = {idle_cpu}, .measure = IdleCpu}};
+  return {{.rows = {lone_set}, .measure = LoneSet}, {.rows = {idle_cpu}, .measure = IdleCpu}};
 }
 
 }  // namespace vigil::bench

@@ -8,7 +8,6 @@ int main(int argc, char** argv) {
   namespace bench = vigil::bench;
   return bench::RunSuite(
       argc, argv,
-      {bench::GetRows, bench::SetRows, bench::DiskRows, bench::CheckpointRows,
-       bench::MemoryRows, bench::IdleRows, bench::ExpiryRows,
-       bench::HitRatioRows, bench::RedisRows});
+      {bench::GetRows, bench::SetRows, bench::DiskRows, bench::CheckpointRows, bench::MemoryRows,
+       bench::IdleRows, bench::ExpiryRows, bench::HitRatioRows, bench::RedisRows});
 }

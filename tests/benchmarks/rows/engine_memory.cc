@@ -28,9 +28,7 @@ constexpr char kGrowth[] = "growth_worst_case";
 constexpr char kGrowthOnDisk[] = "growth_worst_case_with_directory";
 constexpr size_t kShortKey = 16;
 
-uint64_t GrownKeyCount(const Settings& s) {
-  return s.Choose(10'000'000, 500'000);
-}
+uint64_t GrownKeyCount(const Settings& s) { return s.Choose(10'000'000, 500'000); }
 
 // Returns the resident bytes per key beyond the key, which has 16 bytes, and
 // its value.
@@ -48,8 +46,7 @@ double BytesOverPayload(Store& store, uint64_t keys, size_t value_bytes) {
   const double before = ResidentBytes();
   for (uint64_t i = kFirst; i < keys; ++i) set(i);
   const double grown = ResidentBytes() - before;
-  return grown / static_cast<double>(keys - kFirst) -
-         static_cast<double>(kShortKey + value_bytes);
+  return grown / static_cast<double>(keys - kFirst) - static_cast<double>(kShortKey + value_bytes);
 }
 
 std::string OverPayloadRow(size_t value_bytes) {
@@ -95,18 +92,14 @@ std::vector<Other> OthersOf(Node& node) {
       {"Get", [&](auto key) { Must(node.Get(key).status()); }},
       {"GetMany of 32",
        [&](auto key) {
-         Must(node.GetMany(std::vector<std::string_view>(32, key))
-                          .value()
-                          .size() == 32
+         Must(node.GetMany(std::vector<std::string_view>(32, key)).value().size() == 32
                   ? absl::OkStatus()
                   : absl::InternalError("an answer is missing"));
        }},
-      {"Increment",
-       [&](auto) { Must(node.Increment("growth:counter").status()); }},
+      {"Increment", [&](auto) { Must(node.Increment("growth:counter").status()); }},
       {"Write of a batch",
        [&](auto key) {
-         Must(node.Write(Batch().Set("growth:last", key).Delete("growth:no"))
-                  .status());
+         Must(node.Write(Batch().Set("growth:last", key).Delete("growth:no")).status());
        }},
       {"Delete", [&](auto) { Must(node.Delete("growth:last").status()); }},
       {"Scan of a page", [&](auto) { Must(node.Scan().status()); }},
@@ -126,8 +119,7 @@ int64_t LongestPauseUntil(int64_t end) {
 
 // Measures a store that grows from empty.
 template <typename Store>
-Growth GrowFromNothing(Store& store, uint64_t keys,
-                       const std::vector<Other>& others = {}) {
+Growth GrowFromNothing(Store& store, uint64_t keys, const std::vector<Other>& others = {}) {
   constexpr uint64_t kOtherEvery = 1000;
   const Values values;
   char key[kKeyBytes];
@@ -138,8 +130,7 @@ Growth GrowFromNothing(Store& store, uint64_t keys,
     const int64_t end = ThreadCpuNs();
     const double ms = static_cast<double>(end - begin) / 1e6;
     if (ms > worst.ms) worst = {ms, absl::StrCat(name)};
-    longest_pause =
-        std::max(longest_pause, LongestPauseUntil(end + (end - begin)));
+    longest_pause = std::max(longest_pause, LongestPauseUntil(end + (end - begin)));
     begin = ThreadCpuNs();
   };
   for (uint64_t i = 0; i < keys; ++i) {
@@ -162,30 +153,27 @@ std::vector<Growth> Grow(int runs, const std::function<Growth(int)>& grow) {
   for (int i = 0; i < runs; ++i) {
     const std::string text = Must(RunIsolated([&] {
       const Growth growth = grow(i);
-      return absl::StrCat(growth.operation.ms, "|", growth.operation.what, "|",
-                          growth.clock_ms);
+      return absl::StrCat(growth.operation.ms, "|", growth.operation.what, "|", growth.clock_ms);
     }));
     const std::vector<std::string> parts = absl::StrSplit(text, '|');
-    all.push_back(
-        {{std::stod(parts.at(0)), parts.at(1)}, std::stod(parts.at(2))});
+    all.push_back({{std::stod(parts.at(0)), parts.at(1)}, std::stod(parts.at(2))});
   }
   return all;
 }
 
 std::string Listed(const std::vector<Growth>& runs) {
   return absl::StrJoin(runs, ", ", [](std::string* out, const Growth& run) {
-    absl::StrAppendFormat(out, "%.2f in %s (%.2f)", run.operation.ms,
-                          run.operation.what, run.clock_ms);
+    absl::StrAppendFormat(out, "%.2f in %s (%.2f)", run.operation.ms, run.operation.what,
+                          run.clock_ms);
   });
 }
 
 // A pause that the store makes is in every run. One that the machine makes, for
 // example by running another virtual machine, is not.
 const Growth& BestOf(const std::vector<Growth>& runs) {
-  return *std::min_element(runs.begin(), runs.end(),
-                           [](const Growth& a, const Growth& b) {
-                             return a.operation.ms < b.operation.ms;
-                           });
+  return *std::min_element(runs.begin(), runs.end(), [](const Growth& a, const Growth& b) {
+    return a.operation.ms < b.operation.ms;
+  });
 }
 
 // Measures the map once, for both rows.
@@ -205,15 +193,13 @@ void MeasureGrowth(const Settings& settings, Report& report) {
     });
     report.Add(row, {.ours = BestOf(own).operation.ms,
                      .peer = BestOf(own).clock_ms,
-                     .note = absl::StrCat(
-                         "each run, by the number of the Set or the operation "
-                         "beside it, and the clock alone: ",
-                         Listed(own), "; the map: ", Listed(map))});
+                     .note = absl::StrCat("each run, by the number of the Set or the operation "
+                                          "beside it, and the clock alone: ",
+                                          Listed(own), "; the map: ", Listed(map))});
   };
   measure(kGrowth, [](int) { return std::string(); });
   const TempDir dirs(settings.dir);
-  measure(kGrowthOnDisk,
-          [&](int run) { return absl::StrCat(dirs.path(), "/", run); });
+  measure(kGrowthOnDisk, [&](int run) { return absl::StrCat(dirs.path(), "/", run); });
 }
 
 }  // namespace
@@ -242,8 +228,7 @@ std::vector<Measurement> MemoryRows() {
                              "of 16 bytes; peer: the map",
                          .target = {Bound::kOursAtMost, 32}};
     all.push_back(
-        {.rows = {row},
-         .measure = [value_bytes](const Settings& settings, Report& report) {
+        {.rows = {row}, .measure = [value_bytes](const Settings& settings, Report& report) {
            OverPayload(settings, report, value_bytes);
          }});
   }

@@ -29,13 +29,11 @@ struct Names {
   const char* tail;
 };
 
-const Names kUniform = {
-    "set_memory_everysec_60s_vs_map", "set_memory_everysec_60s_rate",
-    "set_memory_everysec_60s_memory_bounded", "set_memory_everysec_60s_p99.9"};
-const Names kTmpfs = {"set_tmpfs_60s_vs_map", "set_tmpfs_60s_rate",
-                      "set_tmpfs_60s_memory_bounded", "set_tmpfs_60s_p99.9"};
-const Names kZipfian = {"set_memory_everysec_zipf_60s_vs_map",
-                        "set_memory_everysec_zipf_60s_rate",
+const Names kUniform = {"set_memory_everysec_60s_vs_map", "set_memory_everysec_60s_rate",
+                        "set_memory_everysec_60s_memory_bounded", "set_memory_everysec_60s_p99.9"};
+const Names kTmpfs = {"set_tmpfs_60s_vs_map", "set_tmpfs_60s_rate", "set_tmpfs_60s_memory_bounded",
+                      "set_tmpfs_60s_p99.9"};
+const Names kZipfian = {"set_memory_everysec_zipf_60s_vs_map", "set_memory_everysec_zipf_60s_rate",
                         "set_memory_everysec_zipf_60s_memory_bounded",
                         "set_memory_everysec_zipf_60s_p99.9"};
 
@@ -48,8 +46,7 @@ struct Sustained {
 // Calls Set without pause for `seconds`, and times each call. Reading the
 // resident memory, once a second, is not part of any timing.
 template <typename Store>
-Sustained Sustain(Store& store, const Keys& keys, int seconds,
-                  int warm_up_seconds) {
+Sustained Sustain(Store& store, const Keys& keys, int seconds, int warm_up_seconds) {
   constexpr int64_t kSecond = 1'000'000'000;
   const Values values;
   Sustained result;
@@ -75,14 +72,14 @@ Sustained Sustain(Store& store, const Keys& keys, int seconds,
     looked_ns += now - last;
     last = now;
   }
-  result.ns_per_set = static_cast<double>(last - start - looked_ns) /
-                      static_cast<double>(result.latency.count());
+  result.ns_per_set =
+      static_cast<double>(last - start - looked_ns) / static_cast<double>(result.latency.count());
   result.growth_bytes = highest - settled;
   return result;
 }
 
-void Measure(const Settings& settings, Report& report, const Keys& keys,
-             uint64_t key_count, const Names& rows) {
+void Measure(const Settings& settings, Report& report, const Keys& keys, uint64_t key_count,
+             const Names& rows) {
   const int seconds = settings.Choose(60, 6);
   const int warm_up = settings.Choose(10, 2);
   ShardedMap map;
@@ -108,16 +105,14 @@ void Measure(const Settings& settings, Report& report, const Keys& keys,
   measure_peer();
 
   const Latency& latency = sustained.latency;
-  report.Add(rows.vs_map,
-             {.ours = sustained.ns_per_set, .peer = Median(peer_ns)});
+  report.Add(rows.vs_map, {.ours = sustained.ns_per_set, .peer = Median(peer_ns)});
   report.Add(rows.rate, {.ours = 1e6 / sustained.ns_per_set});
   report.Add(rows.memory, {.ours = sustained.growth_bytes / (1 << 20)});
   report.Add(rows.tail,
              {.ours = latency.QuantileNs(0.999) / 1e3,
-              .note = absl::StrFormat(
-                  "p50 %.2f us, p99 %.2f us, p99.99 %.0f us, longest %.0f us",
-                  latency.QuantileNs(0.5) / 1e3, latency.QuantileNs(0.99) / 1e3,
-                  latency.QuantileNs(0.9999) / 1e3, latency.max_ns() / 1e3)});
+              .note = absl::StrFormat("p50 %.2f us, p99 %.2f us, p99.99 %.0f us, longest %.0f us",
+                                      latency.QuantileNs(0.5) / 1e3, latency.QuantileNs(0.99) / 1e3,
+                                      latency.QuantileNs(0.9999) / 1e3, latency.max_ns() / 1e3)});
 }
 
 // Larger than any CPU cache, so that repeating the sequence has no effect.
@@ -137,8 +132,7 @@ void SetsOnTmpfs(const Settings& settings, Report& report) {
 
 void ZipfianSets(const Settings& settings, Report& report) {
   const uint64_t keys = settings.Choose(1'000'000, 100'000);
-  Measure(settings, report, Keys::Zipfian(keys, 0.99, kSequence, 1), keys,
-          kZipfian);
+  Measure(settings, report, Keys::Zipfian(keys, 0.99, kSequence, 1), keys, kZipfian);
 }
 
 constexpr char kSetsOfTwoThreads[] = "set_2threads_vs_1";
@@ -148,8 +142,7 @@ void SetsOfTwoThreads(const Settings& settings, Report& report) {
   const std::unique_ptr<Node> node = OpenMaster(OneMember());
   Ours ours(*node);
   Fill(ours, count);
-  const Keys keys[] = {Keys::Uniform(count, count, 1),
-                       Keys::Uniform(count, count, 2)};
+  const Keys keys[] = {Keys::Uniform(count, count, 1), Keys::Uniform(count, count, 2)};
   const Values values;
   const auto rate = [&](size_t thread_count) {
     const Stopwatch watch;
@@ -173,29 +166,25 @@ constexpr double kGrowthMib = 192;
 
 // The rows of the distributions differ in their names and in two targets: the
 // ratio to the map depends on how much of the map fits into the CPU cache.
-Measurement Of(const Names& rows, const std::string& distribution,
-               Target vs_map, double rate_min,
+Measurement Of(const Names& rows, const std::string& distribution, Target vs_map, double rate_min,
                void (*measure)(const Settings&, Report&)) {
   const RowSpec against_map = {
       .name = rows.vs_map,
       .unit = "ns/Set",
-      .what = "Set kMemory, synced every second, 60 s, " + distribution +
-              "; peer: the map alone",
+      .what = "Set kMemory, synced every second, 60 s, " + distribution + "; peer: the map alone",
       .target = vs_map};
   const RowSpec rate = {.name = rows.rate,
                         .unit = "k Sets/s",
                         .what = "the same",
                         .target = {Bound::kOursAtLeast, rate_min}};
-  const RowSpec memory = {
-      .name = rows.memory,
-      .unit = "MiB",
-      .what = "the same: growth of resident memory after the first 10 s",
-      .target = {Bound::kOursAtMost, kGrowthMib}};
-  const RowSpec tail = {
-      .name = rows.tail,
-      .unit = "us",
-      .what = "the same: 99.9 % of the Sets took no longer, by the wall clock",
-      .target = {Bound::kOursAtMost, 1000}};
+  const RowSpec memory = {.name = rows.memory,
+                          .unit = "MiB",
+                          .what = "the same: growth of resident memory after the first 10 s",
+                          .target = {Bound::kOursAtMost, kGrowthMib}};
+  const RowSpec tail = {.name = rows.tail,
+                        .unit = "us",
+                        .what = "the same: 99.9 % of the Sets took no longer, by the wall clock",
+                        .target = {Bound::kOursAtMost, 1000}};
   return {.rows = {against_map, rate, memory, tail}, .measure = measure};
 }
 
@@ -204,8 +193,7 @@ Measurement Of(const Names& rows, const std::string& distribution,
 std::vector<Measurement> SetRows() {
   // On a disk, sustained Sets wait for that: only tmpfs has a target against the map.
   return {Of(kUniform, "uniform", {}, 500, UniformSets),
-          Of(kTmpfs, "uniform, on tmpfs", {Bound::kRatioAtMost, 1.5}, 500,
-             SetsOnTmpfs),
+          Of(kTmpfs, "uniform, on tmpfs", {Bound::kRatioAtMost, 1.5}, 500, SetsOnTmpfs),
           Of(kZipfian, "Zipf 0.99", {}, 1000, ZipfianSets),
           {{{kSetsOfTwoThreads,
              "M Sets/s",

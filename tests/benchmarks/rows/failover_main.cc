@@ -33,10 +33,8 @@ struct PauseRow {
 constexpr PauseRow kPauseRows[] = {
     {"pause_sigkill", "kill", Stop::kKill, 20,
      "after SIGKILL of the master; peer: Redis with three Sentinels"},
-    {"pause_sigstop", "pause", Stop::kPause, 2,
-     "after SIGSTOP of the master; peer: likewise"},
-    {"pause_handover", "handover", Stop::kKill, 50,
-     "in Failover(); peer: Redis after SIGKILL"},
+    {"pause_sigstop", "pause", Stop::kPause, 2, "after SIGSTOP of the master; peer: likewise"},
+    {"pause_handover", "handover", Stop::kKill, 50, "in Failover(); peer: Redis after SIGKILL"},
     {"pause_orderly_stop", "rolling", Stop::kKill, 50,
      "while the master closes; peer: Redis after SIGKILL"},
 };
@@ -44,8 +42,7 @@ constexpr PauseRow kPauseRows[] = {
 int Failovers(const Settings& settings) { return settings.Choose(5, 1); }
 
 // Returns the last line of the demo, which is JSON.
-std::string RunDemo(const Settings& settings,
-                    std::vector<std::string> arguments) {
+std::string RunDemo(const Settings& settings, std::vector<std::string> arguments) {
   const TempDir dir(settings.dir);
   arguments.insert(arguments.end(), {"--plain", "--dir=" + dir.path()});
   const auto demo = Must(process::Child::Spawn(VIGIL_DEMO_BINARY, arguments));
@@ -87,35 +84,31 @@ void MeasurePauses(const Settings& settings, Report& report) {
     }
     const std::string json =
         RunDemo(settings, {absl::StrCat("--fault=", row.fault),
-                           absl::StrCat("--rounds=", Failovers(settings)),
-                           "--round-time=1s",
+                           absl::StrCat("--rounds=", Failovers(settings)), "--round-time=1s",
                            "--down-after=" + absl::FormatDuration(kDownAfter)});
     report.Add(row.name, {.ours = NumberIn(json, "gap_ms_median"),
                           .peer = **peer,
-                          .note = absl::StrFormat(
-                              "%.0f failovers", NumberIn(json, "failovers"))});
+                          .note = absl::StrFormat("%.0f failovers", NumberIn(json, "failovers"))});
   }
 }
 
 void MeasureFalseFailovers(const Settings& settings, Report& report) {
-  const std::string json = RunDemo(
-      settings, {"--fault=none", "--rounds=1", "--down-after=300ms",
-                 "--writers=16", "--writes-per-second=100000",
-                 settings.Choose("--round-time=5m", "--round-time=2s")});
-  report.Add(
-      kFalseFailovers,
-      {.ours = NumberIn(json, "failovers"),
-       .note = absl::StrFormat("%.0f writes", NumberIn(json, "acknowledged"))});
+  const std::string json =
+      RunDemo(settings, {"--fault=none", "--rounds=1", "--down-after=300ms", "--writers=16",
+                         "--writes-per-second=100000",
+                         settings.Choose("--round-time=5m", "--round-time=2s")});
+  report.Add(kFalseFailovers,
+             {.ours = NumberIn(json, "failovers"),
+              .note = absl::StrFormat("%.0f writes", NumberIn(json, "acknowledged"))});
 }
 
 std::vector<Measurement> FailoverRows() {
   std::vector<RowSpec> pauses;
   for (const PauseRow& row : kPauseRows) {
-    pauses.push_back(
-        {.name = row.name,
-         .unit = "ms",
-         .what = absl::StrCat("median pause in acknowledged writes ", row.what),
-         .target = {Bound::kTimesLower, row.times_lower}});
+    pauses.push_back({.name = row.name,
+                      .unit = "ms",
+                      .what = absl::StrCat("median pause in acknowledged writes ", row.what),
+                      .target = {Bound::kTimesLower, row.times_lower}});
   }
   const RowSpec false_failovers = {
       .name = kFalseFailovers,

@@ -30,10 +30,7 @@ constexpr int kThreadsMax = 8;
 constexpr ApplicationRow kApplicationRows[] = {
     {"application_1_writer", "1 thread writes", {}, 0.35},
     {"application_8_writers", "8 threads write", {.threads = 8}, 0.65},
-    {"application_1_quorum_writer",
-     "1 thread writes with kQuorum (WAIT 1)",
-     {.quorum = true},
-     0.5},
+    {"application_1_quorum_writer", "1 thread writes with kQuorum (WAIT 1)", {.quorum = true}, 0.5},
     {"application_8_quorum_writers",
      "8 threads write with kQuorum (WAIT 1)",
      {.threads = 8, .quorum = true},
@@ -46,9 +43,7 @@ constexpr ApplicationRow kApplicationRows[] = {
      "8 threads; one call in twenty writes",
      {.threads = 8, .write_percent = 5},
      6.5},
-    {"application_async",
-     "64 asynchronous writes at a time (a pipeline)",
-     {.in_flight = 64}},
+    {"application_async", "64 asynchronous writes at a time (a pipeline)", {.in_flight = 64}},
 };
 constexpr ApplicationRow kDistantRows[] = {
     {"application_8_writers_4ms", "8 threads write", {.threads = 8}, 0.8},
@@ -57,10 +52,8 @@ constexpr ApplicationRow kDistantRows[] = {
      {.threads = 8, .quorum = true},
      1.5},
 };
-constexpr char kOneReader[] =
-    "1 thread reads through a Cache (GET; after a miss SET)";
-constexpr char kEightReaders[] =
-    "8 threads read through a Cache (GET; after a miss SET)";
+constexpr char kOneReader[] = "1 thread reads through a Cache (GET; after a miss SET)";
+constexpr char kEightReaders[] = "8 threads read through a Cache (GET; after a miss SET)";
 constexpr ApplicationRow kCacheRows[] = {
     {"cache_1_thread", kOneReader, {.cache = true}, 5},
     {"cache_8_threads", kEightReaders, {.threads = 8, .cache = true}, 5},
@@ -87,8 +80,8 @@ Worked ReadThroughRedis(RedisGroup& redis, const Work& work) {
   const std::string value = CacheValue();
   return RunCacheWork(work, [&](int user, const std::string& key) {
     if (redis.connection(user).Get(key)) return false;
-    redis.connection(user).RunLines(absl::StrCat(
-        "SET ", key, " ", value, " EX ", kCacheTtlSeconds, "\r\n"));
+    redis.connection(user).RunLines(
+        absl::StrCat("SET ", key, " ", value, " EX ", kCacheTtlSeconds, "\r\n"));
     return true;
   });
 }
@@ -97,9 +90,7 @@ Worked RedisWork(RedisGroup& redis, Work work) {
   work.threads *= kProcesses;
   if (work.cache) return ReadThroughRedis(redis, work);
   const std::string value = ApplicationValue();
-  const auto read = [&](int user, const std::string& key) {
-    redis.connection(user).Get(key);
-  };
+  const auto read = [&](int user, const std::string& key) { redis.connection(user).Get(key); };
   const auto write = [&](int user, const std::string& key) {
     const std::string set = absl::StrCat("SET ", key, " ", value, "\r\n");
     std::string lines = work.quorum ? set + "WAIT 1 0\r\n" : set;
@@ -113,8 +104,8 @@ double HitPercent(const Worked& worked) {
   return 100 - 100 * worked.loads_per_second / worked.per_second;
 }
 
-void Compare(Rows rows, Replicated& group, RedisGroup& redis,
-             const Settings& settings, Report& report) {
+void Compare(Rows rows, Replicated& group, RedisGroup& redis, const Settings& settings,
+             Report& report) {
   group.AwaitInSync();
   for (const ApplicationRow& row : rows) {
     if (!report.Wanted(row.name)) continue;
@@ -122,26 +113,23 @@ void Compare(Rows rows, Replicated& group, RedisGroup& redis,
     work.seconds = settings.Choose(2, 1);
     Worked ours, peer;  // of the last round
     const Medians rates = Alternate(
-        settings.Choose(3, 1),
-        [&] { return (ours = OurWork(group, work)).per_second / 1e3; },
+        settings.Choose(3, 1), [&] { return (ours = OurWork(group, work)).per_second / 1e3; },
         [&] { return (peer = RedisWork(redis, work)).per_second / 1e3; });
     Numbers numbers{.ours = rates.ours, .peer = rates.peer};
     if (work.cache) {
-      numbers.note = absl::StrFormat("%.1f %% hits; the peer %.1f %%",
-                                     HitPercent(ours), HitPercent(peer));
+      numbers.note =
+          absl::StrFormat("%.1f %% hits; the peer %.1f %%", HitPercent(ours), HitPercent(peer));
     }
     report.Add(row.name, numbers);
   }
 }
 
-void MeasureStore(Rows rows, absl::Duration round_trip,
-                  const Settings& settings, Report& report) {
+void MeasureStore(Rows rows, absl::Duration round_trip, const Settings& settings, Report& report) {
   Replicated group(kProcesses, settings.dir, /*on_disk=*/true, {}, round_trip);
   RedisGroup redis(settings.dir, kProcesses * kThreadsMax, round_trip);
   std::vector<std::string> keys;
   for (int i = 0; i < kApplicationKeys; ++i)
-    Must(group.master().Set(keys.emplace_back(ApplicationKey(i)),
-                            ApplicationValue()));
+    Must(group.master().Set(keys.emplace_back(ApplicationKey(i)), ApplicationValue()));
   redis.master().SetMany({keys.begin(), keys.end()}, ApplicationValue());
   Compare(rows, group, redis, settings, report);
 }
@@ -150,14 +138,12 @@ void MeasureStore(Rows rows, absl::Duration round_trip,
 // pipelines, because a request with a round trip each would take minutes.
 void WarmUp(Node& node, Redis& redis, int requests) {
   constexpr int kPipeline = 100;
-  const Cache<std::string> cache(node, kCacheName,
-                                 {.ttl = absl::Seconds(kCacheTtlSeconds)});
+  const Cache<std::string> cache(node, kCacheName, {.ttl = absl::Seconds(kCacheTtlSeconds)});
   Zipf ranks = CacheRanks();
   for (int done = 0; done < requests; done += kPipeline) {
     std::vector<std::string> keys;
     for (int i = 0; i < kPipeline; ++i)
-      Must(cache.Get(keys.emplace_back(ApplicationKey(ranks.Next())),
-                     CacheValue));
+      Must(cache.Get(keys.emplace_back(ApplicationKey(ranks.Next())), CacheValue));
     const std::vector<bool> found = redis.GetMany({keys.begin(), keys.end()});
     std::vector<std::string_view> missing;
     for (int i = 0; i < kPipeline; ++i) {
@@ -167,36 +153,28 @@ void WarmUp(Node& node, Redis& redis, int requests) {
   }
 }
 
-void MeasureCache(Rows rows, absl::Duration round_trip,
-                  const Settings& settings, Report& report) {
+void MeasureCache(Rows rows, absl::Duration round_trip, const Settings& settings, Report& report) {
   Replicated group(
       kProcesses, settings.dir, /*on_disk=*/false,
-      [](member::MemberOptions& o) { o.max_memory_mib = kCacheMib; },
-      round_trip);
-  RedisGroup redis(
-      settings.dir, kProcesses * kThreadsMax, round_trip,
-      {"--appendonly", "no", "--maxmemory", absl::StrCat(kCacheMib, "mb"),
-       "--maxmemory-policy", "allkeys-lfu"});
+      [](member::MemberOptions& o) { o.max_memory_mib = kCacheMib; }, round_trip);
+  RedisGroup redis(settings.dir, kProcesses * kThreadsMax, round_trip,
+                   {"--appendonly", "no", "--maxmemory", absl::StrCat(kCacheMib, "mb"),
+                    "--maxmemory-policy", "allkeys-lfu"});
   WarmUp(group.master(), redis.master(), settings.Choose(500'000, 10'000));
   Compare(rows, group, redis, settings, report);
 }
 
-Measurement Describe(decltype(MeasureStore) measure, Rows rows,
-                     absl::Duration round_trip = {}) {
-  Measurement measurement{.measure =
-                              std::bind_front(measure, rows, round_trip)};
-  const std::string network =
-      round_trip > absl::ZeroDuration()
-          ? ", with a round trip of " + absl::FormatDuration(round_trip)
-          : "";
+Measurement Describe(decltype(MeasureStore) measure, Rows rows, absl::Duration round_trip = {}) {
+  Measurement measurement{.measure = std::bind_front(measure, rows, round_trip)};
+  const std::string network = round_trip > absl::ZeroDuration()
+                                  ? ", with a round trip of " + absl::FormatDuration(round_trip)
+                                  : "";
   for (const ApplicationRow& row : rows) {
     measurement.rows.push_back(
         {row.name,
          "k calls/s",
-         absl::StrCat("in each of two replicas: ", row.what, network,
-                      "; peer: Redis over TCP"),
-         {row.ratio_min == 0 ? Bound::kNone : Bound::kRatioAtLeast,
-          row.ratio_min}});
+         absl::StrCat("in each of two replicas: ", row.what, network, "; peer: Redis over TCP"),
+         {row.ratio_min == 0 ? Bound::kNone : Bound::kRatioAtLeast, row.ratio_min}});
   }
   return measurement;
 }

@@ -36,8 +36,7 @@ void SleepSeconds(double seconds) {
   std::this_thread::sleep_for(std::chrono::duration<double>(seconds));
 }
 
-absl::StatusOr<std::unique_ptr<process::Network>> MakeNetwork(
-    const std::string& folder) {
+absl::StatusOr<std::unique_ptr<process::Network>> MakeNetwork(const std::string& folder) {
   if (absl::Status s = process::EnterSandbox(); !s.ok()) return s;
   return process::MakeNamespaces(kMembers, folder);
 }
@@ -64,8 +63,7 @@ void MeasureCut(const Settings& settings, Report& report) {
   MemberProcess& cut = *members[0];  // the one with the best priority
   cut.Await("master", [](const member::MemberState& s) { return s.master; });
   for (size_t i = 1; i < members.size(); ++i) {
-    members[i]->Await("replica",
-                      [](const member::MemberState& s) { return s.follows(); });
+    members[i]->Await("replica", [](const member::MemberState& s) { return s.follows(); });
   }
 
   cut.Send(member::Write{.pause_us = 1000});
@@ -85,9 +83,8 @@ void MeasureCut(const Settings& settings, Report& report) {
   const double ms = static_cast<double>(written.last_before_ns - cut_at) / 1e6;
   report.Add(kAccepts,
              {.ours = ms,
-              .note = absl::StrFormat("%d accepted, %d handed back, %d refused",
-                                      written.accepted, written.handed_back,
-                                      written.refused)});
+              .note = absl::StrFormat("%d accepted, %d handed back, %d refused", written.accepted,
+                                      written.handed_back, written.refused)});
   report.Add(kAfter, {.ours = static_cast<double>(written.accepted_after)});
   report.Add(kUnreported, {.ours = static_cast<double>(written.missing)});
 }
@@ -95,22 +92,20 @@ void MeasureCut(const Settings& settings, Report& report) {
 }  // namespace
 
 std::vector<Measurement> CutRows() {
-  const RowSpec accepts = {
-      .name = kAccepts,
-      .unit = "ms",
-      .what =
-          "time until an isolated master refuses kMemory writes, "
-          "with refuse_writes_when_isolated",
-      .target = {Bound::kOursAtMost, absl::ToDoubleMilliseconds(kIsolation)}};
+  const RowSpec accepts = {.name = kAccepts,
+                           .unit = "ms",
+                           .what =
+                               "time until an isolated master refuses kMemory writes, "
+                               "with refuse_writes_when_isolated",
+                           .target = {Bound::kOursAtMost, absl::ToDoubleMilliseconds(kIsolation)}};
   const RowSpec after = {.name = kAfter,
                          .unit = "writes",
                          .what = "the same: writes accepted after its return",
                          .target = {Bound::kOursAtMost, 0}};
-  const RowSpec unreported = {
-      .name = kUnreported,
-      .unit = "writes",
-      .what = "the same: accepted writes that are lost and not handed back",
-      .target = {Bound::kOursAtMost, 0}};
+  const RowSpec unreported = {.name = kUnreported,
+                              .unit = "writes",
+                              .what = "the same: accepted writes that are lost and not handed back",
+                              .target = {Bound::kOursAtMost, 0}};
   return {{.rows = {accepts, after, unreported}, .measure = MeasureCut}};
 }
 

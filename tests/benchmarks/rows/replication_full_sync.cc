@@ -36,10 +36,9 @@ struct TimeRows {
   const char* worst_set;
   bool on_disk;
 };
-constexpr TimeRows kInMemory = {"full_sync_1m_1kib",
-                                "full_sync_1m_1kib_worst_set", false};
-constexpr TimeRows kOnDisk = {"full_sync_1m_1kib_on_disk",
-                              "full_sync_1m_1kib_on_disk_worst_set", true};
+constexpr TimeRows kInMemory = {"full_sync_1m_1kib", "full_sync_1m_1kib_worst_set", false};
+constexpr TimeRows kOnDisk = {"full_sync_1m_1kib_on_disk", "full_sync_1m_1kib_on_disk_worst_set",
+                              true};
 constexpr char kMemory[] = "full_sync_extra_memory";
 
 constexpr size_t kBytes = 1024;
@@ -88,10 +87,7 @@ class SyncedGroup {
       while (!synced) work();
     });
     const member::MemberState state = replica().Await(
-        "full sync",
-        [](const member::MemberState& s) {
-          return s.full_syncs > 0 && s.follows();
-        },
+        "full sync", [](const member::MemberState& s) { return s.full_syncs > 0 && s.follows(); },
         absl::Seconds(300));
     seconds = watch.seconds();
     synced = true;
@@ -116,17 +112,16 @@ class SyncedGroup {
 // loads the data from the socket.
 class SyncedRedis {
  public:
-  static absl::StatusOr<std::unique_ptr<SyncedRedis>> Start(
-      const std::string& parent, uint64_t keys) {
+  static absl::StatusOr<std::unique_ptr<SyncedRedis>> Start(const std::string& parent,
+                                                            uint64_t keys) {
     std::unique_ptr<SyncedRedis> made(new SyncedRedis(parent));
     const std::vector<int> ports = Must(process::FreePorts(2));
     made->port_ = ports[0];
     for (size_t i = 0; i < 2; ++i) {
-      auto redis = Redis::Start(
-          (i == 0 ? made->master_dir_ : made->replica_dir_).path(),
-          {"--port", absl::StrCat(ports[i]), "--repl-diskless-sync", "yes",
-           "--repl-diskless-sync-delay", "0", "--repl-diskless-load",
-           "swapdb"});
+      auto redis =
+          Redis::Start((i == 0 ? made->master_dir_ : made->replica_dir_).path(),
+                       {"--port", absl::StrCat(ports[i]), "--repl-diskless-sync", "yes",
+                        "--repl-diskless-sync-delay", "0", "--repl-diskless-load", "swapdb"});
       if (!redis.ok()) return redis.status();
       (i == 0 ? made->master_ : made->replica_) = *std::move(redis);
     }
@@ -135,8 +130,7 @@ class SyncedRedis {
     std::vector<std::string_view> batch;
     for (size_t i = 0; i < keys;) {
       batch.clear();
-      for (size_t end = std::min<size_t>(keys, i + 500); i < end; ++i)
-        batch.push_back(each[i]);
+      for (size_t end = std::min<size_t>(keys, i + 500); i < end; ++i) batch.push_back(each[i]);
       made->master_->SetMany(batch, values[i]);
     }
     return made;
@@ -153,8 +147,7 @@ class SyncedRedis {
   }
 
  private:
-  explicit SyncedRedis(const std::string& parent)
-      : master_dir_(parent), replica_dir_(parent) {}
+  explicit SyncedRedis(const std::string& parent) : master_dir_(parent), replica_dir_(parent) {}
 
   const TempDir master_dir_;
   const TempDir replica_dir_;
@@ -176,9 +169,7 @@ void Time(const TimeRows& rows, const Settings& settings, Report& report) {
       report.LeaveOut(rows.time, std::string(started.status().message()));
     }
   }
-  const auto nothing = [] {
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  };
+  const auto nothing = [] { std::this_thread::sleep_for(std::chrono::milliseconds(100)); };
   const Values values(kBytes);
   uint64_t next = 0;
   std::vector<double> ours, peer, busy, worst;
@@ -206,12 +197,10 @@ void Time(const TimeRows& rows, const Settings& settings, Report& report) {
                {.ours = Median(ours),
                 .peer = Median(peer),
                 .note = absl::StrCat("ours: ", absl::StrJoin(ours, ", "),
-                                     "; with writes on the master: ",
-                                     absl::StrJoin(busy, ", "))});
+                                     "; with writes on the master: ", absl::StrJoin(busy, ", "))});
   }
   report.Add(rows.worst_set,
-             {.ours = Median(worst),
-              .note = absl::StrCat("each: ", absl::StrJoin(worst, ", "))});
+             {.ours = Median(worst), .note = absl::StrCat("each: ", absl::StrJoin(worst, ", "))});
 }
 
 void ExtraMemory(const Settings& settings, Report& report) {
@@ -247,9 +236,8 @@ void ExtraMemory(const Settings& settings, Report& report) {
   const double with = during.StopMib();
   report.Add(kMemory,
              {.ours = std::max(0.0, with - without),
-              .note = absl::StrFormat(
-                  "%.0f MiB at most before, %.0f MiB during %.1f s of sync",
-                  without, with, seconds)});
+              .note = absl::StrFormat("%.0f MiB at most before, %.0f MiB during %.1f s of sync",
+                                      without, with, seconds)});
 }
 
 struct LimitRow {
@@ -260,22 +248,17 @@ struct LimitRow {
 };
 // A replica with a disk unloads its old data during a full sync. A replica without a disk holds
 // both data sets, so its bound is higher by one limit.
-constexpr LimitRow kLimitRows[] = {
-    {"memory_per_limit_128mib", 128, false, 2.4},
-    {"memory_per_limit_128mib_on_disk", 128, true, 1.4},
-    {"memory_per_limit_256mib_on_disk", 256, true, 1.4}};
+constexpr LimitRow kLimitRows[] = {{"memory_per_limit_128mib", 128, false, 2.4},
+                                   {"memory_per_limit_128mib_on_disk", 128, true, 1.4},
+                                   {"memory_per_limit_256mib_on_disk", 256, true, 1.4}};
 
 // The members are programs that leave malloc as it is.
-void MemoryPerLimit(const LimitRow& row, const Settings& settings,
-                    Report& report) {
+void MemoryPerLimit(const LimitRow& row, const Settings& settings, Report& report) {
   const uint64_t limit_mib = settings.Choose(row.limit_mib, row.limit_mib / 16);
   const uint64_t keys = (limit_mib << 20) / kBytes;  // more than fit
-  Replicated group(2, settings.dir, row.on_disk, [&](member::MemberOptions& o) {
-    o.max_memory_mib = limit_mib;
-  });
-  const auto peak_of = [](pid_t pid) {
-    return PeakMemory([pid] { return AnonymousBytes(pid); });
-  };
+  Replicated group(2, settings.dir, row.on_disk,
+                   [&](member::MemberOptions& o) { o.max_memory_mib = limit_mib; });
+  const auto peak_of = [](pid_t pid) { return PeakMemory([pid] { return AnonymousBytes(pid); }); };
   MemberProcess& away = group.replica(0);
   PeakMemory master = peak_of(getpid());
   PeakMemory replica = peak_of(group.replica(1).pid());
@@ -293,13 +276,12 @@ void MemoryPerLimit(const LimitRow& row, const Settings& settings,
   }
   group.AwaitInSync();
   const double mib[] = {master.StopMib(), replica.StopMib(), synced.StopMib()};
-  report.Add(row.name,
-             {.ours = std::ranges::max(mib) / static_cast<double>(limit_mib),
-              .note = absl::StrFormat("master %.0f MiB; replicas %.0f and "
-                                      "%.0f, after %d and %d full syncs",
-                                      mib[0], mib[1], mib[2],
-                                      group.replica(1).GetState().full_syncs,
-                                      away.GetState().full_syncs)});
+  report.Add(row.name, {.ours = std::ranges::max(mib) / static_cast<double>(limit_mib),
+                        .note = absl::StrFormat("master %.0f MiB; replicas %.0f and "
+                                                "%.0f, after %d and %d full syncs",
+                                                mib[0], mib[1], mib[2],
+                                                group.replica(1).GetState().full_syncs,
+                                                away.GetState().full_syncs)});
 }
 
 Measurement MemoryPerLimitOf(const LimitRow& row) {
@@ -313,14 +295,12 @@ Measurement MemoryPerLimitOf(const LimitRow& row) {
           .measure = std::bind_front(MemoryPerLimit, row)};
 }
 
-Measurement TimeOf(const TimeRows& rows, const std::string& where,
-                   const Target& target) {
+Measurement TimeOf(const TimeRows& rows, const std::string& where, const Target& target) {
   return {.rows = {{.name = rows.time,
                     .unit = "s",
-                    .what = absl::StrCat(
-                        "full sync of 1 M values of 1 KiB, ", where,
-                        ", from the start of the replica's process; peer: "
-                        "Redis, diskless, swapdb, delay 0"),
+                    .what = absl::StrCat("full sync of 1 M values of 1 KiB, ", where,
+                                         ", from the start of the replica's process; peer: "
+                                         "Redis, diskless, swapdb, delay 0"),
                     .target = target},
                    {.name = rows.worst_set,
                     .unit = "ms",
@@ -335,13 +315,12 @@ Measurement TimeOf(const TimeRows& rows, const std::string& where,
 }  // namespace
 
 std::vector<Measurement> FullSyncRows() {
-  const RowSpec memory = {
-      .name = kMemory,
-      .unit = "MiB",
-      .what =
-          "growth of the master's resident memory in a full sync under "
-          "full write load",
-      .target = {Bound::kOursAtMost, 64}};
+  const RowSpec memory = {.name = kMemory,
+                          .unit = "MiB",
+                          .what =
+                              "growth of the master's resident memory in a full sync under "
+                              "full write load",
+                          .target = {Bound::kOursAtMost, 64}};
   return {TimeOf(kInMemory, "in memory", {Bound::kRatioAtMost, 1}),
           TimeOf(kOnDisk, "which the replica writes to its disk", {}),
           {.rows = {memory}, .measure = ExtraMemory},

@@ -71,9 +71,8 @@ void OneWriter(const Settings& settings, Report& report) {
   const Medians us = Alternate(settings.Choose(7, 1), sets, echoes);
   report.Add(kOneWriter, {.ours = us.ours,
                           .peer = us.peer,
-                          .note = absl::StrFormat(
-                              "p99 %.0f us, longest %.0f us",
-                              all.QuantileNs(0.99) / 1e3, all.max_ns() / 1e3)});
+                          .note = absl::StrFormat("p99 %.0f us, longest %.0f us",
+                                                  all.QuantileNs(0.99) / 1e3, all.max_ns() / 1e3)});
 }
 
 // Returns the rate of all threads together, in thousand Sets per second.
@@ -142,8 +141,7 @@ class AsyncWriters {
 
 void ManyWriters(const Settings& settings, Report& report) {
   Replicated group(kOtherMembers, settings.dir, /*on_disk=*/true);
-  const Keys keys =
-      Keys::Uniform(1'000'000, settings.Choose(1'000'000, 10'000), 1);
+  const Keys keys = Keys::Uniform(1'000'000, settings.Choose(1'000'000, 10'000), 1);
   const int seconds = settings.Choose(3, 1);
   const auto add = [&](const char* row, auto measure) {
     if (!report.Wanted(row)) return;
@@ -153,8 +151,7 @@ void ManyWriters(const Settings& settings, Report& report) {
     for (int i = 0; i < settings.Choose(5, 1); ++i) rates.push_back(measure());
     report.Add(row,
                {.ours = Median(rates),
-                .note = absl::StrFormat("the host took %.1f %% of the cores",
-                                        stolen.percent())});
+                .note = absl::StrFormat("the host took %.1f %% of the cores", stolen.percent())});
   };
   add(kThreads, [&] { return ThreadsRate(group.master(), keys, seconds); });
   add(kAsync, [&] { return AsyncWriters(group.master(), keys).Rate(seconds); });

@@ -69,8 +69,7 @@ void MeasureReaders(int count, const Settings& settings, Report& report) {
   report.Add(ReadersRow(count, "come_up"), {.ours = start.seconds()});
 
   const auto group_ns = [&] {
-    int64_t ns =
-        ProcessCpuNs() + CpuNsOf(group.replica(0)) + CpuNsOf(group.replica(1));
+    int64_t ns = ProcessCpuNs() + CpuNsOf(group.replica(0)) + CpuNsOf(group.replica(1));
     for (const auto& reader : readers) ns += CpuNsOf(*reader);
     return ns;
   };
@@ -82,11 +81,9 @@ void MeasureReaders(int count, const Settings& settings, Report& report) {
     return 100 * static_cast<double>(ns) / static_cast<double>(watch.ns());
   };
   const Numbers idle{.ours = percent(group_ns() - all),
-                     .note = absl::StrFormat("the master: %.1f",
-                                             percent(ProcessCpuNs() - master))};
+                     .note = absl::StrFormat("the master: %.1f", percent(ProcessCpuNs() - master))};
   const NodeStatus status = group.master().status();
-  if (std::ranges::count(status.replicas, true, &ReplicaStatus::linked) !=
-          2 + count ||
+  if (std::ranges::count(status.replicas, true, &ReplicaStatus::linked) != 2 + count ||
       std::ranges::any_of(status.peers, &PeerStatus::sdown))
     Must(absl::InternalError("the group has not settled"));
   report.Add(ReadersRow(count, "idle_cpu"), idle);
@@ -97,20 +94,17 @@ void MeasureReaders(int count, const Settings& settings, Report& report) {
 std::vector<Measurement> ReadReplicaRows() {
   std::vector<Measurement> measurements;
   for (const int count : {2, 8, 32}) {
-    const RowSpec come_up = {
-        .name = ReadersRow(count, "come_up"),
-        .unit = "s",
-        .what = "from the start of their processes until all are added",
-        .target = {}};
+    const RowSpec come_up = {.name = ReadersRow(count, "come_up"),
+                             .unit = "s",
+                             .what = "from the start of their processes until all are added",
+                             .target = {}};
     const RowSpec idle_cpu = {
         .name = ReadersRow(count, "idle_cpu"),
         .unit = "% of a core",
-        .what =
-            "all processes of an idle group of three with its read replicas",
+        .what = "all processes of an idle group of three with its read replicas",
         .target = count == 8 ? Target{Bound::kOursAtMost, 12} : Target{}};
     measurements.push_back(
-        {.rows = {come_up, idle_cpu},
-         .measure = [count](const Settings& settings, Report& report) {
+        {.rows = {come_up, idle_cpu}, .measure = [count](const Settings& settings, Report& report) {
            MeasureReaders(count, settings, report);
          }});
   }

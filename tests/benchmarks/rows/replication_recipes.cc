@@ -47,8 +47,7 @@ void Recipes(const Settings& settings, Report& report) {
     if (!report.Wanted(row)) return;
     const int seconds = settings.Choose(2, 1);
     const Medians rates = Alternate(
-        settings.Choose(3, 1),
-        [&] { return RoundsRate(kUsers, seconds, ours); },
+        settings.Choose(3, 1), [&] { return RoundsRate(kUsers, seconds, ours); },
         [&] { return RoundsRate(kUsers, seconds, peer); });
     report.Add(row, {.ours = rates.ours, .peer = rates.peer});
   };
@@ -75,8 +74,7 @@ void Recipes(const Settings& settings, Report& report) {
       },
       [&](int user, const std::string& name) {
         redis.Run(user, push, name + " " + data);
-        for (const std::string& script : {pop, done})
-          redis.Run(user, script, name);
+        for (const std::string& script : {pop, done}) redis.Run(user, script, name);
       });
 
   const std::string lock = redis.Load(
@@ -108,8 +106,7 @@ void LockLine(const Settings& settings, Report& report) {
   const auto add = [&](const char* row) {
     if (!report.Wanted(row)) return;
     const Medians rates = Alternate(
-        settings.Choose(3, 1), [&] { return turns(500); },
-        [&] { return turns(25); });
+        settings.Choose(3, 1), [&] { return turns(500); }, [&] { return turns(25); });
     report.Add(row, {.ours = rates.ours, .peer = rates.peer});
   };
   add(kLineOnMasterRow);
@@ -120,14 +117,11 @@ void LockLine(const Settings& settings, Report& report) {
 }  // namespace
 
 std::vector<Measurement> RecipeRows() {
-  const auto row = [](const char* name, const char* unit,
-                      const std::string& what) {
-    return RowSpec{
-        name,
-        unit,
-        what +
-            ", 16 threads on a replica of three, kQuorum; peer: Lua and WAIT 1",
-        {Bound::kRatioAtLeast, 1}};
+  const auto row = [](const char* name, const char* unit, const std::string& what) {
+    return RowSpec{name,
+                   unit,
+                   what + ", 16 threads on a replica of three, kQuorum; peer: Lua and WAIT 1",
+                   {Bound::kRatioAtLeast, 1}};
   };
   const auto line = [](const char* name) {
     return RowSpec{name,
@@ -137,11 +131,9 @@ std::vector<Measurement> RecipeRows() {
                    {Bound::kRatioAtLeast, 0.7}};
   };
   return {{.rows = {row(kJobsRow, "k jobs/s", "Push, Pop and Done"),
-                    row(kLocksRow, "k locks/s",
-                        "Acquire and Release, a lock each")},
+                    row(kLocksRow, "k locks/s", "Acquire and Release, a lock each")},
            .measure = Recipes},
-          {.rows = {line(kLineOnMasterRow), line(kLineOnReplicaRow)},
-           .measure = LockLine}};
+          {.rows = {line(kLineOnMasterRow), line(kLineOnReplicaRow)}, .measure = LockLine}};
 }
 
 }  // namespace vigil::bench

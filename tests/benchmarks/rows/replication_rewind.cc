@@ -74,13 +74,10 @@ double Rewind(Members& members, uint64_t round) {
   }
   const size_t master = AwaitMaster(members);
   members[old]->Restart();
-  const member::MemberState state =
-      members[old]->Await("rewind", [](const member::MemberState& s) {
-        return s.rewinds > 0 && s.follows();
-      });
-  members[old]->Await("dropped writes", [](const member::MemberState& s) {
-    return s.dropped_writes == kDropped;
-  });
+  const member::MemberState state = members[old]->Await(
+      "rewind", [](const member::MemberState& s) { return s.rewinds > 0 && s.follows(); });
+  members[old]->Await("dropped writes",
+                      [](const member::MemberState& s) { return s.dropped_writes == kDropped; });
   if (state.full_syncs > 0) Must(absl::InternalError("a full sync"));
   AwaitInSync(members, master);
   return static_cast<double>(state.synced_ns) / 1e6;
@@ -106,13 +103,12 @@ void MeasureRewind(const Settings& settings, Report& report) {
 }  // namespace
 
 std::vector<Measurement> RewindRows() {
-  const RowSpec rewind = {
-      .name = kRewind,
-      .unit = "ms",
-      .what =
-          "1,000 dropped writes among 1 M keys: from the new master's "
-          "answer until the data are the group's",
-      .target = {Bound::kOursAtMost, 200}};
+  const RowSpec rewind = {.name = kRewind,
+                          .unit = "ms",
+                          .what =
+                              "1,000 dropped writes among 1 M keys: from the new master's "
+                              "answer until the data are the group's",
+                          .target = {Bound::kOursAtMost, 200}};
   return {{.rows = {rewind}, .measure = MeasureRewind}};
 }
 

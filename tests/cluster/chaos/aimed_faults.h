@@ -30,13 +30,9 @@ namespace vigil::chaos {
 class AimedFaults {
  public:
   // All references must outlive this object. No second fault lasts longer than `longest`.
-  AimedFaults(Group& group, process::Network& network, Results& results,
-              Dice dice, absl::Duration longest)
-      : group_(group),
-        network_(network),
-        results_(results),
-        dice_(dice),
-        longest_(longest) {}
+  AimedFaults(Group& group, process::Network& network, Results& results, Dice dice,
+              absl::Duration longest)
+      : group_(group), network_(network), results_(results), dice_(dice), longest_(longest) {}
 
   // The names of all kinds, and of those that are possible in this group and on this machine.
   static std::vector<std::string> AllKinds();
@@ -78,8 +74,7 @@ class AimedFaults {
   template <typename Command>
   absl::Status WriteOnMaster(Command command);
   // Waits until `recovering` holds, then for up to `delay_max`, and injects the second fault.
-  absl::Status StrikeWhen(absl::Duration delay_max,
-                          absl::FunctionRef<bool()> recovering);
+  absl::Status StrikeWhen(absl::Duration delay_max, absl::FunctionRef<bool()> recovering);
   absl::Status LoseDisk(int node, absl::Duration down);
   // As Group::Await, but a time-out is no error.
   absl::Status AwaitChance(absl::FunctionRef<bool()> done);

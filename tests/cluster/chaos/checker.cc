@@ -15,14 +15,12 @@ namespace vigil::chaos {
 namespace {
 
 // The number in a value of `key`, or nullopt if no writer wrote this value.
-std::optional<uint64_t> NumberIn(const std::string& key,
-                                 const std::string& value) {
+std::optional<uint64_t> NumberIn(const std::string& key, const std::string& value) {
   uint64_t number = 0;
   if (value.size() <= key.size()) return std::nullopt;
   const char* begin = value.data() + key.size() + 1;
   const char* end = value.data() + value.size();
-  if (std::from_chars(begin, end, number).ec != std::errc() ||
-      value != ValueOf(key, number))
+  if (std::from_chars(begin, end, number).ec != std::errc() || value != ValueOf(key, number))
     return std::nullopt;
   return number;
 }
@@ -33,13 +31,12 @@ std::string PositionText(uint64_t epoch, uint64_t index) {
 
 }  // namespace
 
-void Checker::OnInvoked(const std::string& key, uint64_t number,
-                        Promise promise) {
+void Checker::OnInvoked(const std::string& key, uint64_t number, Promise promise) {
   keys_[key][number] = {.promise = promise};
 }
 
-void Checker::OnCompleted(const std::string& key, uint64_t number,
-                          Outcome outcome, uint64_t epoch, uint64_t index) {
+void Checker::OnCompleted(const std::string& key, uint64_t number, Outcome outcome, uint64_t epoch,
+                          uint64_t index) {
   Write& write = keys_[key][number];
   write.outcome = outcome;
   write.epoch = epoch;
@@ -50,16 +47,15 @@ void Checker::OnHeard(int node, uint64_t previous, uint64_t total) {
   ++heard_;
   highest_heard_ = std::max(highest_heard_, total);
   if (previous != 0 && total != previous + 1) {
-    misheard_.push_back(absl::StrCat("node ", node, " heard the total ", total,
-                                     " after ", previous));
+    misheard_.push_back(
+        absl::StrCat("node ", node, " heard the total ", total, " after ", previous));
   }
 }
 
 // The steps of one Check().
 class Checker::Audit {
  public:
-  Audit(const Checker& checker, const Crashes& crashes)
-      : checker_(checker), crashes_(crashes) {}
+  Audit(const Checker& checker, const Crashes& crashes) : checker_(checker), crashes_(crashes) {}
 
   void Read(const StoredEntry& present);
   void Read(const Dropped& dropped);
@@ -71,12 +67,9 @@ class Checker::Audit {
  private:
   using Which = std::pair<std::string, uint64_t>;  // key and number
 
-  void Violated(std::string what) {
-    verdict_.violations.push_back(std::move(what));
-  }
+  void Violated(std::string what) { verdict_.violations.push_back(std::move(what)); }
   void VerifyCount(const std::string& key, const History& history);
-  void VerifyMissing(const std::string& key, uint64_t number,
-                     const Write& write);
+  void VerifyMissing(const std::string& key, uint64_t number, const Write& write);
   const Write* Find(const std::string& key, uint64_t number) const;
 
   const Checker& checker_;
@@ -90,8 +83,7 @@ class Checker::Audit {
   std::map<std::tuple<int, uint64_t, uint64_t>, int> unpaired_;
 };
 
-const Checker::Write* Checker::Audit::Find(const std::string& key,
-                                           uint64_t number) const {
+const Checker::Write* Checker::Audit::Find(const std::string& key, uint64_t number) const {
   const auto history = checker_.keys_.find(key);
   if (history == checker_.keys_.end()) return nullptr;
   const auto write = history->second.find(number);
@@ -106,10 +98,8 @@ void Checker::Audit::Read(const StoredEntry& present) {
 
 void Checker::Audit::Read(const Dropped& d) {
   const std::string what =
-      absl::StrCat("node ", d.node, " dropped ", d.key, " ",
-                   PositionText(d.epoch, d.index), ": ");
-  if (!seen_.emplace(d.node, d.key, d.epoch, d.index).second)
-    return Violated(what + "twice");
+      absl::StrCat("node ", d.node, " dropped ", d.key, " ", PositionText(d.epoch, d.index), ": ");
+  if (!seen_.emplace(d.node, d.key, d.epoch, d.index).second) return Violated(what + "twice");
   const auto history = checker_.keys_.find(d.key);
   if (d.key == kTotalKey) {
     ++unpaired_[{d.node, d.epoch, d.index}];
@@ -124,8 +114,7 @@ void Checker::Audit::Read(const Dropped& d) {
   }
   const auto number = NumberIn(d.key, d.value);
   const Write* write = number ? Find(d.key, *number) : nullptr;
-  if (write == nullptr)
-    return Violated(absl::StrCat(what, "nobody wrote ", d.value.substr(0, 80)));
+  if (write == nullptr) return Violated(absl::StrCat(what, "nobody wrote ", d.value.substr(0, 80)));
   switch (write->outcome) {
     case Outcome::kRefused:
       return Violated(what + "its write was refused");
@@ -137,13 +126,11 @@ void Checker::Audit::Read(const Dropped& d) {
   }
   if (write->epoch == d.epoch && write->index == d.index) {
     reported_.emplace(d.key, *number);
-    if (write->promise == Promise::kQuorum)
-      Violated(what + "it was acknowledged by a quorum");
+    if (write->promise == Promise::kQuorum) Violated(what + "it was acknowledged by a quorum");
   } else if (d.epoch < write->epoch) {
     ++verdict_.reported_unknown;  // a copy
   } else {
-    Violated(absl::StrCat(what, "its receipt says ",
-                          PositionText(write->epoch, write->index)));
+    Violated(absl::StrCat(what, "its receipt says ", PositionText(write->epoch, write->index)));
   }
 }
 
@@ -154,8 +141,7 @@ void Checker::Audit::Verify(const std::string& key, const History& history) {
     verdict_.refused += write.outcome == Outcome::kRefused;
     verdict_.unknown += write.outcome == Outcome::kUnknown;
   }
-  if (IsCounter(history.begin()->second.promise))
-    return VerifyCount(key, history);
+  if (IsCounter(history.begin()->second.promise)) return VerifyCount(key, history);
 
   const auto present = data_.find(key);
   std::optional<uint64_t> final;
@@ -163,16 +149,15 @@ void Checker::Audit::Verify(const std::string& key, const History& history) {
     final = NumberIn(key, present->second.value);
     const auto write = final ? history.find(*final) : history.end();
     if (write == history.end()) {
-      return Violated(absl::StrCat(key, " has a value that nobody wrote: ",
-                                   present->second.value.substr(0, 80)));
+      return Violated(absl::StrCat(
+          key, " has a value that nobody wrote: ", present->second.value.substr(0, 80)));
     }
     if (write->second.outcome == Outcome::kRefused)
       Violated(absl::StrCat(key, " has the refused write ", *final));
     if (write->second.outcome == Outcome::kAcknowledged &&
         write->second.index != present->second.version) {
-      Violated(absl::StrCat(
-          key, " has version ", present->second.version, ", its receipt says ",
-          PositionText(write->second.epoch, write->second.index)));
+      Violated(absl::StrCat(key, " has version ", present->second.version, ", its receipt says ",
+                            PositionText(write->second.epoch, write->second.index)));
     }
   }
   for (const auto& [number, write] : history) {
@@ -182,8 +167,7 @@ void Checker::Audit::Verify(const std::string& key, const History& history) {
     } else if (reported_.contains({key, number})) {
       if (number == *final) {
         ++verdict_.reported;  // but not measured
-        Violated(absl::StrCat(key, ": ", number,
-                              " is in the data and was reported as dropped"));
+        Violated(absl::StrCat(key, ": ", number, " is in the data and was reported as dropped"));
       } else {
         ++verdict_.reported_unknown;
       }
@@ -191,10 +175,9 @@ void Checker::Audit::Verify(const std::string& key, const History& history) {
   }
 }
 
-void Checker::Audit::VerifyMissing(const std::string& key, uint64_t number,
-                                   const Write& write) {
-  const std::string what = absl::StrCat(key, ": ", number, " ",
-                                        PositionText(write.epoch, write.index));
+void Checker::Audit::VerifyMissing(const std::string& key, uint64_t number, const Write& write) {
+  const std::string what =
+      absl::StrCat(key, ": ", number, " ", PositionText(write.epoch, write.index));
   if (write.promise == Promise::kQuorum) {
     ++verdict_.lost;
     return Violated(what + " was acknowledged by a quorum and is not there");
@@ -202,8 +185,7 @@ void Checker::Audit::VerifyMissing(const std::string& key, uint64_t number,
   if (reported_.contains({key, number})) {
     ++verdict_.reported;
     ++verdict_.measured;
-  } else if (write.promise == Promise::kMemory &&
-             crashes_.Explains(write.epoch, write.index)) {
+  } else if (write.promise == Promise::kMemory && crashes_.Explains(write.epoch, write.index)) {
     ++verdict_.gone_with_process;
   } else if (crashes_.LostWithDisk(write.epoch, write.index)) {
     ++verdict_.gone_with_disk;
@@ -213,8 +195,7 @@ void Checker::Audit::VerifyMissing(const std::string& key, uint64_t number,
   }
 }
 
-void Checker::Audit::VerifyCount(const std::string& key,
-                                 const History& history) {
+void Checker::Audit::VerifyCount(const std::string& key, const History& history) {
   uint64_t acknowledged = 0;
   uint64_t unknown = 0;
   for (const auto& [number, write] : history) {
@@ -225,23 +206,19 @@ void Checker::Audit::VerifyCount(const std::string& key,
   uint64_t sum = 0;
   if (present != data_.end() && !absl::SimpleAtoi(present->second.value, &sum))
     return Violated(absl::StrCat(key, " is no number"));
-  if (history.begin()->second.promise == Promise::kTransaction)
-    verdict_.transactions += sum;
+  if (history.begin()->second.promise == Promise::kTransaction) verdict_.transactions += sum;
   if (sum >= acknowledged && sum <= acknowledged + unknown) return;
   if (sum < acknowledged) verdict_.lost += acknowledged - sum;
-  Violated(absl::StrCat(key, " is ", sum, " after ", acknowledged,
-                        " acknowledged increments and ", unknown,
-                        " of unknown outcome"));
+  Violated(absl::StrCat(key, " is ", sum, " after ", acknowledged, " acknowledged increments and ",
+                        unknown, " of unknown outcome"));
 }
 
 void Checker::Audit::VerifyTransactions() {
   const auto present = data_.find(kTotalKey);
-  const std::string total =
-      present == data_.end() ? "0" : present->second.value;
+  const std::string total = present == data_.end() ? "0" : present->second.value;
   if (total != absl::StrCat(verdict_.transactions)) {
-    Violated(absl::StrCat(
-        "a transaction is torn, or has lost an update: the total is ", total,
-        ", and the counters add up to ", verdict_.transactions));
+    Violated(absl::StrCat("a transaction is torn, or has lost an update: the total is ", total,
+                          ", and the counters add up to ", verdict_.transactions));
   }
   for (const auto& [where, unpaired] : unpaired_) {
     if (unpaired == 0) continue;
@@ -257,8 +234,7 @@ void Checker::Audit::VerifyTransactions() {
   }
 }
 
-Verdict Checker::Check(const std::vector<StoredEntry>& data,
-                       const std::vector<Dropped>& dropped,
+Verdict Checker::Check(const std::vector<StoredEntry>& data, const std::vector<Dropped>& dropped,
                        const Crashes& crashes) const {
   Audit audit(*this, crashes);
   for (const StoredEntry& present : data) audit.Read(present);

@@ -73,25 +73,22 @@ struct Verdict {
   uint64_t messages = 0;                // heard, by all nodes together
   std::vector<std::string> violations;  // descriptions
 
-  bool holds() const {
-    return violations.empty() && lost == 0 && reported == measured;
-  }
+  bool holds() const { return violations.empty() && lost == 0 && reported == measured; }
 };
 
 class Checker {
  public:
   void OnInvoked(const std::string& key, uint64_t number, Promise promise);
   // `epoch` and `index` are those of the receipt, or 0 if there is none.
-  void OnCompleted(const std::string& key, uint64_t number, Outcome outcome,
-                   uint64_t epoch, uint64_t index);
+  void OnCompleted(const std::string& key, uint64_t number, Outcome outcome, uint64_t epoch,
+                   uint64_t index);
 
   // As the report Heard.
   void OnHeard(int node, uint64_t previous, uint64_t total);
 
   // `data` may come from any node, since all must be equal. REQUIRES: no write
   // is in flight.
-  Verdict Check(const std::vector<StoredEntry>& data,
-                const std::vector<Dropped>& dropped,
+  Verdict Check(const std::vector<StoredEntry>& data, const std::vector<Dropped>& dropped,
                 const Crashes& crashes) const;
 
  private:

@@ -23,20 +23,19 @@ constexpr int kB = 1;
 
 class ChaosChecker : public testing::Test {
  protected:
-  void Write(const std::string& key, uint64_t number, Promise promise,
-             Outcome outcome, uint64_t epoch = 0, uint64_t index = 0) {
+  void Write(const std::string& key, uint64_t number, Promise promise, Outcome outcome,
+             uint64_t epoch = 0, uint64_t index = 0) {
     checker_.OnInvoked(key, number, promise);
     checker_.OnCompleted(key, number, outcome, epoch, index);
   }
-  void Acknowledge(const std::string& key, uint64_t number, Promise promise,
-                   uint64_t epoch, uint64_t index) {
+  void Acknowledge(const std::string& key, uint64_t number, Promise promise, uint64_t epoch,
+                   uint64_t index) {
     Write(key, number, promise, Outcome::kAcknowledged, epoch, index);
   }
   void Have(const std::string& key, uint64_t number, uint64_t version) {
     data_.push_back({key, ValueOf(key, number), version});
   }
-  void Drop(int node, const std::string& key, uint64_t number, uint64_t epoch,
-            uint64_t index) {
+  void Drop(int node, const std::string& key, uint64_t number, uint64_t epoch, uint64_t index) {
     dropped_.push_back({node, key, ValueOf(key, number), epoch, index});
   }
   Verdict Check() const { return checker_.Check(data_, dropped_, crashes_); }
@@ -185,8 +184,7 @@ TEST_F(ChaosChecker, ACounterHasWhatWasAcknowledgedAndAtMostTheUnknown) {
   Acknowledge("c", 2, Promise::kCount, 1, 11);
   Write("c", 3, Promise::kCount, Outcome::kUnknown);
   Write("c", 4, Promise::kCount, Outcome::kRefused);
-  for (const auto& [sum, holds] :
-       {std::pair("1", false), {"2", true}, {"3", true}, {"4", false}}) {
+  for (const auto& [sum, holds] : {std::pair("1", false), {"2", true}, {"3", true}, {"4", false}}) {
     data_ = {{"c", sum, 12}};
     EXPECT_EQ(Check().holds(), holds) << sum;
   }

@@ -47,8 +47,7 @@ class Crashes {
     // Count `persisted` only after the next report that it is still master: one
     // report of a process that was paused may combine the old role with the end
     // of another log.
-    if (known.unconfirmed)
-      known.persisted = std::max(known.persisted, *known.unconfirmed);
+    if (known.unconfirmed) known.persisted = std::max(known.persisted, *known.unconfirmed);
     known.unconfirmed = persisted;
   }
   // Another node named `node` as the master. This matters if the master is
@@ -59,14 +58,10 @@ class Crashes {
   // loses nothing.)
   void OnCrash(Incarnation process) { crashed_.insert(process); }
   // The process found a log up to `log_end` on its disk.
-  void OnLoaded(Incarnation process, uint64_t log_end) {
-    loaded_[process] = log_end;
-  }
+  void OnLoaded(Incarnation process, uint64_t log_end) { loaded_[process] = log_end; }
 
   // The node lost its disk after this process. All copies were whole when `whole` was committed.
-  void OnDiskLost(Incarnation process, LogPosition whole) {
-    lost_disks_[process] = whole;
-  }
+  void OnDiskLost(Incarnation process, LogPosition whole) { lost_disks_[process] = whole; }
 
   bool LostWithDisk(uint64_t epoch, uint64_t index) const {
     const auto found = epochs_.find(epoch);
@@ -74,8 +69,7 @@ class Crashes {
     const Epoch& known = found->second;
     for (const auto& [last, whole] : lost_disks_) {
       if (epoch < whole.epoch || index <= whole.index) continue;
-      if (known.masters.empty() && known.named.contains(last.first))
-        return true;
+      if (known.masters.empty() && known.named.contains(last.first)) return true;
       for (const Incarnation& master : known.masters) {
         if (master.first == last.first && master <= last) return true;
       }
@@ -91,15 +85,11 @@ class Crashes {
     if (index <= known.persisted) return false;
     if (!known.masters.empty()) {
       return std::any_of(known.masters.begin(), known.masters.end(),
-                         [&](const Incarnation& master) {
-                           return LostInCrash(master, index);
-                         });
+                         [&](const Incarnation& master) { return LostInCrash(master, index); });
     }
-    return std::any_of(crashed_.begin(), crashed_.end(),
-                       [&](const Incarnation& crashed) {
-                         return known.named.contains(crashed.first) &&
-                                LostInCrash(crashed, index);
-                       });
+    return std::any_of(crashed_.begin(), crashed_.end(), [&](const Incarnation& crashed) {
+      return known.named.contains(crashed.first) && LostInCrash(crashed, index);
+    });
   }
 
  private:
@@ -113,8 +103,7 @@ class Crashes {
   bool LostInCrash(const Incarnation& process, uint64_t index) const {
     if (!crashed_.contains(process)) return false;
     const auto next = loaded_.upper_bound(process);
-    return next != loaded_.end() && next->first.first == process.first &&
-           next->second < index;
+    return next != loaded_.end() && next->first.first == process.first && next->second < index;
   }
 
   std::map<uint64_t, Epoch> epochs_;

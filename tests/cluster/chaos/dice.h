@@ -16,17 +16,13 @@ class Dice {
   explicit Dice(std::mt19937_64& random) : random_(random) {}
 
   // Returns a number from 0 to `end` - 1.
-  int Below(int end) {
-    return std::uniform_int_distribution<int>(0, end - 1)(random_);
-  }
+  int Below(int end) { return std::uniform_int_distribution<int>(0, end - 1)(random_); }
   absl::Duration Within(absl::Duration from, absl::Duration to) {
     const auto range = static_cast<int>(absl::ToInt64Milliseconds(to - from));
     return from + absl::Milliseconds(Below(range + 1));
   }
   // Returns one of `size` nodes, but not `node`.
-  int OtherThan(int node, int size) {
-    return (node + 1 + Below(size - 1)) % size;
-  }
+  int OtherThan(int node, int size) { return (node + 1 + Below(size - 1)) % size; }
 
  private:
   std::mt19937_64& random_;

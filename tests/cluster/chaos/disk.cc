@@ -26,8 +26,7 @@ absl::Status DiskFailed(const std::string& what) {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Disk>> Disk::Make(const std::string& path,
-                                                 bool own) {
+absl::StatusOr<std::unique_ptr<Disk>> Disk::Make(const std::string& path, bool own) {
   std::error_code error;
   if (!std::filesystem::create_directories(path, error))
     return absl::InternalError(absl::StrCat(path, ": ", error.message()));
@@ -41,8 +40,7 @@ Disk::~Disk() {
 }
 
 absl::Status Disk::Fill() {
-  const process::UniqueFd file(
-      open(ballast().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
+  const process::UniqueFd file(open(ballast().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
   if (!file.valid()) return DiskFailed(ballast());
   // Retry with less, because the node may have taken some of the free space.
   for (uint64_t but_bytes = 0;; but_bytes += 64 << 10) {
@@ -59,9 +57,8 @@ absl::Status Disk::Fill() {
 }
 
 absl::Status Disk::Empty() {
-  return unlink(ballast().c_str()) == 0 || errno == ENOENT
-             ? absl::OkStatus()
-             : DiskFailed(ballast());
+  return unlink(ballast().c_str()) == 0 || errno == ENOENT ? absl::OkStatus()
+                                                           : DiskFailed(ballast());
 }
 
 }  // namespace vigil::chaos

@@ -18,8 +18,7 @@ namespace vigil::chaos {
 class Disk {
  public:
   // Creates the folder `path`. With `own`, mounts a file system there.
-  static absl::StatusOr<std::unique_ptr<Disk>> Make(const std::string& path,
-                                                    bool own);
+  static absl::StatusOr<std::unique_ptr<Disk>> Make(const std::string& path, bool own);
   ~Disk();
   Disk(const Disk&) = delete;
   Disk& operator=(const Disk&) = delete;

@@ -10,14 +10,12 @@ constexpr absl::Duration kShort = absl::Milliseconds(100);
 // is not counted, and this is no error.
 constexpr absl::Duration kOpportunityTimeout = absl::Seconds(10);
 
-bool TimedOut(const absl::Status& status) {
-  return absl::IsDeadlineExceeded(status);
-}
+bool TimedOut(const absl::Status& status) { return absl::IsDeadlineExceeded(status); }
 
 }  // namespace
 
-Faults::Faults(Group& group, process::Network& network, const Disks& disks,
-               Results& results, Dice dice, absl::Duration longest)
+Faults::Faults(Group& group, process::Network& network, const Disks& disks, Results& results,
+               Dice dice, absl::Duration longest)
     : group_(group),
       network_(network),
       disks_(disks),
@@ -91,8 +89,7 @@ absl::Status Faults::Quit(int node) {
 
 absl::Status Faults::Killed() {
   Count("kill");
-  return group_.Restart({PickNode()},
-                        dice_.Within(absl::ZeroDuration(), longest_ / 2));
+  return group_.Restart({PickNode()}, dice_.Within(absl::ZeroDuration(), longest_ / 2));
 }
 
 absl::Status Faults::TwoKilled() {
@@ -103,16 +100,14 @@ absl::Status Faults::TwoKilled() {
 
 absl::Status Faults::AllKilled() {
   Count("kill_all");
-  return group_.Restart(group_.Others(-1),
-                        dice_.Within(absl::ZeroDuration(), longest_ / 4));
+  return group_.Restart(group_.Others(-1), dice_.Within(absl::ZeroDuration(), longest_ / 4));
 }
 
 absl::Status Faults::Paused() {
   Count("pause");
   const int node = PickNode();
   group_.Pause(node);
-  if (absl::Status s = group_.RunFor(dice_.Within(kShort, longest_)); !s.ok())
-    return s;
+  if (absl::Status s = group_.RunFor(dice_.Within(kShort, longest_)); !s.ok()) return s;
   group_.Resume(node);
   return absl::OkStatus();
 }
@@ -122,9 +117,7 @@ absl::Status Faults::Restarted() {
   const int node = PickNode();
   if (!group_.at(node).responsive()) return absl::OkStatus();
   if (absl::Status s = Quit(node); !s.ok()) return s;
-  if (absl::Status s =
-          group_.RunFor(dice_.Within(absl::ZeroDuration(), longest_ / 2));
-      !s.ok())
+  if (absl::Status s = group_.RunFor(dice_.Within(absl::ZeroDuration(), longest_ / 2)); !s.ok())
     return s;
   return group_.Start(node);
 }
@@ -140,13 +133,11 @@ absl::Status Faults::Isolated() {
 absl::Status Faults::CutOneWay() {
   Count("cut_one_way");
   const int node = PickNode();
-  const bool inbound =
-      dice_.Below(2) == 0;  // else the others do not receive from it
+  const bool inbound = dice_.Below(2) == 0;  // else the others do not receive from it
   std::vector<int> peers = group_.Others(node);
   if (dice_.Below(2) == 0) peers = {PickOther(node)};
   for (const int other : peers) {
-    absl::Status s =
-        inbound ? network_.Cut(other, node) : network_.Cut(node, other);
+    absl::Status s = inbound ? network_.Cut(other, node) : network_.Cut(node, other);
     if (!s.ok()) return s;
   }
   return Hold(longest_);
@@ -156,8 +147,7 @@ absl::Status Faults::CutBetweenTwo() {
   Count("cut_between_two");
   const int node = PickNode();
   const int other = PickOther(node);
-  for (absl::Status s :
-       {network_.Cut(node, other), network_.Cut(other, node)}) {
+  for (absl::Status s : {network_.Cut(node, other), network_.Cut(other, node)}) {
     if (!s.ok()) return s;
   }
   return Hold(longest_);
@@ -166,8 +156,7 @@ absl::Status Faults::CutBetweenTwo() {
 absl::Status Faults::Lossy() {
   Count("loss");
   for (const int node : group_.Others(dice_.Below(group_.size() + 1))) {
-    if (absl::Status s = network_.Lose(node, 2 + dice_.Below(30)); !s.ok())
-      return s;
+    if (absl::Status s = network_.Lose(node, 2 + dice_.Below(30)); !s.ok()) return s;
   }
   return Hold(longest_);
 }
@@ -194,21 +183,20 @@ absl::Status Faults::Unplugged() {
 // All clocks step back, links break for a moment, and then the replicas must elect a master. The
 // step forward ends all locks early, so no holder is alive then.
 absl::Status Faults::ClockStepped() {
-  const absl::Status ready = group_.Await("group in sync", kOpportunityTimeout,
-                                          [&] { return group_.InSync(); });
+  const absl::Status ready =
+      group_.Await("group in sync", kOpportunityTimeout, [&] { return group_.InSync(); });
   if (!ready.ok()) return TimedOut(ready) ? absl::OkStatus() : ready;
   Count("clock_step");
   const int master = *group_.master();
-  if (!clock_.SetAhead(-absl::Minutes(20)))
-    return absl::InternalError("cannot step the clock");
+  if (!clock_.SetAhead(-absl::Minutes(20))) return absl::InternalError("cannot step the clock");
   if (absl::Status s = network_.Reset(PickOther(master)); !s.ok()) return s;
   if (absl::Status s = group_.RunFor(absl::Seconds(1)); !s.ok()) return s;
   if (absl::Status s = network_.Heal(); !s.ok()) return s;
   const int killed = group_.master().value_or(master);
   if (absl::Status s = group_.KillAndWait(killed); !s.ok()) return s;
-  const absl::Status elected = group_.Await(
-      "a master after a step of the clock", 3 * kOpportunityTimeout,
-      [&] { return group_.master().value_or(killed) != killed; });
+  const absl::Status elected =
+      group_.Await("a master after a step of the clock", 3 * kOpportunityTimeout,
+                   [&] { return group_.master().value_or(killed) != killed; });
   if (!elected.ok()) return elected;
   for (const int node : group_.Others(killed)) {
     if (absl::Status s = group_.KillAndWait(node); !s.ok()) return s;
@@ -230,8 +218,7 @@ absl::Status Faults::FullDisk() {
   const bool opening = !target.responsive();
   target.may_fail = opening;
   if (absl::Status s = disk.Fill(); !s.ok()) return s;
-  if (absl::Status s = group_.RunFor(dice_.Within(kShort, longest_)); !s.ok())
-    return s;
+  if (absl::Status s = group_.RunFor(dice_.Within(kShort, longest_)); !s.ok()) return s;
   if (absl::Status s = disk.Empty(); !s.ok()) return s;
   // A node that was open resumes by itself.
   return opening ? group_.Restart({node}, kShort) : absl::OkStatus();

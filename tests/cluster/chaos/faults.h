@@ -22,8 +22,8 @@ class Faults {
  public:
   // All references must outlive this object. No fault lasts longer than
   // `longest`. REQUIRES: no process of the group has been started.
-  Faults(Group& group, process::Network& network, const Disks& disks,
-         Results& results, Dice dice, absl::Duration longest);
+  Faults(Group& group, process::Network& network, const Disks& disks, Results& results, Dice dice,
+         absl::Duration longest);
 
   // The names of all kinds of faults, and of those that are possible on this
   // machine.

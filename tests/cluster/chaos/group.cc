@@ -16,45 +16,36 @@
 namespace vigil::chaos {
 namespace {
 
-bool IsFinal(const std::string& dropped_file) {
-  return dropped_file.ends_with(".log");
-}
+bool IsFinal(const std::string& dropped_file) { return dropped_file.ends_with(".log"); }
 
-absl::Status AppendDropped(int node, const std::string& file,
-                           std::vector<Dropped>& dropped) {
+absl::Status AppendDropped(int node, const std::string& file, std::vector<Dropped>& dropped) {
   return ReadDroppedWrites(file, [&](const DroppedWrite& write) {
     if (write.database != 0) return;
-    dropped.push_back({node, write.key, write.value, write.position.epoch,
-                       write.position.index});
+    dropped.push_back({node, write.key, write.value, write.position.epoch, write.position.index});
   });
 }
 
 absl::Status RemovePath(const std::filesystem::path& path) {
   std::error_code error;
   std::filesystem::remove_all(path, error);
-  return error ? absl::InternalError(path.string() + ": " + error.message())
-               : absl::OkStatus();
+  return error ? absl::InternalError(path.string() + ": " + error.message()) : absl::OkStatus();
 }
 
 }  // namespace
 
 void PrintEvent(const std::string& line) {
-  std::fprintf(
-      stderr, "%s %s\n",
-      absl::FormatTime("%H:%M:%E3S", absl::Now(), absl::LocalTimeZone())
-          .c_str(),
-      line.c_str());
+  std::fprintf(stderr, "%s %s\n",
+               absl::FormatTime("%H:%M:%E3S", absl::Now(), absl::LocalTimeZone()).c_str(),
+               line.c_str());
 }
 
 bool Group::InSync() const {
   const std::optional<int> leading = master();
-  if (!leading || std::ranges::any_of(peers_, &Peer::storage_failed))
-    return false;
+  if (!leading || std::ranges::any_of(peers_, &Peer::storage_failed)) return false;
   const process::SupervisedNode& master = at(*leading);
   return std::ranges::all_of(nodes(), [&](const process::SupervisedNode& n) {
     if (!n.responsive() || n.state.epoch != master.state.epoch) return false;
-    return &n == &master ||
-           (n.state.follows() && n.state.master_name == master.name);
+    return &n == &master || (n.state.follows() && n.state.master_name == master.name);
   });
 }
 
@@ -69,8 +60,7 @@ bool Group::Whole() const {
   if (!InSync()) return false;
   for (int node = 0; node < size(); ++node) {
     const process::NodeState& state = at(node).state;
-    if (!state.member || !state.formed ||
-        !std::ranges::all_of(DroppedFiles(node), IsFinal))
+    if (!state.member || !state.formed || !std::ranges::all_of(DroppedFiles(node), IsFinal))
       return false;
   }
   return true;
@@ -91,8 +81,7 @@ absl::Status Group::KillAndWait(int node) {
   return AwaitExits();
 }
 
-absl::Status Group::Restart(const std::vector<int>& nodes,
-                            absl::Duration down) {
+absl::Status Group::Restart(const std::vector<int>& nodes, absl::Duration down) {
   for (const int node : nodes) {
     if (absl::Status s = KillAndWait(node); !s.ok()) return s;
   }
@@ -120,8 +109,7 @@ absl::Status Group::EraseDisk(int node, LogPosition whole) {
 absl::Status Group::DamageDisk(int node, LogPosition whole) {
   absl::Status status = WriteOff(node, whole);
   std::error_code none;
-  for (const auto& file :
-       std::filesystem::directory_iterator(DataDir(node), none)) {
+  for (const auto& file : std::filesystem::directory_iterator(DataDir(node), none)) {
     if (file.path().extension() == ".log") status.Update(RemovePath(file));
   }
   return status;
@@ -144,8 +132,7 @@ absl::Status Group::WriteOff(int node, LogPosition whole) {
 std::vector<std::string> Group::DroppedFiles(int node) const {
   std::vector<std::string> files;
   std::error_code none;
-  for (const auto& file :
-       std::filesystem::directory_iterator(DataDir(node) + "/dropped", none))
+  for (const auto& file : std::filesystem::directory_iterator(DataDir(node) + "/dropped", none))
     files.push_back(file.path().string());
   return files;
 }
@@ -154,10 +141,8 @@ absl::StatusOr<std::vector<Dropped>> Group::ReadDropped() const {
   std::vector<Dropped> dropped = on_lost_disks_;
   for (int node = 0; node < size(); ++node) {
     for (const std::string& file : DroppedFiles(node)) {
-      if (!IsFinal(file))
-        return absl::UnavailableError(file + " is not final yet");
-      if (absl::Status s = AppendDropped(node, file, dropped); !s.ok())
-        return s;
+      if (!IsFinal(file)) return absl::UnavailableError(file + " is not final yet");
+      if (absl::Status s = AppendDropped(node, file, dropped); !s.ok()) return s;
     }
   }
   return dropped;
@@ -173,21 +158,18 @@ void Group::OnState(int node, const process::NodeState& previous) {
     peer(node).storage_failed = true;
   if (state.master) {
     results_.mastered.insert(state.epoch);
-    crashes_.OnMaster({node, at(node).incarnation}, state.epoch,
-                      state.persisted_index);
+    crashes_.OnMaster({node, at(node).incarnation}, state.epoch, state.persisted_index);
     return;
   }
   for (int other = 0; other < size(); ++other) {
-    if (at(other).name == state.master_name)
-      crashes_.OnNamed(other, state.epoch);
+    if (at(other).name == state.master_name) crashes_.OnNamed(other, state.epoch);
   }
 }
 
 absl::Status Group::OnReport(int node, std::string_view line) {
   const std::string& name = at(node).name;
   return process::Dispatch(
-      line,
-      [&](const Invoked& r) { checker_.OnInvoked(r.key, r.number, r.promise); },
+      line, [&](const Invoked& r) { checker_.OnInvoked(r.key, r.number, r.promise); },
       [&](const Completed& r) {
         checker_.OnCompleted(r.key, r.number, r.outcome, r.epoch, r.index);
         if (r.outcome == Outcome::kAcknowledged && IsByQuorum(r.promise))
@@ -211,9 +193,8 @@ absl::Status Group::OnReport(int node, std::string_view line) {
       },
       [&](const UnreadableDrops& r) {
         if (r.records <= unreadable_[node]) return;
-        results_.wrong.push_back(
-            absl::StrCat("node ", name, " could not hand back ", r.records,
-                         " records that it dropped"));
+        results_.wrong.push_back(absl::StrCat("node ", name, " could not hand back ", r.records,
+                                              " records that it dropped"));
       },
       [&](const CopiesCompared& r) {
         peer(node).comparing = false;
@@ -227,8 +208,7 @@ absl::Status Group::OnReport(int node, std::string_view line) {
 
 void Group::OnExit(int node) {
   const bool quit = at(node).exit == process::SupervisedNode::Exit::kQuit;
-  if (!quit || peer(node).storage_failed)
-    crashes_.OnCrash({node, at(node).incarnation});
+  if (!quit || peer(node).storage_failed) crashes_.OnCrash({node, at(node).incarnation});
 }
 
 }  // namespace vigil::chaos

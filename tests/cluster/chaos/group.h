@@ -40,8 +40,8 @@ struct Peer {
 class Group : public process::Supervisor {
  public:
   // All references must outlive the group.
-  Group(process::EventLoop& loop, process::Network& network,
-        process::SupervisorOptions options, Results& results)
+  Group(process::EventLoop& loop, process::Network& network, process::SupervisorOptions options,
+        Results& results)
       : Supervisor(loop, network, std::move(options)),
         network_(network),
         results_(results),
@@ -71,9 +71,7 @@ class Group : public process::Supervisor {
 
   // The node has written so many records of padding without a quorum, which is more than its log
   // holds. It may report that it cannot hand them back, until ForgetUnreadable().
-  void ExpectUnreadable(int node, uint64_t records) {
-    unreadable_[node] += records;
-  }
+  void ExpectUnreadable(int node, uint64_t records) { unreadable_[node] += records; }
   void ForgetUnreadable() { unreadable_.clear(); }
 
   const Checker& checker() const { return checker_; }

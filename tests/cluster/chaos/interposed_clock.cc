@@ -38,8 +38,7 @@ void WaitInSlices(const timespec& deadline, Wait wait) {
     timespec now;
     clock_gettime(CLOCK_REALTIME, &now);
     const absl::Time due = absl::TimeFromTimespec(deadline);
-    const absl::Time soon =
-        absl::TimeFromTimespec(now) + absl::Milliseconds(50);
+    const absl::Time soon = absl::TimeFromTimespec(now) + absl::Milliseconds(50);
     is_last = due <= soon;
     if (!wait(absl::ToTimespec(std::min(due, soon) - Ahead()))) return;
   }
@@ -51,8 +50,8 @@ void WaitInSlices(const timespec& deadline, Wait wait) {
 extern "C" {
 
 int clock_gettime(clockid_t clock, timespec* time) noexcept {
-  static const auto real = reinterpret_cast<decltype(&clock_gettime)>(
-      dlsym(RTLD_NEXT, "clock_gettime"));
+  static const auto real =
+      reinterpret_cast<decltype(&clock_gettime)>(dlsym(RTLD_NEXT, "clock_gettime"));
   const int result = real(clock, time);
   if (ahead_ns && result == 0 && clock == CLOCK_REALTIME)
     *time = absl::ToTimespec(absl::TimeFromTimespec(*time) + Ahead());
@@ -71,15 +70,13 @@ int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
   });
   timespec now;
   clock_gettime(CLOCK_REALTIME, &now);
-  const bool is_early =
-      absl::TimeFromTimespec(now) < absl::TimeFromTimespec(*deadline);
+  const bool is_early = absl::TimeFromTimespec(now) < absl::TimeFromTimespec(*deadline);
   return result == ETIMEDOUT && is_early ? 0 : result;
 }
 
 // It takes six arguments, however many were passed.
 [[gnu::no_sanitize_address]] long syscall(long number, ...) noexcept {
-  static const auto real =
-      reinterpret_cast<long (*)(long, ...)>(dlsym(RTLD_NEXT, "syscall"));
+  static const auto real = reinterpret_cast<long (*)(long, ...)>(dlsym(RTLD_NEXT, "syscall"));
   long a[6];
   va_list list;
   va_start(list, number);
@@ -88,11 +85,10 @@ int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
   if (number != SYS_futex || (a[1] & FUTEX_CLOCK_REALTIME) == 0 || a[3] == 0)
     return real(number, a[0], a[1], a[2], a[3], a[4], a[5]);
   long result = 0;
-  WaitInSlices(*reinterpret_cast<const timespec*>(a[3]),
-               [&](const timespec& until) {
-                 result = real(number, a[0], a[1], a[2], &until, a[4], a[5]);
-                 return result == -1 && errno == ETIMEDOUT;
-               });
+  WaitInSlices(*reinterpret_cast<const timespec*>(a[3]), [&](const timespec& until) {
+    result = real(number, a[0], a[1], a[2], &until, a[4], a[5]);
+    return result == -1 && errno == ETIMEDOUT;
+  });
   return result;
 }
 

@@ -23,9 +23,7 @@ struct JobKeys {
   explicit JobKeys(const std::string& queue)
       : names{queue + "/list", queue + "/hash", queue + "/set", queue + "/zset",
               queue + "/stream"} {}
-  std::vector<KeyName> all() const {
-    return {list, hash, set, sorted_set, stream};
-  }
+  std::vector<KeyName> all() const { return {list, hash, set, sorted_set, stream}; }
 
   const std::array<std::string, 5> names;
   const KeyName list{names[0], {JobQueue::kDatabase}};
@@ -52,24 +50,20 @@ bool JobsAgree(Transaction& t, const JobKeys& keys) {
   const uint64_t last = t.Stream(keys.stream).Size().value();
   const auto latest = [last](uint64_t count) {
     std::vector<std::string> jobs;
-    for (uint64_t n = last - std::min(last, count); n < last;)
-      jobs.push_back(JobOf(++n));
+    for (uint64_t n = last - std::min(last, count); n < last;) jobs.push_back(JobOf(++n));
     return jobs;
   };
   const std::vector<std::string> kept = latest(kJobsKept);
   const std::vector<std::string> queued = t.List(keys.list).Range().value();
   return queued == latest(queued.size()) &&
-         std::ranges::is_permutation(kept,
-                                     t.Hash(keys.hash).Fields().value()) &&
-         std::ranges::is_permutation(
-             kept, t.UnorderedSet(keys.set).Members().value()) &&
-         std::ranges::equal(kept, t.SortedSet(keys.sorted_set).Range().value(),
-                            {}, {}, &ScoredMember::member);
+         std::ranges::is_permutation(kept, t.Hash(keys.hash).Fields().value()) &&
+         std::ranges::is_permutation(kept, t.UnorderedSet(keys.set).Members().value()) &&
+         std::ranges::equal(kept, t.SortedSet(keys.sorted_set).Range().value(), {}, {},
+                            &ScoredMember::member);
 }
 
 void ReportJob(const std::string& queue, uint64_t number, const char* what) {
-  process::SendReport(
-      StaleRead{absl::StrCat("job ", number, " of ", queue, " ", what)});
+  process::SendReport(StaleRead{absl::StrCat("job ", number, " of ", queue, " ", what)});
 }
 
 }  // namespace
@@ -90,30 +84,23 @@ void JobQueue::Push() {
     number = t.Stream(keys.stream).Size().value() + 1;
     return EnterJob(t, keys, number);
   };
-  if (!node_
-           .Update(keys.all(), body,
-                   {.ack = Ack::kQuorum, .timeout = kJobTimeout})
-           .ok())
-    return;
-  if (number <= pushed_)
-    ReportJob(name_, pushed_, "was acknowledged, and is lost");
+  if (!node_.Update(keys.all(), body, {.ack = Ack::kQuorum, .timeout = kJobTimeout}).ok()) return;
+  if (number <= pushed_) ReportJob(name_, pushed_, "was acknowledged, and is lost");
   pushed_ = number;
 }
 
 void JobQueue::Pop() {
-  const auto job = node_.List(JobKeys(name_).list)
-                       .PopFront({.ack = Ack::kQuorum, .timeout = kJobTimeout});
+  const auto job =
+      node_.List(JobKeys(name_).list).PopFront({.ack = Ack::kQuorum, .timeout = kJobTimeout});
   const bool empty = absl::IsNotFound(job.status());
-  const bool confirmed =
-      empty || (job.ok() && job->receipt.reached == Ack::kQuorum);
+  const bool confirmed = empty || (job.ok() && job->receipt.reached == Ack::kQuorum);
   pops_in_doubt_ += !confirmed && !absl::IsUnavailable(job.status());
   if (!job.ok() && !empty) return;
   // An empty list has skipped all that were pushed.
   const uint64_t number = empty ? pushed_ : std::stoull(job->value);
   if (number > popped_) {
     skipped_ += number - popped_ - (empty ? 0 : 1);
-    if (skipped_ > pops_in_doubt_)
-      ReportJob(name_, popped_ + 1, "has vanished");
+    if (skipped_ > pops_in_doubt_) ReportJob(name_, popped_ + 1, "has vanished");
     popped_ = number;
   }
   if (!confirmed || empty) return;
@@ -131,8 +118,7 @@ void JobQueue::CheckAnyQueue() {
     return absl::OkStatus();
   };
   if (node_.Transact(keys.all(), body, {.read_only = true}).ok() && !agree)
-    process::SendReport(
-        StaleRead{"the collections beside " + *key + " disagree"});
+    process::SendReport(StaleRead{"the collections beside " + *key + " disagree"});
 }
 
 }  // namespace vigil::chaos

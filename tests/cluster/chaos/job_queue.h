@@ -23,8 +23,7 @@ class JobQueue {
   static constexpr int kDatabase = 3;  // which Checker does not know
 
   // No other process has this `name`.
-  JobQueue(Node& node, std::string name)
-      : node_(node), name_(std::move(name)) {}
+  JobQueue(Node& node, std::string name) : node_(node), name_(std::move(name)) {}
 
   void Step();
 

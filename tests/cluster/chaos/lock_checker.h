@@ -42,8 +42,7 @@ class LockChecker {
     }
     for (auto earlier = holders.begin(); is_new && earlier != at; ++earlier) {
       if (earlier->second.until > held.from)
-        return absl::StrCat(what, " was held before the end of ",
-                            earlier->first);
+        return absl::StrCat(what, " was held before the end of ", earlier->first);
     }
     return std::nullopt;
   }

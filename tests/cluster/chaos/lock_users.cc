@@ -16,9 +16,7 @@ namespace {
 constexpr absl::Duration kLeaderTtl = absl::Seconds(1);
 constexpr absl::Duration kLockStep = absl::Milliseconds(20);
 
-uint64_t MachineNanos() {
-  return static_cast<uint64_t>(SystemClock().Mono().ns);
-}
+uint64_t MachineNanos() { return static_cast<uint64_t>(SystemClock().Mono().ns); }
 
 // One holder in four stays for three times the ttl.
 int64_t StepsOfHolder(uint64_t token, absl::Duration ttl) {
@@ -27,12 +25,10 @@ int64_t StepsOfHolder(uint64_t token, absl::Duration ttl) {
 
 }  // namespace
 
-void CompeteForLock(const std::stop_token& stop, Store* store,
-                    absl::Duration ttl) {
+void CompeteForLock(const std::stop_token& stop, Store* store, absl::Duration ttl) {
   const std::string name = "lock-" + absl::FormatDuration(ttl);
   for (; !stop.stop_requested(); absl::SleepFor(kLockStep)) {
-    const auto lock = Lock(*store, name, {.ttl = ttl})
-                          .Acquire(absl::InfiniteDuration(), stop);
+    const auto lock = Lock(*store, name, {.ttl = ttl}).Acquire(absl::InfiniteDuration(), stop);
     if (!lock.ok()) continue;
     Held held{name, lock->token(), MachineNanos()};
     for (int step = 0; step < StepsOfHolder(held.token, ttl); ++step) {
@@ -50,16 +46,12 @@ void CompeteForLead(const std::stop_token& stop, Store* store) {
   uint64_t campaign = MachineNanos();
   const auto job = [&](const std::stop_token& lost, uint64_t token) {
     process::SendReport(Held{"leader", token, MachineNanos(), campaign});
-    for (int step = 0;
-         step < StepsOfHolder(token, kLeaderTtl) && !lost.stop_requested();
-         ++step)
+    for (int step = 0; step < StepsOfHolder(token, kLeaderTtl) && !lost.stop_requested(); ++step)
       absl::SleepFor(kLockStep);
     campaign = MachineNanos();
   };
   for (; !stop.stop_requested(); absl::SleepFor(kLockStep)) {
-    LeaderElection(*store, "leader", {.ttl = kLeaderTtl})
-        .WhileLeader(job, stop)
-        .IgnoreError();
+    LeaderElection(*store, "leader", {.ttl = kLeaderTtl}).WhileLeader(job, stop).IgnoreError();
   }
 }
 

@@ -9,8 +9,7 @@
 
 namespace vigil::chaos {
 
-void CompeteForLock(const std::stop_token& stop, Store* store,
-                    absl::Duration ttl);
+void CompeteForLock(const std::stop_token& stop, Store* store, absl::Duration ttl);
 void CompeteForLead(const std::stop_token& stop, Store* store);
 
 }  // namespace vigil::chaos

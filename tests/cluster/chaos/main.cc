@@ -62,15 +62,11 @@ process::FlagSet Declare(Flags& f) {
   flags.Add("faults", &f.faults, "NAME,...",
             absl::StrCat("Only these, and each at least once, of ",
                          absl::StrJoin(Scenario::AllKinds(), ", "), "."));
-  flags.Add(
-      "longest", &f.longest, absl::Milliseconds(200), absl::Minutes(10),
-      "Limit for each fault. Nodes consider each other down after 0.5 s.");
-  flags.Add("loopback", &f.loopback,
-            "Uses the loopback device instead of network namespaces.");
-  flags.Add("writes-per-second", &f.writes_per_second, 3, 100'000,
-            "Limit for each node.");
-  flags.Add("dir", &f.dir, "DIR",
-            "An empty or new folder for logs, which is kept.");
+  flags.Add("longest", &f.longest, absl::Milliseconds(200), absl::Minutes(10),
+            "Limit for each fault. Nodes consider each other down after 0.5 s.");
+  flags.Add("loopback", &f.loopback, "Uses the loopback device instead of network namespaces.");
+  flags.Add("writes-per-second", &f.writes_per_second, 3, 100'000, "Limit for each node.");
+  flags.Add("dir", &f.dir, "DIR", "An empty or new folder for logs, which is kept.");
   return flags;
 }
 
@@ -81,8 +77,9 @@ int Complain(const absl::Status& status, int exit_status) {
 
 // Creates a network in a sandbox, or on the loopback device if the machine does
 // not allow a sandbox. `sandbox` tells which.
-absl::StatusOr<std::unique_ptr<process::Network>> MakeNetwork(
-    const Flags& flags, const std::string& folder, bool& sandbox) {
+absl::StatusOr<std::unique_ptr<process::Network>> MakeNetwork(const Flags& flags,
+                                                              const std::string& folder,
+                                                              bool& sandbox) {
   if (flags.loopback) return process::MakeLoopback(kNodes);
   absl::Status possible = process::EnterSandbox();
   sandbox = possible.ok();
@@ -91,21 +88,18 @@ absl::StatusOr<std::unique_ptr<process::Network>> MakeNetwork(
     if (network.ok()) return network;
     possible = network.status();
   }
-  PrintEvent(
-      absl::StrCat("No namespaces here (", std::string(possible.message()),
-                   "): using the loopback device, without network faults."));
+  PrintEvent(absl::StrCat("No namespaces here (", std::string(possible.message()),
+                          "): using the loopback device, without network faults."));
   return process::MakeLoopback(kNodes);
 }
 
 void PrintWrong(const Results& results) {
   constexpr size_t kShown = 30;
   std::vector<std::string> wrong = results.wrong;
-  wrong.insert(wrong.end(), results.verdict.violations.begin(),
-               results.verdict.violations.end());
+  wrong.insert(wrong.end(), results.verdict.violations.begin(), results.verdict.violations.end());
   for (size_t i = 0; i < wrong.size() && i < kShown; ++i)
     std::fprintf(stderr, "WRONG %s\n", wrong[i].c_str());
-  if (wrong.size() > kShown)
-    std::fprintf(stderr, "and %zu more\n", wrong.size() - kShown);
+  if (wrong.size() > kShown) std::fprintf(stderr, "and %zu more\n", wrong.size() - kShown);
 }
 
 absl::Status CheckFaults(const Flags& flags) {
@@ -114,8 +108,8 @@ absl::Status CheckFaults(const Flags& flags) {
   const std::vector<std::string> wanted = absl::StrSplit(flags.faults, ',');
   for (const std::string& name : wanted) {
     if (std::find(known.begin(), known.end(), name) != known.end()) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--faults: \"", name, "\" is not one of ", absl::StrJoin(known, ", ")));
+    return absl::InvalidArgumentError(
+        absl::StrCat("--faults: \"", name, "\" is not one of ", absl::StrJoin(known, ", ")));
   }
   return absl::OkStatus();
 }
@@ -137,24 +131,21 @@ int Supervise(Flags flags, const std::vector<std::string>& arguments) {
   if (!network.ok()) return Complain(network.status(), EXIT_FAILURE);
   Disks disks;
   for (int node = 0; node < kNodes; ++node) {
-    auto disk =
-        Disk::Make(folder + "/" + process::NodeName(node) + "/disk", sandbox);
+    auto disk = Disk::Make(folder + "/" + process::NodeName(node) + "/disk", sandbox);
     if (!disk.ok()) return Complain(disk.status(), EXIT_FAILURE);
     disks.push_back(*std::move(disk));
   }
-  Results results{
-      .network = (*network)->has_faults() ? "namespaces" : "loopback",
-      .seed = flags.seed,
-      .memory_limit = flags.seed % 2 == 0};
+  Results results{.network = (*network)->has_faults() ? "namespaces" : "loopback",
+                  .seed = flags.seed,
+                  .memory_limit = flags.seed % 2 == 0};
   Group group(loop, **network,
               {.folder = folder,
                .data_dir = "disk/data",
-               .application = process::Encode(WriterOptions{
-                   flags.writes_per_second, results.memory_limit})},
+               .application =
+                   process::Encode(WriterOptions{flags.writes_per_second, results.memory_limit})},
               results);
 
-  ScenarioOptions options{.time = absl::Seconds(flags.seconds),
-                          .longest = flags.longest};
+  ScenarioOptions options{.time = absl::Seconds(flags.seconds), .longest = flags.longest};
   if (flags.failovers > 0) {
     options.time = absl::InfiniteDuration();
     options.failovers = static_cast<uint64_t>(flags.failovers);
@@ -171,8 +162,7 @@ int Supervise(Flags flags, const std::vector<std::string>& arguments) {
     PrintWrong(results);
     PrintEvent(absl::StrCat("chaos: ", status.ToString()));
     // If the arguments contain --seed=0, the last --seed wins.
-    PrintEvent(absl::StrCat("again: tests/cluster/run ",
-                            absl::StrJoin(arguments, " "), " --seed ",
+    PrintEvent(absl::StrCat("again: tests/cluster/run ", absl::StrJoin(arguments, " "), " --seed ",
                             flags.seed));
   }
   std::printf("%s\n", Json(results).c_str());
@@ -181,19 +171,15 @@ int Supervise(Flags flags, const std::vector<std::string>& arguments) {
 
 int Main(const std::vector<std::string>& arguments) {
   if (process::IsNodeProcess(arguments)) {
-    return RunNodeProcess(
-        process::Decode<process::NodeConfig>(arguments[1]).value(),
-        process::Decode<WriterOptions>(arguments[2]).value());
+    return RunNodeProcess(process::Decode<process::NodeConfig>(arguments[1]).value(),
+                          process::Decode<WriterOptions>(arguments[2]).value());
   }
   Flags flags;
   const process::FlagSet declared = Declare(flags);
-  if (absl::Status s = declared.Parse(arguments); !s.ok())
-    return Complain(s, kWrongOptions);
-  if (absl::Status s = CheckFaults(flags); !s.ok())
-    return Complain(s, kWrongOptions);
+  if (absl::Status s = declared.Parse(arguments); !s.ok()) return Complain(s, kWrongOptions);
+  if (absl::Status s = CheckFaults(flags); !s.ok()) return Complain(s, kWrongOptions);
   if (flags.help) {
-    std::printf("usage: tests/cluster/run [OPTION...]\n\n%s",
-                declared.Help().c_str());
+    std::printf("usage: tests/cluster/run [OPTION...]\n\n%s", declared.Help().c_str());
     return EXIT_SUCCESS;
   }
   return Supervise(std::move(flags), arguments);

@@ -81,9 +81,7 @@ struct Completed {
   Outcome outcome = Outcome::kUnknown;
   uint64_t epoch = 0;  // of the receipt, if there is one
   uint64_t index = 0;
-  auto Fields() {
-    return std::tie(key, number, promise, outcome, epoch, index);
-  }
+  auto Fields() { return std::tie(key, number, promise, outcome, epoch, index); }
 };
 
 // A writer made a linearizable read of one of its keys, with the right result.

@@ -17,14 +17,11 @@ constexpr absl::Duration kQueueTimeout = absl::Milliseconds(500);
 Queue SharedQueue(Node& node) {
   return {node,
           "chaos",
-          {.lease = absl::Seconds(1),
-           .backoff = absl::Milliseconds(50),
-           .timeout = kQueueTimeout}};
+          {.lease = absl::Seconds(1), .backoff = absl::Milliseconds(50), .timeout = kQueueTimeout}};
 }
 
 absl::Status CountJob(Transaction& t, int64_t delta) {
-  return t.Increment(kOpenJobs.name, delta, {.database = kOpenJobs.database})
-      .status();
+  return t.Increment(kOpenJobs.name, delta, {.database = kOpenJobs.database}).status();
 }
 
 }  // namespace
@@ -37,19 +34,14 @@ void PushJobs(const std::stop_token& stop, Node* node) {
   };
   const auto compare = [&](Transaction& t) {
     const auto open = t.Get(kOpenJobs.name, {kOpenJobs.database});
-    const std::string jobs =
-        std::to_string(t.Hash(queue.key()).Size().value_or(0));
-    return (open ? open->data : "0") == jobs ? absl::OkStatus()
-                                             : absl::DataLossError("");
+    const std::string jobs = std::to_string(t.Hash(queue.key()).Size().value_or(0));
+    return (open ? open->data : "0") == jobs ? absl::OkStatus() : absl::DataLossError("");
   };
   for (; !stop.stop_requested(); absl::SleepFor(absl::Milliseconds(50))) {
-    node->Update({kOpenJobs, queue.key()}, push, {.timeout = kQueueTimeout})
-        .IgnoreError();
-    if (absl::IsDataLoss(node->Transact({kOpenJobs, queue.key()}, compare,
-                                        {.read_only = true})
-                             .status()))
-      process::SendReport(
-          StaleRead{"the queue has lost a job, or has one too many"});
+    node->Update({kOpenJobs, queue.key()}, push, {.timeout = kQueueTimeout}).IgnoreError();
+    if (absl::IsDataLoss(
+            node->Transact({kOpenJobs, queue.key()}, compare, {.read_only = true}).status()))
+      process::SendReport(StaleRead{"the queue has lost a job, or has one too many"});
   }
 }
 
@@ -60,16 +52,14 @@ void WorkOffJobs(const std::stop_token& stop, Node* node) {
     const auto finish = [&](Transaction& t) -> absl::StatusOr<int64_t> {
       absl::Status done = CountJob(t, -1);
       done.Update(queue.In(t).Done(job));
-      const auto counted =
-          t.Increment(runs.name, 1, {.database = runs.database});
+      const auto counted = t.Increment(runs.name, 1, {.database = runs.database});
       done.Update(counted.status());
       if (!done.ok()) return done;
       return counted->value;
     };
-    const auto run = node->Update({kOpenJobs, queue.key(), runs}, finish,
-                                  {.timeout = kQueueTimeout});
-    if (run.ok() && run->value != 1)
-      process::SendReport(StaleRead{"a job came back after Done"});
+    const auto run =
+        node->Update({kOpenJobs, queue.key(), runs}, finish, {.timeout = kQueueTimeout});
+    if (run.ok() && run->value != 1) process::SendReport(StaleRead{"a job came back after Done"});
     return run.status();
   };
   for (; !stop.stop_requested(); absl::SleepFor(absl::Milliseconds(50)))

@@ -30,19 +30,15 @@ struct Results {
   uint64_t epochs = 0;          // the highest epoch number
   std::set<uint64_t> mastered;  // epochs that had a master
   // The number of masters after the first.
-  uint64_t failovers() const {
-    return mastered.empty() ? 0 : mastered.size() - 1;
-  }
+  uint64_t failovers() const { return mastered.empty() ? 0 : mastered.size() - 1; }
   uint64_t full_syncs = 0;
   uint64_t rewinds = 0;
   // The longest time from the end of a fault until all nodes served again.
   double recovery_seconds_max = 0;
-  bool equal = false;  // whether the nodes had equal data in every check
+  bool equal = false;              // whether the nodes had equal data in every check
   std::vector<std::string> wrong;  // descriptions of violations
 
-  bool passed() const {
-    return checks > 0 && equal && wrong.empty() && verdict.holds();
-  }
+  bool passed() const { return checks > 0 && equal && wrong.empty() && verdict.holds(); }
 };
 
 inline std::string JsonMembers(const std::map<std::string, int>& counts) {
@@ -56,23 +52,19 @@ inline std::string Json(const Results& t) {
   const Verdict& b = t.verdict;
   return absl::StrCat(
       "{\"operations\":", b.operations, ",\"acknowledged\":", b.acknowledged,
-      ",\"refused\":", b.refused, ",\"unknown\":", b.unknown,
-      ",\"lost\":", b.lost, ",\"dropped\":{\"reported\":", b.reported,
-      ",\"measured\":", b.measured, ",\"others\":", b.reported_unknown,
-      "},\"gone_with_process\":", b.gone_with_process,
-      ",\"gone_with_disk\":", b.gone_with_disk,
-      ",\"transactions\":", b.transactions, ",\"messages\":", b.messages,
-      ",\"locks\":", t.locks, ",\"reads\":", t.reads, ",\"stale\":", t.stale,
-      ",\"faults\":{", JsonMembers(t.faults), "},\"second_faults\":{",
+      ",\"refused\":", b.refused, ",\"unknown\":", b.unknown, ",\"lost\":", b.lost,
+      ",\"dropped\":{\"reported\":", b.reported, ",\"measured\":", b.measured,
+      ",\"others\":", b.reported_unknown, "},\"gone_with_process\":", b.gone_with_process,
+      ",\"gone_with_disk\":", b.gone_with_disk, ",\"transactions\":", b.transactions,
+      ",\"messages\":", b.messages, ",\"locks\":", t.locks, ",\"reads\":", t.reads,
+      ",\"stale\":", t.stale, ",\"faults\":{", JsonMembers(t.faults), "},\"second_faults\":{",
       JsonMembers(t.second_faults), "},\"checks\":", t.checks,
       ",\"equal\":", t.equal ? "true" : "false",
-      ",\"wrong\":", t.wrong.size() + b.violations.size(),
-      ",\"epochs\":", t.epochs, ",\"failovers\":", t.failovers(),
-      ",\"full_syncs\":", t.full_syncs, ",\"rewinds\":", t.rewinds,
-      ",\"recovery_seconds_max\":", t.recovery_seconds_max,
-      ",\"memory_limit\":", t.memory_limit ? "true" : "false",
-      ",\"seconds\":", t.seconds, ",\"network\":\"", t.network,
-      "\",\"seed\":", t.seed, "}");
+      ",\"wrong\":", t.wrong.size() + b.violations.size(), ",\"epochs\":", t.epochs,
+      ",\"failovers\":", t.failovers(), ",\"full_syncs\":", t.full_syncs,
+      ",\"rewinds\":", t.rewinds, ",\"recovery_seconds_max\":", t.recovery_seconds_max,
+      ",\"memory_limit\":", t.memory_limit ? "true" : "false", ",\"seconds\":", t.seconds,
+      ",\"network\":\"", t.network, "\",\"seed\":", t.seed, "}");
 }
 
 }  // namespace vigil::chaos

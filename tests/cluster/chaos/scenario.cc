@@ -32,9 +32,8 @@ std::vector<std::string> Joined(std::vector<std::string> first,
 
 }  // namespace
 
-Scenario::Scenario(Group& group, process::Network& network, const Disks& disks,
-                   Results& results, uint64_t seed,
-                   const ScenarioOptions& options)
+Scenario::Scenario(Group& group, process::Network& network, const Disks& disks, Results& results,
+                   uint64_t seed, const ScenarioOptions& options)
     : group_(group),
       network_(network),
       results_(results),
@@ -53,18 +52,15 @@ absl::Status Scenario::Run() {
   kinds_ = Joined(faults_.Kinds(), aimed_.Kinds());
   const std::vector<std::string>& wanted = options_.kinds;
   std::erase_if(kinds_, [&](const std::string& kind) {
-    return !wanted.empty() &&
-           std::find(wanted.begin(), wanted.end(), kind) == wanted.end();
+    return !wanted.empty() && std::find(wanted.begin(), wanted.end(), kind) == wanted.end();
   });
-  if (kinds_.empty())
-    return absl::UnavailableError("none of these faults is possible here");
+  if (kinds_.empty()) return absl::UnavailableError("none of these faults is possible here");
   if (absl::Status s = Form(); !s.ok()) return s;
 
   const absl::Time begin = absl::Now();
   absl::Time check_at = begin + options_.check_period;
   const auto is_over = [&] {
-    return absl::Now() - begin >= options_.time ||
-           results_.failovers() >= options_.failovers;
+    return absl::Now() - begin >= options_.time || results_.failovers() >= options_.failovers;
   };
   for (size_t overtime = 0;;) {
     std::string kind;
@@ -79,9 +75,7 @@ absl::Status Scenario::Run() {
     // Sometimes the next fault follows at once.
     if (random_() % 3 != 0) {
       if (absl::Status s = AwaitInSync(); !s.ok()) return s;
-      if (absl::Status s = group_.RunFor(absl::Milliseconds(random_() % 1000));
-          !s.ok())
-        return s;
+      if (absl::Status s = group_.RunFor(absl::Milliseconds(random_() % 1000)); !s.ok()) return s;
     }
     if (absl::Now() < check_at) continue;
     if (absl::Status s = Check(); !s.ok()) return s;
@@ -105,9 +99,8 @@ absl::Status Scenario::Form() {
     group_.peer(master).flooding = true;
     absl::Status padded = group_.Send(master, Pad{kPaddingKeys});
     if (padded.ok()) {
-      padded = group_.Await("padding", kRecovery, [&] {
-        return !group_.peer(master).flooding && group_.Converged();
-      });
+      padded = group_.Await("padding", kRecovery,
+                            [&] { return !group_.peer(master).flooding && group_.Converged(); });
     }
     if (!padded.ok()) return padded;
   }
@@ -117,23 +110,19 @@ absl::Status Scenario::Form() {
 absl::Status Scenario::Inject(const std::string& kind) {
   PrintEvent(absl::StrCat(kind, ": ", group_.Describe()));
   const bool aimed = std::ranges::count(AimedFaults::AllKinds(), kind) > 0;
-  const absl::Status status =
-      aimed ? aimed_.Inject(kind) : faults_.Inject(kind);
+  const absl::Status status = aimed ? aimed_.Inject(kind) : faults_.Inject(kind);
   return status.ok() ? network_.Heal() : status;
 }
 
 std::vector<std::string> Scenario::MissingKinds() const {
-  const bool long_run =
-      options_.time >= kLongRun && options_.time != absl::InfiniteDuration();
+  const bool long_run = options_.time >= kLongRun && options_.time != absl::InfiniteDuration();
   std::vector<std::string> kinds;
   if (!options_.kinds.empty()) {
     kinds = kinds_;
   } else if (long_run) {
     kinds = aimed_.Kinds();
   }
-  std::erase_if(kinds, [&](const std::string& kind) {
-    return results_.faults.contains(kind);
-  });
+  std::erase_if(kinds, [&](const std::string& kind) { return results_.faults.contains(kind); });
   return kinds;
 }
 
@@ -143,8 +132,7 @@ absl::Status Scenario::CompareDigests() {
   group_.peer(master).comparing = true;
   absl::Status status = group_.Send(master, CompareCopies{});
   if (status.ok()) {
-    status = group_.Await("digests", kConvergence,
-                          [&] { return !group_.peer(master).comparing; });
+    status = group_.Await("digests", kConvergence, [&] { return !group_.peer(master).comparing; });
   }
   return results_.equal ? status : absl::DataLossError("the digests differ");
 }
@@ -162,14 +150,11 @@ std::string Scenario::NextKind() {
 absl::Status Scenario::AwaitInSync() {
   const absl::Time begin = absl::Now();
   const auto progress = [&](int node) {
-    return std::pair(group_.at(node).incarnation,
-                     group_.peer(node).quorum_writes);
+    return std::pair(group_.at(node).incarnation, group_.peer(node).quorum_writes);
   };
   std::vector<std::pair<int, uint64_t>> before;
-  for (int node = 0; node < group_.size(); ++node)
-    before.push_back(progress(node));
-  absl::Status in_sync =
-      group_.Await("group in sync", kRecovery, [&] { return group_.InSync(); });
+  for (int node = 0; node < group_.size(); ++node) before.push_back(progress(node));
+  absl::Status in_sync = group_.Await("group in sync", kRecovery, [&] { return group_.InSync(); });
   if (!in_sync.ok()) return in_sync;
   const absl::Duration linked = absl::Now() - begin;
   if (group_.running()) {
@@ -183,8 +168,8 @@ absl::Status Scenario::AwaitInSync() {
   }
   const absl::Duration all = absl::Now() - begin;
   if (all > absl::Seconds(3)) {
-    PrintEvent(absl::StrCat("in sync after ", absl::FormatDuration(linked),
-                            ", in service after ", absl::FormatDuration(all)));
+    PrintEvent(absl::StrCat("in sync after ", absl::FormatDuration(linked), ", in service after ",
+                            absl::FormatDuration(all)));
   }
   results_.recovery_seconds_max =
       std::max(results_.recovery_seconds_max, absl::ToDoubleSeconds(all));
@@ -206,58 +191,51 @@ absl::Status Scenario::Check() {
   results_.verdict = group_.checker().Check(*data, *dropped, group_.crashes());
   ++results_.checks;
   const Verdict& b = results_.verdict;
-  PrintEvent(
-      absl::StrCat("checked: ", b.acknowledged, " acknowledged, ", b.lost,
-                   " lost, ", b.reported, " reported as dropped, ", b.measured,
-                   " measured, ", b.gone_with_process, " gone with a process, ",
-                   b.gone_with_disk, " with a disk, ", data->size(), " keys"));
-  return b.holds() && results_.equal ? absl::OkStatus()
-                                     : absl::DataLossError("the check failed");
+  PrintEvent(absl::StrCat("checked: ", b.acknowledged, " acknowledged, ", b.lost, " lost, ",
+                          b.reported, " reported as dropped, ", b.measured, " measured, ",
+                          b.gone_with_process, " gone with a process, ", b.gone_with_disk,
+                          " with a disk, ", data->size(), " keys"));
+  return b.holds() && results_.equal ? absl::OkStatus() : absl::DataLossError("the check failed");
 }
 
 absl::StatusOr<std::vector<Dropped>> Scenario::AwaitDropped() {
   const std::set<Dropped>& handed_back = group_.handed_back();
   absl::StatusOr<std::vector<Dropped>> dropped;
   std::set<Dropped> in_files;
-  const absl::Status status =
-      group_.Await("report of all dropped writes", kConvergence, [&] {
-        dropped = group_.ReadDropped();
-        if (!dropped.ok()) return false;
-        in_files = {dropped->begin(), dropped->end()};
-        return std::ranges::includes(handed_back, in_files);
-      });
+  const absl::Status status = group_.Await("report of all dropped writes", kConvergence, [&] {
+    dropped = group_.ReadDropped();
+    if (!dropped.ok()) return false;
+    in_files = {dropped->begin(), dropped->end()};
+    return std::ranges::includes(handed_back, in_files);
+  });
   if (!status.ok()) {
     return absl::Status(
         status.code(),
-        absl::StrCat(status.message(), "; ", dropped.status().ToString(),
-                     "; in files ", in_files.size(), ", handed back ",
-                     handed_back.size()));
+        absl::StrCat(status.message(), "; ", dropped.status().ToString(), "; in files ",
+                     in_files.size(), ", handed back ", handed_back.size()));
   }
   for (const Dropped& write : handed_back) {
     if (in_files.contains(write)) continue;
-    results_.wrong.push_back(absl::StrCat("node ", group_.at(write.node).name,
-                                          " handed back ", write.key,
-                                          " and has it in no file"));
+    results_.wrong.push_back(absl::StrCat("node ", group_.at(write.node).name, " handed back ",
+                                          write.key, " and has it in no file"));
   }
   return dropped;
 }
 
 absl::Status Scenario::AwaitConvergence() {
-  return group_.Await("convergence", kConvergence,
-                      [&] { return group_.Converged(); });
+  return group_.Await("convergence", kConvergence, [&] { return group_.Converged(); });
 }
 
 absl::StatusOr<std::vector<std::string>> Scenario::DumpAndDiff() {
   if (absl::Status s = group_.DumpAll(kRecovery); !s.ok()) return s;
   std::vector<std::string> differences;
   for (int node = 1; node < group_.size(); ++node) {
-    const auto difference = process::FirstDifference(
-        group_.at(0).dump_path(), group_.at(node).dump_path());
+    const auto difference =
+        process::FirstDifference(group_.at(0).dump_path(), group_.at(node).dump_path());
     if (!difference.ok()) return difference.status();
     if (difference->empty()) continue;
-    differences.push_back(absl::StrCat(group_.at(0).name, " and ",
-                                       group_.at(node).name,
-                                       " differ: ", *difference));
+    differences.push_back(
+        absl::StrCat(group_.at(0).name, " and ", group_.at(node).name, " differ: ", *difference));
   }
   return differences;
 }
@@ -267,9 +245,8 @@ absl::StatusOr<std::vector<StoredEntry>> Scenario::CompareData() {
   auto differences = DumpAndDiff();
   // A write that has timed out may reach the master after its caller has ended. Then the dumps are
   // of different positions. Copies that really differ still do so in the next ones.
-  const bool grew = std::ranges::any_of(group_.nodes(), [&](const auto& node) {
-    return node.state.last_index > index;
-  });
+  const bool grew = std::ranges::any_of(
+      group_.nodes(), [&](const auto& node) { return node.state.last_index > index; });
   if (differences.ok() && !differences->empty() && grew) {
     if (absl::Status s = AwaitConvergence(); !s.ok()) return s;
     differences = DumpAndDiff();
@@ -279,10 +256,9 @@ absl::StatusOr<std::vector<StoredEntry>> Scenario::CompareData() {
   std::ranges::move(*differences, std::back_inserter(results_.wrong));
   const std::string first = group_.at(0).dump_path();
   std::vector<StoredEntry> data;
-  const absl::Status read =
-      process::ReadDataSet(first, [&](const process::DataSetEntry& entry) {
-        data.push_back({entry.key, entry.value, entry.version});
-      });
+  const absl::Status read = process::ReadDataSet(first, [&](const process::DataSetEntry& entry) {
+    data.push_back({entry.key, entry.value, entry.version});
+  });
   if (!read.ok()) return read;
   return data;
 }

@@ -26,7 +26,7 @@
 namespace vigil::chaos {
 
 struct ScenarioOptions {
-  absl::Duration time;  // with faults; the checks take additional time
+  absl::Duration time;              // with faults; the checks take additional time
   uint64_t failovers = UINT64_MAX;  // ends the run after that many
   // The limit for each fault. The default is several times down_after and the
   // election that follows.
@@ -38,8 +38,8 @@ struct ScenarioOptions {
 class Scenario {
  public:
   // All references must outlive this object.
-  Scenario(Group& group, process::Network& network, const Disks& disks,
-           Results& results, uint64_t seed, const ScenarioOptions& options);
+  Scenario(Group& group, process::Network& network, const Disks& disks, Results& results,
+           uint64_t seed, const ScenarioOptions& options);
 
   // Returns OK if the run was completed; `results` has the findings. Otherwise
   // the group did not recover, a node ended by itself, a check failed, or the

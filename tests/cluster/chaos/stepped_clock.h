@@ -25,8 +25,7 @@ class SteppedClock {
   // For the processes that are started from now on.
   SteppedClock() : file_(memfd_create("clock", MFD_CLOEXEC)) {
     if (!SetAhead(absl::ZeroDuration())) return;
-    setenv(kClockVariable,
-           absl::StrCat("/proc/", getpid(), "/fd/", file_.get()).c_str(), 1);
+    setenv(kClockVariable, absl::StrCat("/proc/", getpid(), "/fd/", file_.get()).c_str(), 1);
   }
 
   bool SetAhead(absl::Duration ahead) {

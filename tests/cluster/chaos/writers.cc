@@ -67,11 +67,10 @@ const Receipt& ReceiptIn(const Result& result) {
 template <typename Result>
 Outcome Complete(const Invoked& write, const absl::StatusOr<Result>& result) {
   const Outcome outcome = OutcomeOf(result.status());
-  const Receipt receipt = result.ok()
-                              ? ReceiptIn(*result)
-                              : ReceiptOf(result.status()).value_or(Receipt{});
-  process::SendReport(Completed{write.key, write.number, write.promise, outcome,
-                                receipt.epoch, receipt.index});
+  const Receipt receipt =
+      result.ok() ? ReceiptIn(*result) : ReceiptOf(result.status()).value_or(Receipt{});
+  process::SendReport(
+      Completed{write.key, write.number, write.promise, outcome, receipt.epoch, receipt.index});
   return outcome;
 }
 
@@ -105,8 +104,7 @@ absl::Status ReplaceBallast(Transaction& t, uint64_t number) {
     const auto set = t.Set(key.name, value, {.database = key.database});
     if (!set.ok()) return set.status();
   }
-  if (found.size() > 1)
-    process::SendReport(StaleRead{"a part of a large record was read"});
+  if (found.size() > 1) process::SendReport(StaleRead{"a part of a large record was read"});
   return absl::OkStatus();
 }
 
@@ -119,9 +117,7 @@ Subscription ReportTotals(Node& node) {
     }
   };
   return node
-      .Watch({.prefix = kTotalKey,
-              .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
-             report)
+      .Watch({.prefix = kTotalKey, .kinds = static_cast<uint32_t>(ChangeKind::kPublished)}, report)
       .value();
 }
 
@@ -133,33 +129,29 @@ void OnLog(LogSeverity severity, std::string_view line) {
   if (at == std::string_view::npos) return;
   line.remove_prefix(at + kLoaded.size());
   Loaded loaded;
-  if (process::ParseField(line.substr(0, line.find_first_not_of("0123456789")),
-                          loaded.log_end))
+  if (process::ParseField(line.substr(0, line.find_first_not_of("0123456789")), loaded.log_end))
     process::SendReport(loaded);
 }
 
 void OnDropped(const DroppedWrites& dropped) {
-  if (dropped.unread_records > 0)
-    process::SendReport(UnreadableDrops{dropped.unread_records});
+  if (dropped.unread_records > 0) process::SendReport(UnreadableDrops{dropped.unread_records});
   for (const DroppedWrite& write : dropped.writes) {
     if (write.database != 0) continue;
-    process::SendReport(HandedBack{write.key, write.value, write.position.epoch,
-                                   write.position.index});
+    process::SendReport(
+        HandedBack{write.key, write.value, write.position.epoch, write.position.index});
   }
 }
 
 std::string WhatIsWrong(const absl::StatusOr<CheckReport>& report) {
   if (!report.ok()) return report.status().ToString();
-  const bool equal =
-      std::ranges::all_of(report->copies, &CopyReport::compared) &&
-      DifferingCopies(*report).empty();
+  const bool equal = std::ranges::all_of(report->copies, &CopyReport::compared) &&
+                     DifferingCopies(*report).empty();
   return equal ? "" : ToString(*report);
 }
 
 }  // namespace
 
-int RunNodeProcess(const process::NodeConfig& config,
-                   const WriterOptions& options) {
+int RunNodeProcess(const process::NodeConfig& config, const WriterOptions& options) {
   Options o = process::ToOptions(config, "chaos");
   o.sentinel.down_after = absl::Milliseconds(500);
   o.max_value_bytes = 1 << 20;
@@ -171,12 +163,10 @@ int RunNodeProcess(const process::NodeConfig& config,
   }
   // One node is often killed in a checkpoint. The others can still rewind after a cut, which
   // a node cannot if its snapshot has the writes that are to be dropped.
-  o.checkpoint_period =
-      config.index == 0 ? absl::Milliseconds(500) : absl::Seconds(10);
+  o.checkpoint_period = config.index == 0 ? absl::Milliseconds(500) : absl::Seconds(10);
   o.check_period = absl::Seconds(1);
   o.on_event = [](const Event& event) {
-    if (event.name == "+copies-differ")
-      process::SendReport(CopiesCompared{event.text});
+    if (event.name == "+copies-differ") process::SendReport(CopiesCompared{event.text});
   };
   o.close_timeout = absl::Seconds(5);
   o.logger = OnLog;
@@ -193,49 +183,41 @@ Writers::Writers(Node& node, process::NodeConfig config, WriterOptions options)
       period_(absl::Seconds(4) / options.writes_per_second),
       memory_limit_(options.memory_limit),
       totals_(ReportTotals(node)) {
-  for (ThreadState* state : {&memory_, &quorum_, &flood_})
-    state->hot.resize(kSlots);
+  for (ThreadState* state : {&memory_, &quorum_, &flood_}) state->hot.resize(kSlots);
 }
 
 void Writers::Start() {
   constexpr Plan kMemoryPlan{"m", "n", Promise::kMemory};
   constexpr Plan kQuorumPlan{"q", "h", Promise::kQuorum};
-  threads_.emplace_back([this, kMemoryPlan](const std::stop_token& stop) {
-    Write(stop, kMemoryPlan, memory_);
-  });
-  threads_.emplace_back([this, kQuorumPlan](const std::stop_token& stop) {
-    Write(stop, kQuorumPlan, quorum_);
-  });
+  threads_.emplace_back(
+      [this, kMemoryPlan](const std::stop_token& stop) { Write(stop, kMemoryPlan, memory_); });
+  threads_.emplace_back(
+      [this, kQuorumPlan](const std::stop_token& stop) { Write(stop, kQuorumPlan, quorum_); });
   threads_.emplace_back([this](const std::stop_token& stop) { Count(stop); });
   threads_.emplace_back([this](const std::stop_token& stop) {
     while (Pause(stop, 2 * period_)) jobs_.Step();
   });
-  threads_.emplace_back(
-      [this](const std::stop_token& stop) { Transact(stop); });
+  threads_.emplace_back([this](const std::stop_token& stop) { Transact(stop); });
   // Most faults end the shortest lease. The others outlast a failover, so that a
   // takeover could come too early.
-  for (const int ttl : {1, 2, 3})
-    threads_.emplace_back(CompeteForLock, &node_, absl::Seconds(ttl));
+  for (const int ttl : {1, 2, 3}) threads_.emplace_back(CompeteForLock, &node_, absl::Seconds(ttl));
   threads_.emplace_back(CompeteForLead, &node_);
   threads_.emplace_back(PushJobs, &node_);
   threads_.emplace_back(WorkOffJobs, &node_);
   if (!memory_limit_) return;
-  threads_.emplace_back(
-      [this](const std::stop_token& stop) { KeepNearlyFull(stop); });
+  threads_.emplace_back([this](const std::stop_token& stop) { KeepNearlyFull(stop); });
 }
 
 absl::Status Writers::Execute(std::string_view command) {
   return process::Dispatch(
       command,
       [this](const Flood& flood) {
-        threads_.emplace_back([this, flood](const std::stop_token& stop) {
-          WriteFlood(stop, flood.writes);
-        });
+        threads_.emplace_back(
+            [this, flood](const std::stop_token& stop) { WriteFlood(stop, flood.writes); });
       },
       [this](const Pad& pad) {
-        threads_.emplace_back([this, pad](const std::stop_token& stop) {
-          WritePadding(stop, pad);
-        });
+        threads_.emplace_back(
+            [this, pad](const std::stop_token& stop) { WritePadding(stop, pad); });
       },
       [this](const HandOver& handover) {
         threads_.emplace_back([this, handover] {
@@ -255,8 +237,7 @@ void Writers::Stop() {
 
 bool Writers::Pause(const std::stop_token& stop, absl::Duration time) {
   std::unique_lock lock(mu_);
-  stopped_.wait_for(lock, stop, absl::ToChronoNanoseconds(time),
-                    [] { return false; });
+  stopped_.wait_for(lock, stop, absl::ToChronoNanoseconds(time), [] { return false; });
   return !stop.stop_requested();
 }
 
@@ -264,8 +245,7 @@ std::string Writers::Own(const char* prefix) const {
   return absl::StrCat(prefix, ":", config_.name(), ":", config_.incarnation);
 }
 
-void Writers::Write(const std::stop_token& stop, const Plan& plan,
-                    ThreadState& state) {
+void Writers::Write(const std::stop_token& stop, const Plan& plan, ThreadState& state) {
   absl::Duration pause = period_;
   while (Pause(stop, pause)) {
     const uint64_t n = state.fresh++;
@@ -284,8 +264,7 @@ void Writers::Write(const std::stop_token& stop, const Plan& plan,
 void Writers::WriteFlood(const std::stop_token& stop, uint64_t writes) {
   const std::string prefix(kFloodPrefix, sizeof(kFloodPrefix) - 2);
   for (uint64_t i = 0; i < writes && !stop.stop_requested(); ++i) {
-    const Outcome outcome =
-        WriteHot(prefix.c_str(), Promise::kQuorum, i % kSlots, flood_);
+    const Outcome outcome = WriteHot(prefix.c_str(), Promise::kQuorum, i % kSlots, flood_);
     if (outcome != Outcome::kAcknowledged && !Pause(stop, kErrorPause)) break;
   }
   // The log on disk is only cut after a checkpoint. Without one, there is just no full sync.
@@ -298,9 +277,7 @@ void Writers::WritePadding(const std::stop_token& stop, const Pad& pad) {
     const std::string key = absl::StrCat(kFloodPrefix, i % kPaddingKeys);
     node_
         .Set(key, ValueOf(key, i),
-             {.ack = Ack::kMemory,
-              .timeout = kTimeout,
-              .database = kPaddingDatabase})
+             {.ack = Ack::kMemory, .timeout = kTimeout, .database = kPaddingDatabase})
         .IgnoreError();
   }
   if (pad.checkpoint) node_.admin().Checkpoint().IgnoreError();
@@ -314,17 +291,13 @@ void Writers::KeepNearlyFull(const std::stop_token& stop) {
     if (node_.role().role != NodeRole::kMaster) continue;
     const MemoryStatus memory = node_.status().memory;
     if (memory.used_bytes < memory.limit_bytes / 10 * 9) continue;
-    node_.admin()
-        .SetOptions({.max_memory = memory.used_bytes / 3 * 4})
-        .IgnoreError();
+    node_.admin().SetOptions({.max_memory = memory.used_bytes / 3 * 4}).IgnoreError();
   }
 }
 
-Outcome Writers::WriteHot(const char* prefix, Promise promise, size_t slot,
-                          ThreadState& state) {
+Outcome Writers::WriteHot(const char* prefix, Promise promise, size_t slot, ThreadState& state) {
   HotKey& hot = state.hot[slot];
-  const std::string key =
-      absl::StrCat(Own(prefix), ":", slot, ":", hot.generation);
+  const std::string key = absl::StrCat(Own(prefix), ":", slot, ":", hot.generation);
   const Outcome outcome = Set(key, ++hot.number, promise);
   if (outcome == Outcome::kUnknown) hot = {.generation = hot.generation + 1};
   return outcome;
@@ -333,24 +306,21 @@ Outcome Writers::WriteHot(const char* prefix, Promise promise, size_t slot,
 Outcome Writers::Set(const std::string& key, uint64_t number, Promise promise) {
   const Invoked write{key, number, promise};
   process::SendReport(write);
-  const Outcome outcome =
-      Complete(write, node_.Set(key, ValueOf(key, number),
-                                {.ack = AckOf(promise), .timeout = kTimeout}));
-  if (outcome == Outcome::kAcknowledged && promise == Promise::kQuorum &&
-      number % 8 == 1)
+  const Outcome outcome = Complete(
+      write, node_.Set(key, ValueOf(key, number), {.ack = AckOf(promise), .timeout = kTimeout}));
+  if (outcome == Outcome::kAcknowledged && promise == Promise::kQuorum && number % 8 == 1)
     ReadBack(key, number);
   return outcome;
 }
 
 void Writers::ReadBack(const std::string& key, uint64_t number) {
-  const auto value =
-      node_.Get(key, Freshness::Linearizable(), ReadOptions{}, kTimeout);
+  const auto value = node_.Get(key, Freshness::Linearizable(), ReadOptions{}, kTimeout);
   if (value.ok() && value->data == ValueOf(key, number)) {
     process::SendReport(CorrectRead{});
   } else if (value.ok() || absl::IsNotFound(value.status())) {
-    process::SendReport(StaleRead{absl::StrCat(
-        key, " was read after the acknowledgement of its write ", number, ": ",
-        value.ok() ? value->data.substr(0, 80) : value.status().ToString())});
+    process::SendReport(StaleRead{
+        absl::StrCat(key, " was read after the acknowledgement of its write ", number, ": ",
+                     value.ok() ? value->data.substr(0, 80) : value.status().ToString())});
   }  // other errors: the read did not take place
 }
 
@@ -360,17 +330,15 @@ void Writers::Count(const std::stop_token& stop) {
   while (Pause(stop, pause)) {
     const Invoked write{key, ++counted_, Promise::kCount};
     process::SendReport(write);
-    const Outcome outcome = Complete(
-        write,
-        node_.Increment(key, 1, {.ack = Ack::kQuorum, .timeout = kTimeout}));
+    const Outcome outcome =
+        Complete(write, node_.Increment(key, 1, {.ack = Ack::kQuorum, .timeout = kTimeout}));
     pause = outcome == Outcome::kAcknowledged ? period_ : kErrorPause;
   }
 }
 
 void Writers::Transact(const std::stop_token& stop) {
   const std::string key = Own("t");
-  const std::vector<KeyName> keys = {key, kTotalKey, kBallast[0], kBallast[1],
-                                     kBallast[2]};
+  const std::vector<KeyName> keys = {key, kTotalKey, kBallast[0], kBallast[1], kBallast[2]};
   const auto body = [&](Transaction& t) {
     absl::Status status = AddToBoth(t, key);
     if (transacted_ % 97 == 0) status.Update(ReplaceBallast(t, transacted_));
@@ -380,8 +348,7 @@ void Writers::Transact(const std::stop_token& stop) {
   while (Pause(stop, pause)) {
     const Invoked write{key, ++transacted_, Promise::kTransaction};
     process::SendReport(write);
-    const Outcome outcome =
-        Complete(write, node_.Update(keys, body, {.timeout = kTimeout}));
+    const Outcome outcome = Complete(write, node_.Update(keys, body, {.timeout = kTimeout}));
     pause = outcome == Outcome::kAcknowledged ? period_ : kErrorPause;
   }
 }

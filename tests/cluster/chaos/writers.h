@@ -74,8 +74,7 @@ class Writers : public process::Application {
   void WritePadding(const std::stop_token& stop, const Pad& pad);
   void KeepNearlyFull(const std::stop_token& stop);
   // Writes the next value to an overwritten key.
-  Outcome WriteHot(const char* prefix, Promise promise, size_t slot,
-                   ThreadState& state);
+  Outcome WriteHot(const char* prefix, Promise promise, size_t slot, ThreadState& state);
   Outcome Set(const std::string& key, uint64_t number, Promise promise);
   void ReadBack(const std::string& key, uint64_t number);
   // Returns false if the thread must stop.
@@ -99,8 +98,7 @@ class Writers : public process::Application {
 };
 
 // The main function of a node's process. Returns the exit status.
-int RunNodeProcess(const process::NodeConfig& config,
-                   const WriterOptions& options);
+int RunNodeProcess(const process::NodeConfig& config, const WriterOptions& options);
 
 }  // namespace vigil::chaos
 

@@ -91,14 +91,11 @@ Nodes OpenAll(const std::vector<Options>& group) {
 
 // Sets values of 1 KiB, in turn for `keys` keys. Returns the most that `volume`
 // held meanwhile.
-uint64_t Overwrite(Node& node, uint64_t keys, uint64_t mib,
-                   const std::string& volume) {
+uint64_t Overwrite(Node& node, uint64_t keys, uint64_t mib, const std::string& volume) {
   const std::string value(1024, 'v');
   uint64_t peak = 0;
   for (uint64_t i = 0; i < mib * 1024; ++i) {
-    Require(node.Set(absl::StrCat("k", i % keys), value,
-                     {.timeout = absl::Seconds(30)})
-                .status());
+    Require(node.Set(absl::StrCat("k", i % keys), value, {.timeout = absl::Seconds(30)}).status());
     if (i % 256 == 0) peak = std::max(peak, BytesOn(volume));
   }
   return peak;
@@ -110,8 +107,7 @@ uint64_t WriteUntilRefused(Node& node, const std::string& because,
   const std::string value(16 << 10, 'v');
   for (uint64_t keys = 0;;) {
     const absl::Status s =
-        node.Set(absl::StrCat("new", keys), value, {.timeout = timeout})
-            .status();
+        node.Set(absl::StrCat("new", keys), value, {.timeout = timeout}).status();
     if (s.ok()) {
       ++keys;
       continue;
@@ -123,8 +119,8 @@ uint64_t WriteUntilRefused(Node& node, const std::string& because,
 
 void RequireWritable(Node& node, const Ack& ack) {
   absl::Status last;
-  const bool resumed = Eventually(
-      [&] { return (last = node.Set("k", "v", {.ack = ack}).status()).ok(); });
+  const bool resumed =
+      Eventually([&] { return (last = node.Set("k", "v", {.ack = ack}).status()).ok(); });
   Require(resumed, "writes resume; the last one: " + last.ToString());
   Require(Eventually([&] { return node.status().health.ok(); }), "health");
 }
@@ -136,8 +132,7 @@ void StaysWithinTheBound(uint64_t keys, uint64_t mib) {
     const Nodes nodes = OpenAll(group);
     const uint64_t peak = Overwrite(**nodes[0], keys, mib, folder);
     std::cout << "at most " << peak / kMiB << " MiB on disk" << std::endl;
-    Require(peak <= 7 * keys * (1024 + 32) / 2 + kMiB + 128 * kMiB,
-            "the bound");
+    Require(peak <= 7 * keys * (1024 + 32) / 2 + kMiB + 128 * kMiB, "the bound");
   });
 }
 
@@ -148,31 +143,18 @@ void NeverFills(uint64_t volume_mib, uint64_t mib, uint64_t keys = 1000) {
     MountVolume(volume, volume_mib);
     const uint64_t peak = Overwrite(**OpenAll(group)[0], keys, mib, volume);
     std::cout << "at most " << peak / kMiB << " MiB on disk" << std::endl;
-    Require(peak < volume_mib * kMiB * (keys == 1000 ? 6 : 7) / 8,
-            "room to spare");
+    Require(peak < volume_mib * kMiB * (keys == 1000 ? 6 : 7) / 8, "room to spare");
     Require((*OpenAll(group)[0])->KeyCount().value() == keys, "all keys");
   });
 }
 
-TEST(GuestDisk, UseIsBoundedAtAnyRateOfWrites) {
-  StaysWithinTheBound(1000, 160);
-}
-TEST(GuestDiskSlow, UseIsBoundedWithFewData) {
-  StaysWithinTheBound(1000, 2000);
-}
-TEST(GuestDiskSlow, UseIsBoundedWithMoreData) {
-  StaysWithinTheBound(70'000, 1000);
-}
-TEST(GuestDiskSlow, UseIsBoundedWithMuchData) {
-  StaysWithinTheBound(300'000, 1500);
-}
+TEST(GuestDisk, UseIsBoundedAtAnyRateOfWrites) { StaysWithinTheBound(1000, 160); }
+TEST(GuestDiskSlow, UseIsBoundedWithFewData) { StaysWithinTheBound(1000, 2000); }
+TEST(GuestDiskSlow, UseIsBoundedWithMoreData) { StaysWithinTheBound(70'000, 1000); }
+TEST(GuestDiskSlow, UseIsBoundedWithMuchData) { StaysWithinTheBound(300'000, 1500); }
 TEST(GuestDisk, DefaultOptionsFitASmallVolume) { NeverFills(64, 80); }
-TEST(GuestDisk, ACacheOfAFifthOfItsVolumeIsRewrittenAgainAndAgain) {
-  NeverFills(64, 100, 13'000);
-}
-TEST(GuestDiskSlow, SoIsOneOf100MBOnAVolumeOf512MB) {
-  NeverFills(488, 3000, 100'000);
-}
+TEST(GuestDisk, ACacheOfAFifthOfItsVolumeIsRewrittenAgainAndAgain) { NeverFills(64, 100, 13'000); }
+TEST(GuestDiskSlow, SoIsOneOf100MBOnAVolumeOf512MB) { NeverFills(488, 3000, 100'000); }
 TEST(GuestDiskSlow, DefaultOptionsFitAVolumeOf256MiB) { NeverFills(256, 2000); }
 
 TEST(GuestDisk, ANodeWhoseDataFillTheVolumeOpensAndIsRelievedByDeletions) {
@@ -182,16 +164,13 @@ TEST(GuestDisk, ANodeWhoseDataFillTheVolumeOpensAndIsRelievedByDeletions) {
     MountVolume(volume, 32);
     // Before the data fill the volume, writes may have to wait until the node has dropped old
     // files and looked again, which it does four times a second.
-    const uint64_t keys =
-        WriteUntilRefused(**OpenAll(group)[0], "is full", absl::Seconds(1));
-    Require(keys * (16 << 10) > 32 * kMiB / 3,
-            absl::StrCat("only ", keys, " keys"));
+    const uint64_t keys = WriteUntilRefused(**OpenAll(group)[0], "is full", absl::Seconds(1));
+    Require(keys * (16 << 10) > 32 * kMiB / 3, absl::StrCat("only ", keys, " keys"));
     const Nodes nodes = OpenAll(group);
     Node& node = **nodes[0];
     Require(node.KeyCount().value() == keys, "all keys");
     WriteUntilRefused(node, "is full");
-    for (uint64_t i = 0; i < keys / 4; ++i)
-      Require(node.Delete(absl::StrCat("new", i)).status());
+    for (uint64_t i = 0; i < keys / 4; ++i) Require(node.Delete(absl::StrCat("new", i)).status());
     RequireWritable(node, Ack::kDisk);
     WriteUntilRefused(node, "is full");
     Require(node.FlushAll().status());
@@ -255,9 +234,7 @@ TEST(GuestDisk, PersistLogDoesNotWaitForSpace) {
   InSandbox([](const std::string& folder) {
     const std::string volume = folder + "/volume";
     MountVolume(volume, 32);
-    const auto node =
-        Node::Open({.data_dir = volume, .checkpoint_period = absl::Hours(1)})
-            .value();
+    const auto node = Node::Open({.data_dir = volume, .checkpoint_period = absl::Hours(1)}).value();
     const std::string ballast = FillVolume(volume);
     Require(node->Set("k", std::string(kMiB, 'v')).status());
     Require(absl::IsResourceExhausted(node->PersistLog()), "an error");
@@ -277,15 +254,13 @@ TEST(GuestDisk, AMasterWhoseVolumeIsLowIsReplacedAndReturns) {
       options.checkpoint_period = absl::Milliseconds(100);
       MountVolume(options.data_dir, 32);
     }
-    group[0].priority =
-        1;  // it would be elected again, if its disk did not count
+    group[0].priority = 1;  // it would be elected again, if its disk did not count
     Nodes nodes = OpenAll(group);
     const auto old = static_cast<size_t>(test::AwaitMaster(nodes));
     Node& other = **nodes[(old + 1) % 3];
     RequireWritable(other, Ack::kQuorumDurable);
     const std::string ballast = group[old].data_dir + "/ballast";
-    const process::UniqueFd file(
-        open(ballast.c_str(), O_WRONLY | O_CREAT, 0600));
+    const process::UniqueFd file(open(ballast.c_str(), O_WRONLY | O_CREAT, 0600));
     Require(posix_fallocate(file.get(), 0, 29 * kMiB) == 0, "ballast");
     Require(nodes[old]->AwaitRole(NodeRole::kReplica), nodes[old]->LogText());
     RequireWritable(other, Ack::kQuorum);
@@ -306,23 +281,20 @@ TEST(GuestDisk, AFullSyncThatDoesNotFitGivesItsSpaceBackAndIsRepeated) {
     const std::string volume = folder + "/volume";
     MountVolume(volume, 64);
     std::atomic<bool> full{false};
-    const auto joiner =
-        Node::Open({.group = "g",
-                    .node_id = "b",
-                    .members = {{"b", "127.0.0.1:0"}},
-                    .join = {master->status().server.address},
-                    .data_dir = volume,
-                    .logger =
-                        [&](LogSeverity, std::string_view line) {
-                          if (line.find("is full") != line.npos) full = true;
-                        }})
-            .value();
+    const auto joiner = Node::Open({.group = "g",
+                                    .node_id = "b",
+                                    .members = {{"b", "127.0.0.1:0"}},
+                                    .join = {master->status().server.address},
+                                    .data_dir = volume,
+                                    .logger =
+                                        [&](LogSeverity, std::string_view line) {
+                                          if (line.find("is full") != line.npos) full = true;
+                                        }})
+                            .value();
     Require(Eventually([&] { return full && BytesOn(volume) < 32 * kMiB; }),
             "it says so, and gives up");
-    Require(mount("", volume.c_str(), "", MS_REMOUNT, "size=512m") == 0,
-            "room");
-    Require(Eventually([&] { return joiner->KeyCount().value_or(0) == kKeys; }),
-            "all keys");
+    Require(mount("", volume.c_str(), "", MS_REMOUNT, "size=512m") == 0, "room");
+    Require(Eventually([&] { return joiner->KeyCount().value_or(0) == kKeys; }), "all keys");
   });
 }
 
@@ -346,8 +318,7 @@ void OutlastsALackOfDescriptors(int members, absl::Duration at_least) {
     for (int i = 0; absl::Now() < end || !noticed; ++i) {
       for (int fd; (fd = dup(0)) >= 0;) hoard.emplace_back(fd);
       const std::string key = absl::StrCat("new", i);
-      const SetOptions how{.ack = Ack::kQuorum,
-                           .timeout = absl::Milliseconds(100)};
+      const SetOptions how{.ack = Ack::kQuorum, .timeout = absl::Milliseconds(100)};
       const absl::Status s = node.Set(key, value, how).status();
       Require(!absl::IsInternal(s), s.ToString());
       if (absl::Now() > end + absl::Minutes(1)) {
@@ -362,8 +333,7 @@ void OutlastsALackOfDescriptors(int members, absl::Duration at_least) {
     RequireWritable(node, members == 1 ? Ack::kDisk : Ack::Replicas(2));
     nodes.clear();
     for (const auto& live : OpenAll(group)) {
-      for (const std::string& key : kept)
-        Require((*live)->Exists(key).value(), key);
+      for (const std::string& key : kept) Require((*live)->Exists(key).value(), key);
     }
   });
 }
@@ -371,9 +341,7 @@ void OutlastsALackOfDescriptors(int members, absl::Duration at_least) {
 TEST(GuestDescriptors, ANodeResumesWhenItGetsOneAgain) {
   OutlastsALackOfDescriptors(1, absl::ZeroDuration());
 }
-TEST(GuestDescriptors, SoDoesAGroup) {
-  OutlastsALackOfDescriptors(3, absl::Seconds(1));
-}
+TEST(GuestDescriptors, SoDoesAGroup) { OutlastsALackOfDescriptors(3, absl::Seconds(1)); }
 TEST(GuestDescriptors, ANodeThatIsClosedMeanwhileWaitsAndLosesNothing) {
   InSandbox([](const std::string& folder) {
     const Options options{.data_dir = folder + "/data"};
@@ -389,8 +357,7 @@ TEST(GuestDescriptors, ANodeThatIsClosedMeanwhileWaitsAndLosesNothing) {
     });
     node.reset();
     relief.join();
-    Require(Node::Open(options).value()->KeyCount().value() == keys,
-            "all keys");
+    Require(Node::Open(options).value()->KeyCount().value() == keys, "all keys");
   });
 }
 TEST(GuestDescriptors, PersistLogDoesNotWaitForOne) {

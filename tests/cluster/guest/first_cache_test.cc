@@ -41,9 +41,8 @@ class HeldLoad {
 
 TEST(FirstCache, ThreadsThatMissTogetherOnAReplicaRunOneLoader) {
   // A slow machine must not cause a failover, which would drop fills.
-  test::Group group(3, test::InMemory([](Options& o) {
-                      o.sentinel.down_after = absl::Seconds(5);
-                    }));
+  test::Group group(3,
+                    test::InMemory([](Options& o) { o.sentinel.down_after = absl::Seconds(5); }));
   Node& replica = test::Replica(group);
   ASSERT_TRUE(replica.Set("j", "v", {.ack = Ack::kQuorum}).ok());
   const Cache<int> cache(replica, "numbers", {.timeout = absl::Minutes(1)});
@@ -66,13 +65,12 @@ TEST(FirstCache, ThreadsThatMissTogetherOnAReplicaRunOneLoader) {
 
 TEST(FirstCache, ALoaderThatHangsDoesNotBlockItsKeyForEver) {
   const auto node = Node::Open({}).value();
-  const Cache<std::string> cache(*node, "pages",
-                                 {.timeout = absl::Milliseconds(1),
-                                  .abandon_load_after = absl::Milliseconds(5)});
+  const Cache<std::string> cache(
+      *node, "pages",
+      {.timeout = absl::Milliseconds(1), .abandon_load_after = absl::Milliseconds(5)});
   HeldLoad hung(cache);
-  EXPECT_TRUE(test::Eventually([&] {
-    return cache.Get("k", [] { return "new"; }).value_or("") == "new";
-  }));
+  EXPECT_TRUE(
+      test::Eventually([&] { return cache.Get("k", [] { return "new"; }).value_or("") == "new"; }));
   EXPECT_EQ(hung.End().value(), "held");
 }
 
@@ -82,12 +80,11 @@ TEST(FirstCache, CloseCancelsAWaitingCallback) {
   HeldLoad load(cache);
   std::promise<absl::Status> seen;
   std::latch called(1);
-  const Subscription role =
-      node->OnRole([&, first = true](const RoleView&) mutable {
-        if (!std::exchange(first, false)) return;
-        called.count_down();
-        seen.set_value(cache.Get("k", [] { return "second"; }).status());
-      });
+  const Subscription role = node->OnRole([&, first = true](const RoleView&) mutable {
+    if (!std::exchange(first, false)) return;
+    called.count_down();
+    seen.set_value(cache.Get("k", [] { return "second"; }).status());
+  });
   called.wait();
   EXPECT_EQ(node->Close(), absl::OkStatus());
   EXPECT_TRUE(absl::IsCancelled(seen.get_future().get()));

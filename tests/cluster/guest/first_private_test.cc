@@ -26,14 +26,10 @@ using testing::Not;
 
 Options Alone(const std::string& name, const std::string& data_dir,
               const std::string& address = "127.0.0.1:0") {
-  return {.group = "shop",
-          .node_id = name,
-          .members = {{name, address}},
-          .data_dir = data_dir};
+  return {.group = "shop", .node_id = name, .members = {{name, address}}, .data_dir = data_dir};
 }
 
-Options Joining(const std::string& name, const std::string& data_dir,
-                Node& other) {
+Options Joining(const std::string& name, const std::string& data_dir, Node& other) {
   Options options = Alone(name, data_dir);
   options.join = {other.status().server.address};
   return options;
@@ -44,8 +40,7 @@ void OpenAndCount(const Options& options, int64_t expected) {
   const auto node = Node::Open(options);
   ASSERT_TRUE(node.ok()) << node.status();
   EXPECT_EQ((*node)->role().role, NodeRole::kMaster);
-  const auto count =
-      (*node)->Increment("opened", 1, {.timeout = absl::ZeroDuration()});
+  const auto count = (*node)->Increment("opened", 1, {.timeout = absl::ZeroDuration()});
   ASSERT_TRUE(count.ok()) << count.status();
   EXPECT_EQ(count->value, expected);
 }
@@ -108,14 +103,12 @@ TEST(PrivateStore, HasCallbacksAndLinearizableReads) {
   std::promise<absl::Status> written;
   const auto node = Node::Open({}).value();
   const auto watch = node->Watch({}, [&](const ChangeBatch& batch) {
-    for (const Change& change : batch.changes)
-      changed.set_value(std::string(change.key));
+    for (const Change& change : batch.changes) changed.set_value(std::string(change.key));
   });
-  ASSERT_TRUE(
-      node->async()
-          .Set("k", "v", {.ack = Ack::kQuorum})
-          .Then([&](const auto& set) { written.set_value(set.status()); })
-          .accepted());
+  ASSERT_TRUE(node->async()
+                  .Set("k", "v", {.ack = Ack::kQuorum})
+                  .Then([&](const auto& set) { written.set_value(set.status()); })
+                  .accepted());
   EXPECT_TRUE(written.get_future().get().ok());
   EXPECT_EQ(changed.get_future().get(), "k");
   EXPECT_EQ(node->Get("k", Freshness::Linearizable()).value().data, "v");
@@ -133,8 +126,8 @@ TEST(PrivateStore, ItsBackupIsRestoredWithOrWithoutNames) {
   const auto node = Node::Open({.data_dir = dir.path() + "/data"}).value();
   ASSERT_TRUE(node->Set("opened", "1", {.ack = Ack::kDisk}).ok());
   ASSERT_TRUE(node->admin().Backup(backup).ok());
-  for (const Options& options : {Options{.data_dir = dir.path() + "/private"},
-                                 Alone("a", dir.path() + "/a")}) {
+  for (const Options& options :
+       {Options{.data_dir = dir.path() + "/private"}, Alone("a", dir.path() + "/a")}) {
     const auto restored = RestoreBackup(backup, options);
     ASSERT_TRUE(restored.ok()) << restored.status();
     EXPECT_EQ(restored->group, "");
@@ -153,8 +146,7 @@ TEST(PrivateStore, ItsDirectoryTakesNamesOnceAndAnyAddress) {
   OpenAndCount(Alone("a", data), 3);
   OpenAndCount(Alone("a", data, "unix:" + dir.path() + "/a"), 4);
   OpenAndCount({.data_dir = data}, 5);
-  EXPECT_EQ(Node::Open(Alone("b", data)).status().code(),
-            StatusCode::kFailedPrecondition);
+  EXPECT_EQ(Node::Open(Alone("b", data)).status().code(), StatusCode::kFailedPrecondition);
 }
 
 TEST(PrivateStore, GrowsIntoAGroupThatOutlivesIt) {
@@ -178,10 +170,8 @@ TEST(PrivateStore, GrowsIntoAGroupThatOutlivesIt) {
 
   // Now others depend on it.
   for (const Options& wrong :
-       {Options{.data_dir = data},
-        Alone("a", data, "unix:" + dir.path() + "/socket")}) {
-    EXPECT_EQ(Node::Open(wrong).status().code(),
-              StatusCode::kFailedPrecondition);
+       {Options{.data_dir = data}, Alone("a", data, "unix:" + dir.path() + "/socket")}) {
+    EXPECT_EQ(Node::Open(wrong).status().code(), StatusCode::kFailedPrecondition);
   }
   a = Node::Open(Alone("a", data)).value();
   EXPECT_EQ(a->status().server.address, address);
@@ -213,10 +203,8 @@ TEST(IncrementFloat, KeepsRedisDigitsWhenForwardedAndInABatch) {
   ASSERT_TRUE(b->IncrementFloat("f", 0.1).ok());
   EXPECT_EQ(b->IncrementFloat("f", 0.2).value().value, 0.3);
   EXPECT_EQ(a->Get("f").value().data, "0.3");
-  const auto batch = b->Write(Batch()
-                                  .Set("n", "9007199254740992")
-                                  .IncrementFloat("n", 1)
-                                  .Increment("n", 0));
+  const auto batch =
+      b->Write(Batch().Set("n", "9007199254740992").IncrementFloat("n", 1).Increment("n", 0));
   EXPECT_EQ(batch.value().results[2].integer, 9007199254740993);
 }
 

@@ -72,8 +72,7 @@ class Store {
     const size_t first = keys_;
     for (size_t written = 0; written < total;) {
       const size_t bytes = min + random_.Uniform(max - min + 1);
-      const auto set = node().Set(
-          Key(keys_++), std::string_view(value_).substr(0, bytes), how);
+      const auto set = node().Set(Key(keys_++), std::string_view(value_).substr(0, bytes), how);
       ASSERT_TRUE(set.ok()) << set.status();
       node().Touch(Key(first + random_.Uniform(keys_ - first))).value();
       written += bytes + 40;
@@ -95,17 +94,14 @@ class Store {
 
 // What may stay of `mib`: code, threads, and some memory for the next writes.
 void ExpectItComesBack(Store& store, size_t mib) {
-  EXPECT_TRUE(test::Eventually([&] {
-    return store.growth_mib() < 24 + mib / 50;
-  })) << store.growth_mib()
-      << " MiB stay";
+  EXPECT_TRUE(test::Eventually([&] { return store.growth_mib() < 24 + mib / 50; }))
+      << store.growth_mib() << " MiB stay";
 }
 
 TEST(GuestMemory, ComesBackAfterFlushAll) {
   InANewProcess([] {
     Store store(0, /*on_disk=*/false);
-    for (const size_t bytes : {300, 4000, 50'000, 1'000'000})
-      store.Write(30 * kMiB, bytes, bytes);
+    for (const size_t bytes : {300, 4000, 50'000, 1'000'000}) store.Write(30 * kMiB, bytes, bytes);
     ASSERT_GT(store.growth_mib(), 120);
     ASSERT_TRUE(store.node().FlushAll().ok());
     ExpectItComesBack(store, 120);
@@ -135,17 +131,15 @@ TEST(GuestMemorySlow, ComesBackAfterFlushAllDeletesAndExpiry) {
 void ExpectAFullCacheIsBounded(size_t limit_mib, bool on_disk, size_t turns) {
   InANewProcess([&] {
     Store store(limit_mib * kMiB, on_disk);
-    const std::pair<size_t, size_t> sizes[] = {
-        {100, 100},     {1000, 1000},           {4000, 4000}, {0, 2000},
-        {2000, 70'000}, {1'000'000, 1'000'000}, {300, 300},   {0, 4'000'000}};
+    const std::pair<size_t, size_t> sizes[] = {{100, 100}, {1000, 1000},   {4000, 4000},
+                                               {0, 2000},  {2000, 70'000}, {1'000'000, 1'000'000},
+                                               {300, 300}, {0, 4'000'000}};
     for (const auto& [min, max] : sizes) {
       store.Write(turns * limit_mib * kMiB, min, max);
-      ASSERT_LE(store.peak_growth_mib(),
-                1.25 * limit_mib + 24 + (on_disk ? 64 : 0))
+      ASSERT_LE(store.peak_growth_mib(), 1.25 * limit_mib + 24 + (on_disk ? 64 : 0))
           << "with values of " << min << " to " << max << " bytes";
     }
-    EXPECT_GT(store.node().status().memory.used_bytes,
-              limit_mib * kMiB * 3 / 4);
+    EXPECT_GT(store.node().status().memory.used_bytes, limit_mib * kMiB * 3 / 4);
   });
 }
 
@@ -165,8 +159,8 @@ TEST(GuestMemory, AStoreThatIsOpenedWithALowerLimitSoonKeepsIt) {
   Store store(0, /*on_disk=*/true);
   store.Write(1'500'000 * 140, 100, 100);
   store.Open(32 * kMiB);
-  EXPECT_TRUE(test::Eventually(
-      [&] { return store.node().status().memory.used_bytes <= 32 * kMiB; }));
+  EXPECT_TRUE(
+      test::Eventually([&] { return store.node().status().memory.used_bytes <= 32 * kMiB; }));
   EXPECT_GT(store.node().status().memory.used_bytes, 28 * kMiB);
 }
 

@@ -49,8 +49,7 @@ process::UniqueFd Bind(int type, const char* ip, uint16_t port) {
   name.sin_family = AF_INET;
   name.sin_port = htons(port);
   name.sin_addr.s_addr = inet_addr(ip);
-  EXPECT_EQ(bind(fd.get(), reinterpret_cast<sockaddr*>(&name), sizeof(name)),
-            0);
+  EXPECT_EQ(bind(fd.get(), reinterpret_cast<sockaddr*>(&name), sizeof(name)), 0);
   return fd;
 }
 
@@ -79,10 +78,9 @@ class NameServer {
         char query[512];
         sockaddr from{};
         socklen_t size = sizeof(from);
-        const auto bytes = static_cast<size_t>(
-            recvfrom(fd_.get(), query, sizeof(query), 0, &from, &size));
-        replies.push_back(
-            {absl::Now() + delay_, from, ReplyTo({query, bytes})});
+        const auto bytes =
+            static_cast<size_t>(recvfrom(fd_.get(), query, sizeof(query), 0, &from, &size));
+        replies.push_back({absl::Now() + delay_, from, ReplyTo({query, bytes})});
       }
       while (!replies.empty() && replies[0].due <= absl::Now()) {
         const auto& [due, to, bytes] = replies[0];
@@ -95,8 +93,7 @@ class NameServer {
   std::string ReplyTo(const std::string& query) const {
     std::string name;
     size_t at = 12;
-    for (size_t size; (size = static_cast<size_t>(query[at])) != 0;
-         at += size + 1)
+    for (size_t size; (size = static_cast<size_t>(query[at])) != 0; at += size + 1)
       name += query.substr(at + 1, size) + ".";
     std::string reply = query.substr(0, at + 5);
     reply[2] = '\x81';
@@ -136,8 +133,7 @@ class Site {
   // Replaces the system's files, where the machine allows that.
   absl::Status Enter() {
     if (absl::Status s = process::EnterSandbox(); !s.ok()) return s;
-    if (Replace("hosts", "") &&
-        Replace("nsswitch.conf", "hosts: files dns\n") &&
+    if (Replace("hosts", "") && Replace("nsswitch.conf", "hosts: files dns\n") &&
         Replace("resolv.conf", "nameserver 127.0.0.53\nsearch test\n"))
       return absl::OkStatus();
     return absl::UnavailableError("the files of /etc cannot be replaced");
@@ -146,10 +142,8 @@ class Site {
 
   void Plan(const std::vector<std::string>& addresses) {
     for (size_t i = 0; i < addresses.size(); ++i) {
-      options.push_back(test::OptionsOf(std::vector<int>(addresses.size()), i,
-                                        folder_.path()));
-      for (size_t m = 0; m < addresses.size(); ++m)
-        options[i].members[m].address = addresses[m];
+      options.push_back(test::OptionsOf(std::vector<int>(addresses.size()), i, folder_.path()));
+      for (size_t m = 0; m < addresses.size(); ++m) options[i].members[m].address = addresses[m];
     }
     nodes.resize(addresses.size());
   }
@@ -172,8 +166,7 @@ class Site {
                (*node)->Exists(key).value_or(false);
       };
       if (node == nullptr || Eventually(writes)) continue;
-      ADD_FAILURE() << (*node)->status().unavailable_reason << "\n"
-                    << node->LogText();
+      ADD_FAILURE() << (*node)->status().unavailable_reason << "\n" << node->LogText();
       return false;
     }
     return true;
@@ -202,8 +195,8 @@ class Site {
     return file;
   }
   bool Replace(const std::string& name, const std::string& text) {
-    return mount(Write(name, text).c_str(), ("/etc/" + name).c_str(), nullptr,
-                 MS_BIND, nullptr) == 0;
+    return mount(Write(name, text).c_str(), ("/etc/" + name).c_str(), nullptr, MS_BIND, nullptr) ==
+           0;
   }
 
   int writes_ = 0;
@@ -217,10 +210,8 @@ int ExitStatusOf(const std::function<void(Site&)>& scenario) {
   }
   scenario(site);
   // GoogleTest prints no failures in the child of a death test.
-  const auto& result =
-      *testing::UnitTest::GetInstance()->current_test_info()->result();
-  for (int i = 0; i < result.total_part_count(); ++i)
-    std::cerr << result.GetTestPartResult(i);
+  const auto& result = *testing::UnitTest::GetInstance()->current_test_info()->result();
+  for (int i = 0; i < result.total_part_count(); ++i) std::cerr << result.GetTestPartResult(i);
   return result.Failed() ? 1 : 0;
 }
 
@@ -228,10 +219,8 @@ void InASite(const std::function<void(Site&)>& scenario) {
   test::ExpectExitsCleanly([&] { _exit(ExitStatusOf(scenario)); });
 }
 
-const std::vector<std::string> kByName = {"a.test:7001", "b.test:7001",
-                                          "c.test:7001"};
-constexpr char kHosts[] =
-    "127.0.0.1 a.test\n127.0.0.2 b.test\n127.0.0.3 c.test\n";
+const std::vector<std::string> kByName = {"a.test:7001", "b.test:7001", "c.test:7001"};
+constexpr char kHosts[] = "127.0.0.1 a.test\n127.0.0.2 b.test\n127.0.0.3 c.test\n";
 
 // --- The scenarios
 
@@ -301,8 +290,7 @@ TEST(NetworkNames, AFailoverNeedsNoDns) {
     ASSERT_TRUE(Eventually([&] {
       for (const auto& node : site.nodes) {
         for (const PeerStatus& peer : (*node)->status().peers) {
-          if (peer.last_seen > (*node)->status().server.uptime / 2)
-            return false;
+          if (peer.last_seen > (*node)->status().server.uptime / 2) return false;
         }
       }
       return true;
@@ -315,10 +303,9 @@ TEST(NetworkNames, AFailoverNeedsNoDns) {
 
 TEST(NetworkNamesSlow, AGroupWorksThoughDnsTakesFourSeconds) {
   InASite([](Site& site) {
-    const NameServer dns({{"a.test.", "127.0.0.1"},
-                          {"b.test.", "127.0.0.2"},
-                          {"c.test.", "127.0.0.3"}},
-                         absl::Seconds(4));
+    const NameServer dns(
+        {{"a.test.", "127.0.0.1"}, {"b.test.", "127.0.0.2"}, {"c.test.", "127.0.0.3"}},
+        absl::Seconds(4));
     site.Plan(kByName);
     site.OpenAll();
     ASSERT_TRUE(site.AllWrite());
@@ -354,11 +341,10 @@ TEST(NetworkNames, WhatCurlReachesIsReachedWithTlsAndPastAnyProxy) {
     ASSERT_EQ(listen(silent.get(), 64), 0);
     site.SetHosts("127.0.0.1 a.test\n");
     // "dns" is found by the search domain, and is a scheme to gRPC.
-    std::vector<std::string> addresses = {"A.Test:7001", "b.test.:7002",
-                                          "dns:7003", "d.localhost:7004",
-                                          "e.test:7005"};
-    std::vector<std::string> names = {"DNS:a.test", "DNS:b.test", "DNS:dns",
-                                      "DNS:d.localhost", "DNS:e.test"};
+    std::vector<std::string> addresses = {"A.Test:7001", "b.test.:7002", "dns:7003",
+                                          "d.localhost:7004", "e.test:7005"};
+    std::vector<std::string> names = {"DNS:a.test", "DNS:b.test", "DNS:dns", "DNS:d.localhost",
+                                      "DNS:e.test"};
     if (AddLinkLocalAddress()) {
       addresses.insert(addresses.end(), {"[::1]:7006", "[fe80::1%lo]:7007"});
       names.insert(names.end(), {"IP:::1", "IP:fe80::1"});

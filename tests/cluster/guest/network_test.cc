@@ -20,14 +20,10 @@ using test::LiveGroup;
 using testing::HasSubstr;
 using testing::Not;
 
-testing::AssertionResult UnavailableReasonBecomes(const Node& node,
-                                                  const std::string& words) {
-  if (Eventually([&] {
-        return absl::StrContains(node.status().unavailable_reason, words);
-      }))
+testing::AssertionResult UnavailableReasonBecomes(const Node& node, const std::string& words) {
+  if (Eventually([&] { return absl::StrContains(node.status().unavailable_reason, words); }))
     return testing::AssertionSuccess();
-  return testing::AssertionFailure()
-         << "it is: " << node.status().unavailable_reason;
+  return testing::AssertionFailure() << "it is: " << node.status().unavailable_reason;
 }
 
 // As behind a NAT that does not lead back inside.
@@ -47,25 +43,20 @@ TEST(Network, TheLastSurvivorKnowsThatNothingWasAppliedAndWhy) {
   LiveGroup group(2);
   Node& survivor = *group.replicas()[0];
   ASSERT_TRUE(survivor.Set("k", "v", {.ack = Ack::kQuorum}).ok());
-  EXPECT_TRUE(
-      Eventually([&] { return survivor.status().unavailable_reason.empty(); }));
+  EXPECT_TRUE(Eventually([&] { return survivor.status().unavailable_reason.empty(); }));
   group.Close(group.master_index());
   EXPECT_TRUE(UnavailableReasonBecomes(survivor, "too few votes"));
   EXPECT_TRUE(UnavailableReasonBecomes(survivor, "Connection refused"));
-  const absl::Status set =
-      survivor.Set("k", "w", {.timeout = absl::Milliseconds(200)}).status();
+  const absl::Status set = survivor.Set("k", "w", {.timeout = absl::Milliseconds(200)}).status();
   EXPECT_TRUE(absl::IsUnavailable(set)) << set;
   EXPECT_THAT(set.ToString(), HasSubstr("nothing was applied"));
   EXPECT_THAT(absl::AsciiStrToLower(set.message()), Not(HasSubstr("unknown")));
 }
 
 TEST(Network, AMasterThatRefusesWritesSaysWhyInItsUnavailableReason) {
-  Group group(3, test::OnDisk([](Options& options) {
-                options.min_replicas_to_write = 2;
-              }));
+  Group group(3, test::OnDisk([](Options& options) { options.min_replicas_to_write = 2; }));
   Node& master = test::Master(group);
-  EXPECT_TRUE(
-      Eventually([&] { return master.status().unavailable_reason.empty(); }));
+  EXPECT_TRUE(Eventually([&] { return master.status().unavailable_reason.empty(); }));
   group.Stop(group.replicas()[0]);
   EXPECT_TRUE(UnavailableReasonBecomes(master, "min_replicas_to_write"));
   group.Stop(group.replicas()[1]);
@@ -81,28 +72,23 @@ TEST(Network, AnOldCopyCountsForNothingUntilItHasANewIdentity) {
   const int old = (master + 1) % 3;
   const int away = (master + 2) % 3;
   const std::string dir = group.options(old).data_dir;
-  ASSERT_TRUE(
-      test::Master(group).Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
+  ASSERT_TRUE(test::Master(group).Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
   group.Stop(old);
   fs::copy(dir, dir + ".copy", fs::copy_options::recursive);
   group.Restart(old);
   ASSERT_TRUE(Eventually([&] { return group[old].status().linked; }));
   group.Stop(away);
-  ASSERT_TRUE(Eventually([&] {
-    return test::Master(group).Set("quorum", "v", {.ack = Ack::kQuorum}).ok();
-  }));
+  ASSERT_TRUE(Eventually(
+      [&] { return test::Master(group).Set("quorum", "v", {.ack = Ack::kQuorum}).ok(); }));
   group.Stop(old);
   fs::remove_all(dir);
   fs::rename(dir + ".copy", dir);
   group.Restart(old);
   ASSERT_TRUE(UnavailableReasonBecomes(group[old], "an old copy"));
-  EXPECT_TRUE(
-      Eventually([&] { return group[old].Exists("quorum").value_or(false); }));
-  EXPECT_FALSE(
-      test::Master(group)
-          .Set("k", "w",
-               {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(300)})
-          .ok());
+  EXPECT_TRUE(Eventually([&] { return group[old].Exists("quorum").value_or(false); }));
+  EXPECT_FALSE(test::Master(group)
+                   .Set("k", "w", {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(300)})
+                   .ok());
 
   group.Stop(old);
   group.Stop(master);
@@ -111,8 +97,7 @@ TEST(Network, AnOldCopyCountsForNothingUntilItHasANewIdentity) {
   EXPECT_TRUE(UnavailableReasonBecomes(group[away], "gone for good"));
 
   group.Restart(master);
-  EXPECT_TRUE(
-      Eventually([&] { return group[away].Exists("quorum").value_or(false); }));
+  EXPECT_TRUE(Eventually([&] { return group[away].Exists("quorum").value_or(false); }));
   EXPECT_TRUE(Eventually([&] {
     return group[old].Exists("quorum").value_or(false) &&
            group[old].status().kind == MemberKind::kMember;

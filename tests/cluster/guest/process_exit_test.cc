@@ -45,15 +45,10 @@ class ProcessExit : public ProcessScenario {
   static constexpr char kEarlyVariable[] = "VIGIL_OPEN_BEFORE_MAIN";
 
   void ExpectDataIntact() {
-    EXPECT_TRUE(
-        MustOpen(Alone())->Exists("k" + std::to_string(kKeys - 1)).value());
+    EXPECT_TRUE(MustOpen(Alone())->Exists("k" + std::to_string(kKeys - 1)).value());
   }
   static void ExitInCallbackOf(Node& node) {
-    node.async()
-        .Set("last", "")
-        .Then([](auto) { ExitWithVerdict(); })
-        .status()
-        .IgnoreError();
+    node.async().Set("last", "").Then([](auto) { ExitWithVerdict(); }).status().IgnoreError();
     for (;;) pause();
   }
 };
@@ -97,12 +92,10 @@ TEST_F(ProcessExit, AGroupWithTlsEndsBeforeOpenSslDoes) {
       options.security.tls = TlsFiles(authority, options.data_dir);
       global_nodes.push_back(MustOpen(options));
     }
-    EXPECT_TRUE(test::Eventually([] {
-      return global_nodes[1]->Set("k", "v", {.ack = Ack::kQuorum}).ok();
-    }));
+    EXPECT_TRUE(test::Eventually(
+        [] { return global_nodes[1]->Set("k", "v", {.ack = Ack::kQuorum}).ok(); }));
     last_words.hold = [] {
-      return test::Eventually(
-          [] { return !test::HasThread("vigil-sentinel"); });
+      return test::Eventually([] { return !test::HasThread("vigil-sentinel"); });
     };
   });
 }
@@ -117,11 +110,8 @@ TEST_F(ProcessExit, WhatAReplicaHasAcceptedIsStillSent) {
     const WriteOptions patient{.timeout = absl::Seconds(30)};
     EXPECT_TRUE(replica.Increment("n", 1, patient).ok());
     for (int i = 1; i < 1000; ++i)
-      EXPECT_TRUE(
-          replica.async().Increment("n", 1, patient).Then(nullptr).accepted());
-    last_words.hold = [&master] {
-      return master.Get("n").value().data == "1000";
-    };
+      EXPECT_TRUE(replica.async().Increment("n", 1, patient).Then(nullptr).accepted());
+    last_words.hold = [&master] { return master.Get("n").value().data == "1000"; };
   });
 }
 
@@ -140,8 +130,7 @@ TEST_F(ProcessExit, OtherThreadsMayGoOnUsingANodeThatIsNeverDestroyed) {
 }
 
 TEST_F(ProcessExit, ACallbackMayCallExit) {
-  InFreshProcess(
-      [&] { ExitInCallbackOf(*global_nodes.emplace_back(Filled(Alone()))); });
+  InFreshProcess([&] { ExitInCallbackOf(*global_nodes.emplace_back(Filled(Alone()))); });
   ExpectDataIntact();
 }
 

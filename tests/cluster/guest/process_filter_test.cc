@@ -27,14 +27,13 @@ namespace {
 // forbids, as far as all architectures have it.
 constexpr uint32_t kForbiddenCalls[] = {
     // @resources
-    SYS_ioprio_set, SYS_mbind, SYS_migrate_pages, SYS_move_pages,
-    SYS_sched_setaffinity, SYS_sched_setattr, SYS_sched_setparam,
-    SYS_sched_setscheduler, SYS_set_mempolicy, SYS_setpriority, SYS_setrlimit,
+    SYS_ioprio_set, SYS_mbind, SYS_migrate_pages, SYS_move_pages, SYS_sched_setaffinity,
+    SYS_sched_setattr, SYS_sched_setparam, SYS_sched_setscheduler, SYS_set_mempolicy,
+    SYS_setpriority, SYS_setrlimit,
     // @privileged
-    SYS_acct, SYS_adjtimex, SYS_bpf, SYS_capset, SYS_chroot, SYS_clock_adjtime,
-    SYS_clock_settime, SYS_fanotify_init, SYS_fanotify_mark, SYS_fchown,
-    SYS_fchownat, SYS_open_by_handle_at, SYS_pivot_root, SYS_quotactl,
-    SYS_setdomainname, SYS_setfsuid, SYS_setgroups, SYS_sethostname,
+    SYS_acct, SYS_adjtimex, SYS_bpf, SYS_capset, SYS_chroot, SYS_clock_adjtime, SYS_clock_settime,
+    SYS_fanotify_init, SYS_fanotify_mark, SYS_fchown, SYS_fchownat, SYS_open_by_handle_at,
+    SYS_pivot_root, SYS_quotactl, SYS_setdomainname, SYS_setfsuid, SYS_setgroups, SYS_sethostname,
     SYS_setresuid, SYS_setreuid, SYS_settimeofday, SYS_setuid,
 #ifdef SYS_chown
     SYS_chown, SYS_lchown,
@@ -44,8 +43,7 @@ constexpr uint32_t kForbiddenCalls[] = {
 
 // From now on such a call of this thread, or of one that it starts, kills the process.
 void InstallFilter() {
-  std::vector<sock_filter> steps = {
-      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr))};
+  std::vector<sock_filter> steps = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr))};
   for (const uint32_t call : kForbiddenCalls) {
     steps.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1));
     steps.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS));
@@ -85,26 +83,21 @@ TEST_F(ProcessFilter, AGroupLivesUnderTheFilterOfDebiansUnitForRedis) {
     });
     // Enough for RocksDB to write tables, and for the log to lose its beginning.
     Node& master = group.master();
-    ASSERT_EQ(test::SetKeys(
-                  master, "k", 12, std::string(1 << 20, 'v'),
-                  {.ack = Ack::kQuorumDurable, .timeout = absl::Seconds(30)}),
+    ASSERT_EQ(test::SetKeys(master, "k", 12, std::string(1 << 20, 'v'),
+                            {.ack = Ack::kQuorumDurable, .timeout = absl::Seconds(30)}),
               absl::OkStatus());
     EXPECT_EQ(master.admin().Checkpoint(), absl::OkStatus());
     EXPECT_EQ(master.admin().Backup(folder_ + "/backup"), absl::OkStatus());
-    EXPECT_EQ(
-        RestoreBackup(folder_ + "/backup", {.data_dir = folder_ + "/copy"})
-            .status(),
-        absl::OkStatus());
+    EXPECT_EQ(RestoreBackup(folder_ + "/backup", {.data_dir = folder_ + "/copy"}).status(),
+              absl::OkStatus());
 
     const size_t wiped = (group.master_index() + 1) % 3;
     group.Close(wiped);
     std::filesystem::remove_all(group.options(wiped).data_dir);
     group.Open(wiped);
     Node& refilled = *group.live(wiped);
-    ASSERT_TRUE(test::Eventually(
-        [&] { return refilled.status().kind == MemberKind::kMember; }));
-    EXPECT_EQ(refilled.admin().Failover(group.options(wiped).node_id),
-              absl::OkStatus());
+    ASSERT_TRUE(test::Eventually([&] { return refilled.status().kind == MemberKind::kMember; }));
+    EXPECT_EQ(refilled.admin().Failover(group.options(wiped).node_id), absl::OkStatus());
     EXPECT_EQ(refilled.KeyCount().value(), 12u);
   });
 }

@@ -69,9 +69,7 @@ void ExpectEveryCallIsRefused(Node& node, const std::string& folder) {
            node.Watch({}, [](const ChangeBatch&) {}).status(),
            node.status().health,
            async.Set("k", "child").Then(nullptr).status(),
-           async.Read(Freshness::Linearizable(), nullptr, t)
-               .Then(nullptr)
-               .status(),
+           async.Read(Freshness::Linearizable(), nullptr, t).Then(nullptr).status(),
            node.Exists("k").status(),
            node.Touch("k").status(),
            node.GetMany({"k"}).status(),
@@ -104,8 +102,7 @@ TEST_F(ProcessFork, TheChildIsRefusedAndExitsAndTheParentIsUnharmed) {
     writer.join();
     EXPECT_TRUE(node->Set("after", "", {.ack = Ack::kDisk}).ok());
     EXPECT_TRUE(std::filesystem::exists(folder_ + "/socket"));
-    EXPECT_THAT(Node::Open(Alone()).status().ToString(),
-                testing::HasSubstr("in use"));
+    EXPECT_THAT(Node::Open(Alone()).status().ToString(), testing::HasSubstr("in use"));
   });
   const auto node = MustOpen(Alone());
   EXPECT_EQ(node->Get("k").value().data, "parent");
@@ -118,10 +115,8 @@ TEST_F(ProcessFork, TheChildMayDropItsHandlesWhileACallbackRuns) {
     ASSERT_TRUE(node->Set("k", std::string(1 << 20, 'v')).ok());
     PinnedValue pinned = node->GetPinned("k").value();
     ASSERT_TRUE(node->Delete("k").ok());
-    const AsyncOperation waiting = node->async()
-                                       .List("jobs")
-                                       .PopFront({.wait = absl::Minutes(1)})
-                                       .Then([](const auto&) {});
+    const AsyncOperation waiting =
+        node->async().List("jobs").PopFront({.wait = absl::Minutes(1)}).Then([](const auto&) {});
     std::promise<void> entered, forked;
     Subscription roles = node->OnRole([&, first = true](const auto&) mutable {
       if (!std::exchange(first, false)) return;
@@ -161,9 +156,7 @@ process::UniqueFd ConnectTo(const std::string& path) {
   process::UniqueFd client(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_un name{.sun_family = AF_UNIX, .sun_path = {}};
   path.copy(name.sun_path, sizeof(name.sun_path) - 1);
-  EXPECT_EQ(
-      connect(client.get(), reinterpret_cast<sockaddr*>(&name), sizeof(name)),
-      0);
+  EXPECT_EQ(connect(client.get(), reinterpret_cast<sockaddr*>(&name), sizeof(name)), 0);
   return client;
 }
 
@@ -202,8 +195,7 @@ TEST_F(ProcessFork, AChildKeepsNeitherDirectoryNorSocketsOfAKilledParent) {
 
 std::set<std::string> InheritedByExec() {
   std::set<std::string> files;
-  for (const auto& each :
-       std::filesystem::directory_iterator("/proc/self/fd")) {
+  for (const auto& each : std::filesystem::directory_iterator("/proc/self/fd")) {
     if (fcntl(std::stoi(each.path().filename()), F_GETFD) == 0)
       files.insert(std::filesystem::read_symlink(each));
   }

@@ -41,8 +41,7 @@ rlim_t BytesInUse(const std::string& field) {
 }
 
 // The parameter: whether the node has a directory.
-class ProcessLimits : public ProcessScenario,
-                      public testing::WithParamInterface<bool> {
+class ProcessLimits : public ProcessScenario, public testing::WithParamInterface<bool> {
  protected:
   // Raises the limit until the node opens. With so little to spare it must work.
   void Sweep(int resource, rlim_t from, rlim_t step, const std::string& hint) {
@@ -53,8 +52,7 @@ class ProcessLimits : public ProcessScenario,
       const auto node = Node::Open(options);
       if (node.ok()) {
         EXPECT_GT(limit, from);
-        EXPECT_EQ(test::SetKeys(**node, "k", 100, std::string(100'000, 'v')),
-                  absl::OkStatus());
+        EXPECT_EQ(test::SetKeys(**node, "k", 100, std::string(100'000, 'v')), absl::OkStatus());
         return;
       }
       ASSERT_TRUE(absl::IsResourceExhausted(node.status())) << node.status();
@@ -69,9 +67,7 @@ TEST_P(ProcessLimits, OpenSaysThatDescriptorsAreShort) {
 }
 
 TEST_P(ProcessLimits, OpenSaysThatAddressSpaceIsShort) {
-  InFreshProcess([&] {
-    Sweep(RLIMIT_AS, BytesInUse("VmSize:") + kMiB, 4 * kMiB, "ulimit -v");
-  });
+  InFreshProcess([&] { Sweep(RLIMIT_AS, BytesInUse("VmSize:") + kMiB, 4 * kMiB, "ulimit -v"); });
 }
 
 TEST_P(ProcessLimits, OpenSaysThatThreadsAreShort) {
@@ -80,9 +76,9 @@ TEST_P(ProcessLimits, OpenSaysThatThreadsAreShort) {
     // user namespace, only those in it.
     chmod(folder_.c_str(), 0777);
     constexpr uid_t kUnusedIds = 2'000'000'000;
-    const bool counted_alone =
-        getuid() == 0 ? setuid(kUnusedIds + static_cast<uid_t>(getpid())) == 0
-                      : unshare(CLONE_NEWUSER) == 0;
+    const bool counted_alone = getuid() == 0
+                                   ? setuid(kUnusedIds + static_cast<uid_t>(getpid())) == 0
+                                   : unshare(CLONE_NEWUSER) == 0;
     if (counted_alone) return Sweep(RLIMIT_NPROC, 1, 1, "ulimit -u");
     test::ExitAsSkipped("neither root nor a user namespace");
   });
@@ -114,8 +110,7 @@ TEST_F(ProcessWithoutThreads, CallsFailAndTheNodeStillCloses) {
     std::unique_ptr<Node> node = MustOpen(Alone());
     ASSERT_TRUE(node->Set("k", "v").ok());
     const NoThreads refused;
-    EXPECT_TRUE(
-        absl::IsResourceExhausted(node->admin().Backup(folder_ + "/backup")));
+    EXPECT_TRUE(absl::IsResourceExhausted(node->admin().Backup(folder_ + "/backup")));
     EXPECT_TRUE(absl::IsResourceExhausted(Node::Open(Alone()).status()));
     node.reset();
     EXPECT_FALSE(std::filesystem::exists(folder_ + "/socket"));
@@ -145,15 +140,11 @@ using ProcessLimitsSlow = ProcessScenario;
 TEST_F(ProcessLimitsSlow, DataThatDoNotFitGiveAStatus) {
   constexpr int kValues = 8000;
   InFreshProcess([&] {
-    EXPECT_TRUE(test::SetKeys(*MustOpen(Alone()), "k", kValues,
-                              std::string(100'000, 'v'))
-                    .ok());
+    EXPECT_TRUE(test::SetKeys(*MustOpen(Alone()), "k", kValues, std::string(100'000, 'v')).ok());
   });
   InFreshProcess([&] {
-    SetLimit(RLIMIT_DATA,
-             BytesInUse("VmData:") + 64 * Thread::StackBytes() + 128 * kMiB);
-    EXPECT_THAT(Node::Open(Alone()).status().ToString(),
-                testing::HasSubstr("the data do not fit"));
+    SetLimit(RLIMIT_DATA, BytesInUse("VmData:") + 64 * Thread::StackBytes() + 128 * kMiB);
+    EXPECT_THAT(Node::Open(Alone()).status().ToString(), testing::HasSubstr("the data do not fit"));
   });
   EXPECT_EQ(MustOpen(Alone())->KeyCount().value(), uint64_t{kValues});
 }

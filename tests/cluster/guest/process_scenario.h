@@ -44,8 +44,7 @@ inline std::unique_ptr<Node> MustOpen(const Options& options) {
 }
 
 // Writes the files, whose names begin with `prefix`.
-inline TlsOptions TlsFiles(const test::TestAuthority& authority,
-                           const std::string& prefix) {
+inline TlsOptions TlsFiles(const test::TestAuthority& authority, const std::string& prefix) {
   const TlsOptions tls{.certificate_file = prefix + ".crt",
                        .key_file = prefix + ".key",
                        .ca_file = prefix + ".ca",

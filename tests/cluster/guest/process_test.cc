@@ -26,17 +26,14 @@ TEST_F(ProcessDirectory, RelativePathsOfANodeOutliveChdir) {
     test::LiveNode node(options);
     std::filesystem::current_path("/proc");
 
-    EXPECT_EQ(test::SetKeys(*node, "k", 12, std::string(1 << 20, 'v'),
-                            {.ack = Ack::kDisk}),
+    EXPECT_EQ(test::SetKeys(*node, "k", 12, std::string(1 << 20, 'v'), {.ack = Ack::kDisk}),
               absl::OkStatus());
     EXPECT_EQ(node->admin().Backup(folder_ + "/backup"), absl::OkStatus());
     TlsFiles(authority, folder_ + "/first");
     EXPECT_TRUE(node.AwaitLog("read new certificates")) << node.LogText();
 
     std::filesystem::current_path(folder_);
-    ASSERT_TRUE(node->admin()
-                    .UpdateSecurity({.tls = TlsFiles(authority, "second")})
-                    .ok());
+    ASSERT_TRUE(node->admin().UpdateSecurity({.tls = TlsFiles(authority, "second")}).ok());
     std::filesystem::remove("second.key");
     std::filesystem::current_path("/proc");
     EXPECT_TRUE(node.AwaitLog(folder_ + "/second.key")) << node.LogText();
@@ -51,9 +48,7 @@ TEST_F(ProcessDirectory, WorkInProgressOutlivesChdir) {
     Options copy = test::OptionsOfGroup(1, "")[0];
     copy.data_dir = "copy";
     // The work begins in the folder. Its first report leaves that.
-    const OnProgress leave = [](const TaskStatus&) {
-      std::filesystem::current_path("/proc");
-    };
+    const OnProgress leave = [](const TaskStatus&) { std::filesystem::current_path("/proc"); };
     std::filesystem::current_path(folder_);
     ASSERT_TRUE(node->admin().Backup("backup").ok());
     EXPECT_EQ(VerifyBackup("backup", leave).status(), absl::OkStatus());
@@ -90,9 +85,8 @@ TEST_F(ProcessSignals, InterruptedWaitsGoOn) {
     ASSERT_EQ(timer_create(CLOCK_MONOTONIC, &event, &timer), 0);
     const itimerspec often{{0, 200'000}, {0, 200'000}};
     ASSERT_EQ(timer_settime(timer, 0, &often, nullptr), 0);
-    EXPECT_EQ(
-        test::SetKeys(*MustOpen(Alone()), "k", 20, "v", {.ack = Ack::kDisk}),
-        absl::OkStatus());
+    EXPECT_EQ(test::SetKeys(*MustOpen(Alone()), "k", 20, "v", {.ack = Ack::kDisk}),
+              absl::OkStatus());
     timer_delete(timer);
   });
 }

@@ -44,8 +44,7 @@ class NewThreads {
  private:
   static std::map<std::string, std::string> All() {
     std::map<std::string, std::string> all;
-    for (const auto& task :
-         std::filesystem::directory_iterator("/proc/self/task")) {
+    for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
       std::ifstream(task.path() / "comm") >> all[task.path().filename()];
     }
     return all;
@@ -78,8 +77,7 @@ TEST(Threads, ThoseOfAGroupEndWhenTheirWorkIsDone) {
       EXPECT_TRUE(SetAsync(node, {.ack = ack}).ok());
     }
   }
-  EXPECT_TRUE(Eventually([&] { return threads.count() <= kThreadsOfThree; }))
-      << threads.text();
+  EXPECT_TRUE(Eventually([&] { return threads.count() <= kThreadsOfThree; })) << threads.text();
 }
 
 TEST(Threads, APrivateStoreHasTwoAndOneForCallbacks) {
@@ -88,8 +86,7 @@ TEST(Threads, APrivateStoreHasTwoAndOneForCallbacks) {
   ASSERT_TRUE(node.ok()) << node.status();
   ASSERT_TRUE((*node)->Set("k", "v", {.ttl = absl::Minutes(1)}).ok());
   EXPECT_TRUE((*node)->Get("k").ok());
-  ASSERT_TRUE(Eventually([&] { return threads.count() <= 2; }))
-      << threads.text();
+  ASSERT_TRUE(Eventually([&] { return threads.count() <= 2; })) << threads.text();
   EXPECT_TRUE(SetAsync(**node, {}).ok());
   EXPECT_LE(threads.count(), 3u) << threads.text();
 }
@@ -100,13 +97,10 @@ TEST(Threads, WhileTheSystemRefusesThemWritesGoOnOrAreRefused) {
   const auto opened = Node::Open({.data_dir = dir.path()});
   ASSERT_TRUE(opened.ok()) << opened.status();
   Node& node = **opened;
-  const auto has = [&](const char* name) {
-    return threads.text().find(name) != std::string::npos;
-  };
+  const auto has = [&](const char* name) { return threads.text().find(name) != std::string::npos; };
   ASSERT_TRUE(node.Set("k", "v", {.ack = Ack::kDisk}).ok());
-  ASSERT_TRUE(Eventually([&] {
-    return !has("vigil-flush") && !has("vigil-sync") && !has("vigil-callback");
-  }));
+  ASSERT_TRUE(Eventually(
+      [&] { return !has("vigil-flush") && !has("vigil-sync") && !has("vigil-callback"); }));
   {
     const NoNewThreads limit;
     EXPECT_TRUE(node.Set("k", "v", {.ack = Ack::kQuorum}).ok());
@@ -137,8 +131,8 @@ TEST(SlowLogger, NeitherItNorOnEventHoldsUpAFailover) {
   const auto master = static_cast<size_t>(nodes[0]->role().master[0] - 'a');
   for (size_t i = 0; i < 3; ++i) blocks[i] = i != master;
   nodes[master].reset();
-  const auto written = nodes[(master + 1) % 3]->Set(
-      "k", "v", {.ack = Ack::kQuorum, .timeout = absl::Seconds(20)});
+  const auto written =
+      nodes[(master + 1) % 3]->Set("k", "v", {.ack = Ack::kQuorum, .timeout = absl::Seconds(20)});
   EXPECT_TRUE(written.ok()) << written.status();
   release.set_value();
 }

@@ -22,40 +22,36 @@ class AdminAccess : public testing::Test {
   static constexpr char kReaders[] = "what readers know";
   static constexpr char kWriters[] = "what writers know";
   static constexpr char kOperators[] = "what operators know";
-  static constexpr char kReflection[] =
-      "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
+  static constexpr char kReflection[] = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
 
   // Node a of a group of `members`.
   void Open(int members, const std::optional<TlsOptions>& tls = {}) {
     options_ = OptionsOfGroup(members, "")[0];
-    options_.security = {.tls = tls,
-                         .secrets = {kMembers},
-                         .clients = {{kReaders},
-                                     {kWriters, ClientAccess::kReadWrite},
-                                     {kOperators, ClientAccess::kAdmin}}};
+    options_.security = {
+        .tls = tls,
+        .secrets = {kMembers},
+        .clients = {
+            {kReaders}, {kWriters, ClientAccess::kReadWrite}, {kOperators, ClientAccess::kAdmin}}};
     node_ = std::make_unique<LiveNode>(options_);
     ASSERT_TRUE(node_->status().ok()) << node_->status();
   }
-  absl::StatusOr<std::unique_ptr<Client>> Connect(
-      const char* secret, const std::optional<TlsOptions>& tls = {}) const {
-    return Client::Connect({.addresses = {options_.members[0].address},
-                            .secret = secret,
-                            .tls = tls},
-                           absl::Seconds(30));
+  absl::StatusOr<std::unique_ptr<Client>> Connect(const char* secret,
+                                                  const std::optional<TlsOptions>& tls = {}) const {
+    return Client::Connect(
+        {.addresses = {options_.members[0].address}, .secret = secret, .tls = tls},
+        absl::Seconds(30));
   }
   // As grpcurl calls.
   CallResult Ask(const std::string& path, const std::string& request,
                  const std::string& token = {}) const {
-    return Call(
-        replication::MakeChannel(options_.members[0].address, {}, 1 << 20, {}),
-        path, BufferOf(request), "", false, token);
+    return Call(replication::MakeChannel(options_.members[0].address, {}, 1 << 20, {}), path,
+                BufferOf(request), "", false, token);
   }
   // 1: SERVING. 2: NOT_SERVING.
   int Health(const std::string& service) const {
-    const std::string reply =
-        Ask("/grpc.health.v1.Health/Check",
-            std::string{'\x0a', static_cast<char>(service.size())} + service)
-            .last;
+    const std::string reply = Ask("/grpc.health.v1.Health/Check",
+                                  std::string{'\x0a', static_cast<char>(service.size())} + service)
+                                  .last;
     return reply.size() == 2 ? reply[1] : 0;
   }
 
@@ -74,15 +70,11 @@ TEST_F(AdminAccess, EachSecretAllowsWhatItSays) {
   EXPECT_TRUE(absl::IsPermissionDenied(reader->Delete("k").status()));
   EXPECT_EQ(reader->Get("k").value().data, "v");
   EXPECT_EQ(reader->List("list").Size().value(), 0u);
-  const admin::QueryRequest pop{std::make_shared<internal::Command>(
-      internal::Command{.kind = internal::Command::Kind::kRead,
-                        .rule = "list.pop",
-                        .key = "list"})};
-  EXPECT_EQ(Ask(admin::PathOf(pop), admin::EncodeRequest(pop), kReaders)
-                .status.error_code(),
+  const admin::QueryRequest pop{std::make_shared<internal::Command>(internal::Command{
+      .kind = internal::Command::Kind::kRead, .rule = "list.pop", .key = "list"})};
+  EXPECT_EQ(Ask(admin::PathOf(pop), admin::EncodeRequest(pop), kReaders).status.error_code(),
             grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_TRUE(
-      absl::IsNotFound(Connect(kOperators).value()->admin().RemoveMember("z")));
+  EXPECT_TRUE(absl::IsNotFound(Connect(kOperators).value()->admin().RemoveMember("z")));
 
   // All passes end here: one client gets another, the other one is out.
   options_.security.clients.erase(options_.security.clients.begin());
@@ -95,19 +87,15 @@ TEST_F(AdminAccess, AReadThatWaitsGivesItsThreadBackSoon) {
   Open(1);
   const admin::GetRequest never{
       .key = "k",
-      .freshness = {
-          .level = Freshness::kAtLeast, .epoch = 999, .index = 1, .leader = 1}};
-  EXPECT_EQ(Ask(admin::PathOf(never), admin::EncodeRequest(never), kReaders)
-                .status.error_code(),
+      .freshness = {.level = Freshness::kAtLeast, .epoch = 999, .index = 1, .leader = 1}};
+  EXPECT_EQ(Ask(admin::PathOf(never), admin::EncodeRequest(never), kReaders).status.error_code(),
             grpc::StatusCode::UNAVAILABLE);
 }
 
 TEST_F(AdminAccess, NoClientActsAsAMember) {
   Open(1);
-  for (const char* path :
-       {"/vigil.v1.Sentinel/Ask", "/vigil.v1.Replication/Sync"})
-    EXPECT_EQ(Ask(path, "", kOperators).status.error_code(),
-              grpc::StatusCode::PERMISSION_DENIED)
+  for (const char* path : {"/vigil.v1.Sentinel/Ask", "/vigil.v1.Replication/Sync"})
+    EXPECT_EQ(Ask(path, "", kOperators).status.error_code(), grpc::StatusCode::PERMISSION_DENIED)
         << path;
   Options joins = OptionsOfGroup(1, "")[0];
   joins.node_id = joins.members[0].name = "d";
@@ -115,8 +103,8 @@ TEST_F(AdminAccess, NoClientActsAsAMember) {
   joins.security.secrets = {kOperators};
   LiveNode impostor(joins);
   EXPECT_TRUE(Eventually([&] {
-    return impostor->status().unavailable_reason.find(
-               "does not make a member") != std::string::npos;
+    return impostor->status().unavailable_reason.find("does not make a member") !=
+           std::string::npos;
   })) << impostor->status().unavailable_reason;
   EXPECT_TRUE((*node_)->status().replicas.empty());
 }
@@ -132,10 +120,8 @@ TEST_F(AdminAccess, AStrangerGetsOnlyTheHealth) {
           << path;
     }
   }
-  EXPECT_EQ(Ask(kReflection, "").status.error_code(),
-            grpc::StatusCode::UNAUTHENTICATED);
-  EXPECT_EQ(Ask("/grpc.health.v1.Health/Check", std::string(5000, 'x'))
-                .status.error_code(),
+  EXPECT_EQ(Ask(kReflection, "").status.error_code(), grpc::StatusCode::UNAUTHENTICATED);
+  EXPECT_EQ(Ask("/grpc.health.v1.Health/Check", std::string(5000, 'x')).status.error_code(),
             grpc::StatusCode::RESOURCE_EXHAUSTED);
   EXPECT_TRUE(Eventually([&] { return Health("ready") == 1; }));
   EXPECT_EQ(Health("master"), 1);
@@ -152,8 +138,7 @@ TEST_F(AdminAccess, ReflectionDescribesTheServices) {
   using testing::HasSubstr;
   Open(1);
   EXPECT_THAT(Ask(kReflection, std::string("\x3a\x00", 2), kReaders).last,
-              AllOf(HasSubstr("vigil.admin.v1.Admin"),
-                    HasSubstr("grpc.health.v1.Health")));
+              AllOf(HasSubstr("vigil.admin.v1.Admin"), HasSubstr("grpc.health.v1.Health")));
   EXPECT_THAT(Ask(kReflection, "\x22\x14vigil.admin.v1.Admin", kReaders).last,
               AllOf(HasSubstr("commit_index"), HasSubstr("nanos")));
 }

@@ -31,8 +31,7 @@ class ConnectionTableTest : public testing::Test {
     std::string data(bytes, 'x');
     const auto all = static_cast<ssize_t>(bytes);
     ASSERT_EQ(send(peers_[peer].fd(), data.data(), bytes, 0), all);
-    ASSERT_EQ(recv(accepted_[peer].get(), data.data(), bytes, MSG_WAITALL),
-              all);
+    ASSERT_EQ(recv(accepted_[peer].get(), data.data(), bytes, MSG_WAITALL), all);
   }
   // The hosts that lose a connection.
   std::vector<std::string> Sweep() {
@@ -75,8 +74,7 @@ TEST_F(ConnectionTableTest, OnlyWhoHasAuthenticatedStaysForLong) {
 TEST_F(ConnectionTableTest, OnlyWhoHasAuthenticatedMaySendMuch) {
   Add("10.0.0.1:1");
   Add("10.0.0.2:1");
-  for (const size_t peer : {0, 1})
-    Send(peer, ConnectionTable::kUnauthenticatedBytesMax);
+  for (const size_t peer : {0, 1}) Send(peer, ConnectionTable::kUnauthenticatedBytesMax);
   EXPECT_EQ(Sweep(), Hosts{});
   table_.Authenticated("ipv4:10.0.0.1:1");
   for (const size_t peer : {0, 1}) Send(peer, 1);
@@ -106,37 +104,31 @@ TEST_F(ConnectionTableTest, StrangersLeaveTheApplicationItsLastDescriptors) {
   EXPECT_EQ(Sweep(), Hosts{});
   rlimit usual{};
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &usual), 0);
-  const rlimit tight{static_cast<rlim_t>(accepted_.back().get()) + 8,
-                     usual.rlim_max};
+  const rlimit tight{static_cast<rlim_t>(accepted_.back().get()) + 8, usual.rlim_max};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &tight), 0);
   Add("10.0.0.1:1");
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &usual), 0);
   EXPECT_TRUE(table_.full());
   const Hosts closed = Sweep();
   EXPECT_EQ(closed.size(), 100u - 16);
-  EXPECT_THAT(
-      closed,
-      testing::Each(testing::Not(testing::AnyOf("10.0.1.0", "10.0.0.1"))));
+  EXPECT_THAT(closed, testing::Each(testing::Not(testing::AnyOf("10.0.1.0", "10.0.0.1"))));
 }
 
 TEST_F(ConnectionTableTest, ClientsLeaveRoomForMembersAndOperators) {
   for (size_t i = 0; i <= ConnectionTable::kClientsMax; ++i) {
     Add(absl::StrCat("10.0.1.", i, ":1"));
-    table_.Authenticated(absl::StrCat("ipv4:10.0.1.", i, ":1"),
-                         replication::Access::kWrite);
+    table_.Authenticated(absl::StrCat("ipv4:10.0.1.", i, ":1"), replication::Access::kWrite);
   }
   Add("10.0.0.2:1");
   table_.Authenticated("ipv4:10.0.0.2:1", replication::Access::kAdmin);
   Add("10.0.0.1:1");
   table_.Authenticated("ipv4:10.0.0.1:1");
-  EXPECT_EQ(Sweep(),
-            Hosts{absl::StrCat("10.0.1.", ConnectionTable::kClientsMax)});
+  EXPECT_EQ(Sweep(), Hosts{absl::StrCat("10.0.1.", ConnectionTable::kClientsMax)});
 }
 
 TEST_F(ConnectionTableTest, AHostWithManyConnectionsDisplacesItsOwn) {
   Add("10.0.0.1:1");
-  for (size_t i = 0; i < ConnectionTable::kConnectionsMax; ++i)
-    Add(absl::StrCat("10.0.0.2:", i));
+  for (size_t i = 0; i < ConnectionTable::kConnectionsMax; ++i) Add(absl::StrCat("10.0.0.2:", i));
   EXPECT_EQ(Sweep(), Hosts{"10.0.0.2"});
 }
 

@@ -50,8 +50,7 @@ class PeakGrowth {
 };
 
 size_t CountDescriptors() {
-  return std::distance(std::filesystem::directory_iterator("/proc/self/fd"),
-                       {});
+  return std::distance(std::filesystem::directory_iterator("/proc/self/fd"), {});
 }
 
 // Speaks HTTP/2 without regard to its rules. It has no certificate.
@@ -74,8 +73,7 @@ class Http2Peer {
   // False: the node has sent none.
   bool AwaitSettings() {
     char byte = 0;
-    return (ssl_ ? SSL_read(ssl_.get(), &byte, 1)
-                 : recv(peer_.fd(), &byte, 1, 0)) == 1;
+    return (ssl_ ? SSL_read(ssl_.get(), &byte, 1) : recv(peer_.fd(), &byte, 1, 0)) == 1;
   }
 
   // Begins calls, and sends no request.
@@ -109,11 +107,9 @@ class Http2Peer {
   static std::string Counted(const std::string& text) {
     return static_cast<char>(text.size()) + text;
   }
-  static std::string Frame(char type, char flags, uint32_t stream,
-                           const std::string& payload) {
+  static std::string Frame(char type, char flags, uint32_t stream, const std::string& payload) {
     std::string frame = {0, 0, static_cast<char>(payload.size()), type, flags};
-    for (const int shift : {24, 16, 8, 0})
-      frame += static_cast<char>(stream >> shift);
+    for (const int shift : {24, 16, 8, 0}) frame += static_cast<char>(stream >> shift);
     return frame + payload;
   }
   // The node may close the connection at any time.
@@ -128,8 +124,8 @@ class Http2Peer {
   // OpenSSL writes to a closed connection, even when it reads.
   void (*const on_sigpipe_)(int) = std::signal(SIGPIPE, SIG_IGN);
   const RawPeer peer_;
-  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context_{
-      SSL_CTX_new(TLS_client_method()), SSL_CTX_free};
+  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context_{SSL_CTX_new(TLS_client_method()),
+                                                                   SSL_CTX_free};
   std::unique_ptr<SSL, decltype(&SSL_free)> ssl_{nullptr, SSL_free};
 };
 
@@ -148,9 +144,7 @@ class Flood : public testing::TestWithParam<bool> {
   LiveGroup Open(int members) const {
     return LiveGroup(members, [this](Options& o) { Secure(o); });
   }
-  static std::string AddressOf(Node& node) {
-    return node.status().server.address;
-  }
+  static std::string AddressOf(Node& node) { return node.status().server.address; }
 
   const TestAuthority authority_;
 };
@@ -159,20 +153,18 @@ class Flood : public testing::TestWithParam<bool> {
 TEST_P(Flood, AHugeQuestionIsNotParsed) {
   LiveGroup group = Open(1);
   v1::Question one;
-  for (int i = 0; i < 1000; ++i)
-    one.mutable_ping()->mutable_founders()->add_members();
+  for (int i = 0; i < 1000; ++i) one.mutable_ping()->mutable_founders()->add_members();
   std::string question = one.SerializeAsString();
   while (question.size() < (16 << 20)) question += question;
-  const auto channel = replication::MakeChannel(
-      AddressOf(group.master()),
-      {.tls = tls(),
-       .material = {.authority = authority_.certificate()},
-       .client_certificates = false},
-      32 << 20, {});
+  const auto channel =
+      replication::MakeChannel(AddressOf(group.master()),
+                               {.tls = tls(),
+                                .material = {.authority = authority_.certificate()},
+                                .client_certificates = false},
+                               32 << 20, {});
   const grpc::ByteBuffer request = BufferOf(question);
   const PeakGrowth growth;
-  EXPECT_FALSE(
-      Call(channel, "/vigil.v1.Sentinel/Ask", request, "").status.ok());
+  EXPECT_FALSE(Call(channel, "/vigil.v1.Sentinel/Ask", request, "").status.ok());
   RecordProperty("MiB", absl::StrCat(growth.mebibytes()));
   EXPECT_LT(growth.mebibytes(), 64);
 }
@@ -182,8 +174,7 @@ TEST_P(Flood, StreamsWithoutABodyEndTheConnection) {
   LiveGroup group = Open(1);
   const PeakGrowth growth;
   Http2Peer peer(AddressOf(group.master()), tls());
-  EXPECT_EQ(peer.AwaitSettings(), !tls())
-      << "the handshake needs a certificate";
+  EXPECT_EQ(peer.AwaitSettings(), !tls()) << "the handshake needs a certificate";
   // It does not acknowledge the settings, so gRPC 1.51 does not apply them.
   peer.OpenStreams(100'000);
   EXPECT_TRUE(Eventually([&] { return !peer.open(); }));
@@ -201,14 +192,12 @@ TEST_P(Flood, IdleConnectionsDoNotBlockAFailover) {
   ASSERT_TRUE(group.master().Set("k", "v", {.ack = Ack::kQuorum}).ok());
   std::vector<RawPeer> idle;
   for (Node* replica : group.replicas()) {
-    ASSERT_TRUE(
-        Eventually([&] { return replica->Exists("k").value_or(false); }));
+    ASSERT_TRUE(Eventually([&] { return replica->Exists("k").value_or(false); }));
     // Half of them from the members' own host, the others each from another.
     for (uint32_t i = 0; i < 400; ++i)
       idle.emplace_back(i % 2 == 0 ? 1 : i).Connect(AddressOf(*replica));
   }
-  EXPECT_TRUE(Eventually(
-      [&] { return CountOpen(idle) <= 2 * ConnectionTable::kConnectionsMax; }));
+  EXPECT_TRUE(Eventually([&] { return CountOpen(idle) <= 2 * ConnectionTable::kConnectionsMax; }));
   group.Close(group.master_index());
   const int next = group.AwaitNextMaster();
   ASSERT_GE(next, 0);
@@ -241,8 +230,7 @@ TEST_P(Flood, MembersAreNotTakenForStrangers) {
       o.listen = "[::ffff:127.0.0.1]" + own.substr(own.rfind(':'));
   });
   // Forwarded, and for longer than a stranger could send so much.
-  const absl::Status written =
-      SetKeys(*group.replicas()[0], "k", 16, std::string(1 << 20, 'v'));
+  const absl::Status written = SetKeys(*group.replicas()[0], "k", 16, std::string(1 << 20, 'v'));
   EXPECT_TRUE(written.ok()) << written;
   EXPECT_THAT(group.live(group.master_index()).LogText(),
               Not(testing::HasSubstr("closed a connection")));

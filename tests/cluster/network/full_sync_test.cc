@@ -28,8 +28,7 @@ class NodeFullSync : public testing::Test {
     for (const char* name : {"a", "b", "c"})
       links_.emplace_back(PathOf(name) + ".link", PathOf(name));
     group_.emplace(3, [&](Options& o) {
-      for (auto& member : o.members)
-        member.address = "unix:" + PathOf(member.name) + ".link";
+      for (auto& member : o.members) member.address = "unix:" + PathOf(member.name) + ".link";
       o.listen = "unix:" + PathOf(o.node_id);
       o.sentinel = {};  // the defaults
       o.max_value_bytes = 16 << 10;
@@ -39,15 +38,13 @@ class NodeFullSync : public testing::Test {
         if (work.what == "full_sync") shown_keys_ = work.keys;
       };
       o.on_event = [this, node = o.node_id[0] - 'a'](const Event& event) {
-        suspicions_[node] +=
-            event.name == "+sdown" && event.text.starts_with("master");
+        suspicions_[node] += event.name == "+sdown" && event.text.starts_with("master");
       };
       change(o);
     });
     away_ = (group_->master_index() + 1) % 3;
     ASSERT_TRUE(master().Set("old", "v").ok());
-    ASSERT_TRUE(
-        Eventually([&] { return replica().Exists("old").value_or(false); }));
+    ASSERT_TRUE(Eventually([&] { return replica().Exists("old").value_or(false); }));
     group_->Close(away_);
     const std::string value(kValueBytes, 'v');
     for (int i = 1; i <= kKeys; ++i) {
@@ -55,8 +52,7 @@ class NodeFullSync : public testing::Test {
       const Ack ack = i % 500 == 0 ? Ack::kQuorum : Ack::kMemory;
       ASSERT_TRUE(master().Set(absl::StrCat("k", i), value, {.ack = ack}).ok());
     }
-    ASSERT_TRUE(Eventually(
-        [&] { return !trims || master().status().log_disk_bytes < 4 << 20; }));
+    ASSERT_TRUE(Eventually([&] { return !trims || master().status().log_disk_bytes < 4 << 20; }));
   }
 
   void OpenBehindSlowLink() {
@@ -73,9 +69,8 @@ class NodeFullSync : public testing::Test {
 
   void EndSync() {
     link().Limit(0);
-    ASSERT_TRUE(Eventually([&] {
-      return shown_keys_ >= kKeys && replica().KeyCount().value_or(0) > kKeys;
-    }));
+    ASSERT_TRUE(Eventually(
+        [&] { return shown_keys_ >= kKeys && replica().KeyCount().value_or(0) > kKeys; }));
     EXPECT_EQ(replica().status().full_syncs, 1u);
     EXPECT_TRUE(DataOf(replica()) == DataOf(master()));
   }
@@ -86,9 +81,7 @@ class NodeFullSync : public testing::Test {
   SlowLink& link() { return links_[group_->master_index()]; }
 
  private:
-  std::string PathOf(const std::string& name) const {
-    return sockets_.path() + "/" + name;
-  }
+  std::string PathOf(const std::string& name) const { return sockets_.path() + "/" + name; }
 
   const TempDir sockets_;
   std::deque<SlowLink> links_;  // in front of each node
@@ -103,16 +96,14 @@ TEST_F(NodeFullSync, OneThatLastsLongerThanDownAfterCausesNoFailover) {
   const uint64_t epoch = master().role().epoch;
   ASSERT_NO_FATAL_FAILURE(BeginSync());
   const int suspicions = replicas_suspicions();
-  for (const absl::Time end = absl::Now() + 3 * kDownAfter;
-       absl::Now() < end;) {
+  for (const absl::Time end = absl::Now() + 3 * kDownAfter; absl::Now() < end;) {
     const auto set = master().Set("old", "w", {.ack = Ack::kQuorum});
     ASSERT_TRUE(set.ok()) << set.status();
     absl::SleepFor(kDownAfter / 10);
   }
   EXPECT_EQ(replica().KeyCount().value(), 1u) << "the sync is over too soon";
   // The replica alone is no quorum, so the epoch would not show its suspicion.
-  EXPECT_EQ(replicas_suspicions(), suspicions)
-      << "pings waited behind the sync";
+  EXPECT_EQ(replicas_suspicions(), suspicions) << "pings waited behind the sync";
   EndSync();
   EXPECT_EQ(master().role().epoch, epoch);
 }
@@ -126,13 +117,12 @@ TEST_F(NodeFullSync, AReplicaServesItsOldDataMeanwhile) {
 }
 
 TEST_F(NodeFullSync, AReplicaThatReplaysTheLogIsReadyOnlyAtItsEnd) {
-  ASSERT_NO_FATAL_FAILURE(LeaveOneBehind(
-      [](Options& o) { o.log_disk_bytes = 4 * kBytes; }, /*trims=*/false));
+  ASSERT_NO_FATAL_FAILURE(
+      LeaveOneBehind([](Options& o) { o.log_disk_bytes = 4 * kBytes; }, /*trims=*/false));
   ASSERT_TRUE(master().Delete("old", {.ack = Ack::kQuorum}).ok());
   OpenBehindSlowLink();
   ASSERT_TRUE(Eventually([&] { return replica().status().linked; }));
-  EXPECT_TRUE(absl::IsDeadlineExceeded(
-      replica().WaitUntilReady(absl::Milliseconds(50))));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(replica().WaitUntilReady(absl::Milliseconds(50))));
   link().Limit(0);
   ASSERT_TRUE(replica().WaitUntilReady().ok());
   EXPECT_TRUE(absl::IsNotFound(replica().Get("old").status()));
@@ -150,12 +140,10 @@ TEST_F(NodeFullSync, ItsProgressIsInTheStatus) {
   EndSync();
 }
 
-class NodeFullSyncBytes : public NodeFullSync,
-                          public testing::WithParamInterface<bool> {};
+class NodeFullSyncBytes : public NodeFullSync, public testing::WithParamInterface<bool> {};
 
 TEST_P(NodeFullSyncBytes, AreFewerOnlyWithCompression) {
-  ASSERT_NO_FATAL_FAILURE(
-      LeaveOneBehind([](Options& o) { o.compress_replication = GetParam(); }));
+  ASSERT_NO_FATAL_FAILURE(LeaveOneBehind([](Options& o) { o.compress_replication = GetParam(); }));
   const int64_t before = link().bytes();
   ASSERT_NO_FATAL_FAILURE(BeginSync());
   EndSync();

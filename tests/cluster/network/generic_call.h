@@ -23,8 +23,7 @@ struct CallResult {
   std::string last;  // of the messages
 };
 
-inline CallResult Call(const std::shared_ptr<grpc::Channel>& channel,
-                       const std::string& method,
+inline CallResult Call(const std::shared_ptr<grpc::Channel>& channel, const std::string& method,
                        const grpc::ByteBuffer& request, const std::string& pass,
                        bool compress = false, const std::string& token = {}) {
   grpc::GenericStub stub(channel);
@@ -51,8 +50,7 @@ inline CallResult Call(const std::shared_ptr<grpc::Channel>& channel,
       if (!next()) break;
       ++result.messages;
       grpc::Slice bytes;
-      if (in.DumpToSingleSlice(&bytes).ok())
-        result.last.assign(bytes.begin(), bytes.end());
+      if (in.DumpToSingleSlice(&bytes).ok()) result.last.assign(bytes.begin(), bytes.end());
     }
   }
   call->Finish(&result.status, tag);

@@ -19,9 +19,8 @@ namespace vigil::test {
 namespace {
 
 bool SeesDown(const Node& node, const std::string& name) {
-  return std::ranges::any_of(node.status().peers, [&](const PeerStatus& peer) {
-    return peer.name == name && peer.sdown;
-  });
+  return std::ranges::any_of(
+      node.status().peers, [&](const PeerStatus& peer) { return peer.name == name && peer.sdown; });
 }
 
 TEST(HostName, AMemberThatReturnsAtAnotherIpAddressIsFoundSoon) {

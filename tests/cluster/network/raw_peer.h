@@ -20,8 +20,7 @@ namespace vigil::test {
 class RawPeer {
  public:
   // On the address 127.0.0.0 + `host`.
-  explicit RawPeer(uint32_t host = 1)
-      : socket_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+  explicit RawPeer(uint32_t host = 1) : socket_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     sockaddr_in from{.sin_family = AF_INET};
     from.sin_addr.s_addr = htonl(INADDR_LOOPBACK - 1 + host);
     EXPECT_EQ(bind(fd(), reinterpret_cast<sockaddr*>(&from), sizeof(from)), 0);
@@ -54,8 +53,7 @@ class RawPeer {
 };
 
 inline size_t CountOpen(const std::vector<RawPeer>& peers) {
-  return std::count_if(peers.begin(), peers.end(),
-                       [](const RawPeer& peer) { return peer.open(); });
+  return std::count_if(peers.begin(), peers.end(), [](const RawPeer& peer) { return peer.open(); });
 }
 
 }  // namespace vigil::test

@@ -105,9 +105,8 @@ class Nodes {
 
 TEST(NodeSecurity, AGroupWithCertificatesAndASecretReplicatesAndFailsOver) {
   const TestAuthority authority;
-  Nodes group([&](Options& o) {
-    o.security = {.tls = Pem(authority, o.node_id), .secrets = {kSecret}};
-  });
+  Nodes group(
+      [&](Options& o) { o.security = {.tls = Pem(authority, o.node_id), .secrets = {kSecret}}; });
   group.Open();
   const int master = AwaitMaster(group.nodes);
   ASSERT_GE(master, 0) << group.at(0).LogText();
@@ -140,14 +139,12 @@ TEST(NodeSecurity, ANodeOfAnotherAuthorityIsRefusedAndTheOthersSayWhy) {
     o.security.tls = Pem(theirs, o.node_id);
     o.security.tls->ca_pem += ours.certificate();
   });
-  const std::string why =
-      "the certificate of 'CN=c': unable to get local issuer certificate";
+  const std::string why = "the certificate of 'CN=c': unable to get local issuer certificate";
   // c is refused in the handshake, which gives no reason. a has one when it dials c.
   EXPECT_TRUE(Eventually([&] { return !group.RefusalAt(0, "c").empty(); }));
-  EXPECT_THAT(group.RefusalAt(0, "c"),
-              AllOf(HasSubstr("this node refused " +
-                              group.options[2].members[2].address),
-                    HasSubstr(why)));
+  EXPECT_THAT(
+      group.RefusalAt(0, "c"),
+      AllOf(HasSubstr("this node refused " + group.options[2].members[2].address), HasSubstr(why)));
   EXPECT_FALSE(group.at(2)->Get("k").ok());
 }
 
@@ -162,22 +159,18 @@ TEST(NodeSecurity, ACertificateForAnotherHostIsRefusedUnlessThatIsNotAsked) {
                         .ca_pem = authority.certificate(),
                         .check_host = check};
     };
-    Nodes group(
-        [&](Options& o) { o.security.tls = tls(o.node_id, "IP:127.0.0.1"); });
+    Nodes group([&](Options& o) { o.security.tls = tls(o.node_id, "IP:127.0.0.1"); });
     group.Open();
-    group.ReopenC(
-        [&](Options& o) { o.security.tls = tls(o.node_id, "DNS:c.shop"); });
+    group.ReopenC([&](Options& o) { o.security.tls = tls(o.node_id, "DNS:c.shop"); });
     if (check) {
       // First a may say that c has lost its identity.
       EXPECT_TRUE(Eventually([&] {
-        return absl::StrContains(group.RefusalAt(0, "c"),
-                                 "'CN=c': it is not for '127.0.0.1'");
+        return absl::StrContains(group.RefusalAt(0, "c"), "'CN=c': it is not for '127.0.0.1'");
       })) << group.RefusalAt(0, "c");
     } else {
       // c is admitted, and becomes a member again.
       EXPECT_TRUE(Eventually([&] {
-        return group.at(2)->status().linked &&
-               group.at(2)->status().kind == MemberKind::kMember;
+        return group.at(2)->status().linked && group.at(2)->status().kind == MemberKind::kMember;
       }));
     }
   }
@@ -196,13 +189,12 @@ TEST_P(MisfitTest, IsRefusedOnBothSidesWithTheReason) {
   Nodes group([](Options&) {});
   group.Open();
   group.ReopenC(GetParam().change);
-  EXPECT_TRUE(
-      Eventually([&] { return !group.at(2)->status().refusal.empty(); }));
+  EXPECT_TRUE(Eventually([&] { return !group.at(2)->status().refusal.empty(); }));
   EXPECT_THAT(group.at(2)->status().refusal,
               AllOf(HasSubstr("refused this node"), HasSubstr(GetParam().why)));
   EXPECT_TRUE(Eventually([&] { return !group.RefusalAt(0, "c").empty(); }));
-  EXPECT_THAT(group.RefusalAt(0, "c"), AllOf(HasSubstr("refused this node"),
-                                             HasSubstr(GetParam().why_there)));
+  EXPECT_THAT(group.RefusalAt(0, "c"),
+              AllOf(HasSubstr("refused this node"), HasSubstr(GetParam().why_there)));
   // Both nodes also log the reason.
   EXPECT_TRUE(group.at(0).AwaitLog(GetParam().why_there));
   EXPECT_TRUE(group.at(2).AwaitLog(GetParam().why));
@@ -211,28 +203,23 @@ TEST_P(MisfitTest, IsRefusedOnBothSidesWithTheReason) {
 
 INSTANTIATE_TEST_SUITE_P(
     All, MisfitTest,
-    testing::Values(
-        Misfit{"Group", [](Options& o) { o.group = "other"; },
-               "c is of group \"other\", not \"test\"",
-               "a is of group \"test\", not \"other\""},
-        Misfit{"Secret", [](Options& o) { o.security.secrets = {kSecret}; },
-               "the other side has a shared secret, and this node none",
-               "it asks for a shared secret"}),
+    testing::Values(Misfit{"Group", [](Options& o) { o.group = "other"; },
+                           "c is of group \"other\", not \"test\"",
+                           "a is of group \"test\", not \"other\""},
+                    Misfit{"Secret", [](Options& o) { o.security.secrets = {kSecret}; },
+                           "the other side has a shared secret, and this node none",
+                           "it asks for a shared secret"}),
     [](const auto& misfit) { return std::string(misfit.param.name); });
 
 TEST(NodeSecurity, ANodeWithAnotherSecretIsRefusedOnBothSides) {
   Nodes group([&](Options& o) { o.security.secrets = {kSecret}; });
   group.Open();
-  group.ReopenC(
-      [&](Options& o) { o.security.secrets = {"some other secret of 30"}; });
+  group.ReopenC([&](Options& o) { o.security.secrets = {"some other secret of 30"}; });
   const std::string why = "the shared secret does not match";
-  EXPECT_TRUE(
-      Eventually([&] { return !group.at(2)->status().refusal.empty(); }));
-  EXPECT_THAT(group.at(2)->status().refusal,
-              AllOf(HasSubstr("refused this node"), HasSubstr(why)));
-  EXPECT_THAT(group.at(2)->status().peers,
-              ::testing::Contains(::testing::Field(&PeerStatus::refusal_reason,
-                                                   Reason::kWrongSecret)));
+  EXPECT_TRUE(Eventually([&] { return !group.at(2)->status().refusal.empty(); }));
+  EXPECT_THAT(group.at(2)->status().refusal, AllOf(HasSubstr("refused this node"), HasSubstr(why)));
+  EXPECT_THAT(group.at(2)->status().peers, ::testing::Contains(::testing::Field(
+                                               &PeerStatus::refusal_reason, Reason::kWrongSecret)));
   EXPECT_TRUE(group.at(0).AwaitLog("refused ipv4:127.0.0.1: " + why));
   EXPECT_FALSE(group.at(2)->Get("k").ok());
 }
@@ -242,8 +229,7 @@ TEST(NodeSecurity, ANodeWithOtherDataIsRefusedAndSaysWhy) {
   Nodes group([](Options&) {});
   group.Open();
   const std::string other_data = group.options[2].data_dir;
-  ASSERT_TRUE(
-      Eventually([&] { return group.at(2)->Exists("first").value_or(false); }));
+  ASSERT_TRUE(Eventually([&] { return group.at(2)->Exists("first").value_or(false); }));
   group.nodes.clear();
   for (Options& o : group.options) o.data_dir += ".second";
   group.Open();
@@ -253,10 +239,8 @@ TEST(NodeSecurity, ANodeWithOtherDataIsRefusedAndSaysWhy) {
   };
   EXPECT_TRUE(Eventually([&] { return says(group.at(2)->status().refusal); }))
       << group.at(2).LogText();
-  EXPECT_TRUE(Eventually([&] { return says(group.RefusalAt(0, "c")); }))
-      << group.at(0).LogText();
-  for (const size_t i : {0, 2})
-    EXPECT_TRUE(group.at(i).AwaitLog("another lineage"));
+  EXPECT_TRUE(Eventually([&] { return says(group.RefusalAt(0, "c")); })) << group.at(0).LogText();
+  for (const size_t i : {0, 2}) EXPECT_TRUE(group.at(i).AwaitLog("another lineage"));
   EXPECT_FALSE(group.at(2)->Get("k").ok());
 }
 
@@ -269,8 +253,8 @@ TEST(NodeSecurity, ASecretIsReplacedWithoutAGap) {
   group.Open();
   const auto epoch = group.at(0)->status().role.epoch;
   int step = 0;
-  for (const auto& secrets : std::vector<std::vector<std::string>>{
-           {old, fresh}, {fresh, old}, {fresh}}) {
+  for (const auto& secrets :
+       std::vector<std::vector<std::string>>{{old, fresh}, {fresh, old}, {fresh}}) {
     for (const auto& node : group.nodes) {
       ASSERT_TRUE((*node)->admin().UpdateSecurity({.secrets = secrets}).ok());
       EXPECT_TRUE(group.SetOnTheMaster(absl::StrCat("step ", step++)).ok());
@@ -290,16 +274,13 @@ TEST(NodeSecurity, ASecretIsReplacedWithoutAGap) {
 TEST(NodeSecurity, CertificatesInMemoryAreReplacedWithoutAGap) {
   const TestAuthority old;
   const TestAuthority fresh("the next authority");
-  const auto material = [&](const TestAuthority& issuer,
-                            const std::string& name,
+  const auto material = [&](const TestAuthority& issuer, const std::string& name,
                             const std::string& believed) {
     TlsOptions tls = Pem(issuer, name);
     tls.ca_pem = believed;
     return SecurityOptions{.tls = tls};
   };
-  Nodes group([&](Options& o) {
-    o.security = material(old, o.node_id, old.certificate());
-  });
+  Nodes group([&](Options& o) { o.security = material(old, o.node_id, old.certificate()); });
   group.Open();
   const auto epoch = group.at(0)->status().role.epoch;
   const std::string both = old.certificate() + fresh.certificate();
@@ -308,9 +289,8 @@ TEST(NodeSecurity, CertificatesInMemoryAreReplacedWithoutAGap) {
     for (size_t i = 0; i < 3; ++i) {
       ASSERT_TRUE(group.at(i)
                       ->admin()
-                      .UpdateSecurity(material(
-                          phase == 0 ? old : fresh, group.options[i].node_id,
-                          phase == 2 ? fresh.certificate() : both))
+                      .UpdateSecurity(material(phase == 0 ? old : fresh, group.options[i].node_id,
+                                               phase == 2 ? fresh.certificate() : both))
                       .ok());
       EXPECT_TRUE(group.SetOnTheMaster(absl::StrCat("step ", step++)).ok());
     }
@@ -331,9 +311,7 @@ class Files {
     std::ofstream(path("key")) << issued.key;
     std::ofstream(path("ca")) << authority.certificate();
   }
-  std::string path(const std::string& what) const {
-    return folder_.path() + "/" + what;
-  }
+  std::string path(const std::string& what) const { return folder_.path() + "/" + what; }
   TlsOptions options() const {
     return {.certificate_file = path("crt"),
             .key_file = path("key"),
@@ -348,24 +326,19 @@ class Files {
 absl::Status AskIn(const std::string& address, const TestAuthority& authority) {
   const auto issued = authority.Issue("client");
   const replication::Credentials credentials(replication::Security{
-      .tls = true,
-      .material = {issued.certificate, issued.key, authority.certificate()}});
+      .tls = true, .material = {issued.certificate, issued.key, authority.certificate()}});
   std::promise<absl::Status> told;
   replication::GrpcLoop loop;
-  const replication::GrpcConnection connection(loop.resolver(), address,
-                                               credentials.now(), 1 << 20, {});
-  replication::UnaryCaller caller(loop, connection,
-                                  SystemClock().Mono() + absl::Seconds(20));
-  replication::RequestPass(caller,
-                           [&](const absl::StatusOr<std::string>& pass) {
-                             told.set_value(pass.status());
-                           });
+  const replication::GrpcConnection connection(loop.resolver(), address, credentials.now(), 1 << 20,
+                                               {});
+  replication::UnaryCaller caller(loop, connection, SystemClock().Mono() + absl::Seconds(20));
+  replication::RequestPass(
+      caller, [&](const absl::StatusOr<std::string>& pass) { told.set_value(pass.status()); });
   return told.get_future().get();
 }
 
 // How the first call of a new channel ends. kUnimplemented: it has reached the node.
-absl::StatusCode FirstCall(const std::string& address,
-                           replication::Security security) {
+absl::StatusCode FirstCall(const std::string& address, replication::Security security) {
   const replication::Credentials credentials(std::move(security));
   std::promise<absl::StatusCode> told;
   replication::GrpcLoop loop;
@@ -407,8 +380,7 @@ TEST(NodeSecurity, AGroupMovesToTlsAndBackOneNodeAtATime) {
       const std::string key = absl::StrCat(step);
       ASSERT_TRUE(group.SetOnTheMaster(key).ok());
       for (const auto& node : group.nodes) {
-        ASSERT_TRUE(Eventually([&] { return (*node)->Get(key).ok(); }))
-            << node->LogText();
+        ASSERT_TRUE(Eventually([&] { return (*node)->Get(key).ok(); })) << node->LogText();
       }
       ASSERT_TRUE(group.AllAreWelcome());
     }
@@ -434,8 +406,7 @@ TEST(NodeSecurity, ReplacedFilesAreUsedAndTheOldOnesRefused) {
   // replacement, is not used.
   std::ofstream(files.path("key")) << fresh.Issue("a").key;
   EXPECT_TRUE(group.live(0).AwaitLog("kept the old certificates"));
-  EXPECT_THAT(group.live(0).LogText(),
-              HasSubstr("the key is not the certificate's"));
+  EXPECT_THAT(group.live(0).LogText(), HasSubstr("the key is not the certificate's"));
   EXPECT_TRUE(AskIn(address, old).ok());
   files.Write(fresh, "a");
   EXPECT_TRUE(group.live(0).AwaitLog("read new certificates"));
@@ -449,15 +420,13 @@ TEST(NodeSecurity, TheExpiryInTheStatusFollowsEachReplacement) {
   files.Write(authority, "a", {.ends = absl::Minutes(10)});
   LiveGroup group(1, [&](Options& o) { o.security.tls = files.options(); });
   const auto minutes_left = [&] {
-    return absl::ToDoubleMinutes(
-        group.master().status().certificate_expiry.value() - absl::Now());
+    return absl::ToDoubleMinutes(group.master().status().certificate_expiry.value() - absl::Now());
   };
   EXPECT_NEAR(minutes_left(), 10, 5);
   files.Write(authority, "a", {.ends = absl::Minutes(30)});
   ASSERT_TRUE(group.live(0).AwaitLog("read new certificates"));
   EXPECT_NEAR(minutes_left(), 30, 5);
-  ASSERT_TRUE(
-      group.master().admin().UpdateSecurity({.tls = Pem(authority, "a")}).ok());
+  ASSERT_TRUE(group.master().admin().UpdateSecurity({.tls = Pem(authority, "a")}).ok());
   EXPECT_NEAR(minutes_left(), 60, 5);
 }
 
@@ -472,9 +441,8 @@ TEST(NodeSecurity, ANodeIsNotOpenedWithWhatNobodyWouldBelieve) {
     EXPECT_EQ(node.status().code(), absl::StatusCode::kInvalidArgument);
     return std::string(node.status().message());
   };
-  EXPECT_THAT(why(files.options()),
-              HasSubstr("security.tls.certificate_file is '" +
-                        files.path("crt") + "', which cannot be read"));
+  EXPECT_THAT(why(files.options()), HasSubstr("security.tls.certificate_file is '" +
+                                              files.path("crt") + "', which cannot be read"));
   TlsOptions expired = Pem(authority, "a");
   const auto issued = authority.Issue("a", {.ends = -absl::Minutes(1)});
   expired.certificate_pem = issued.certificate;
@@ -487,25 +455,18 @@ TEST(NodeSecurity, ANodeIsNotOpenedWithWhatNobodyWouldBelieve) {
 
 TEST(NodeSecurity, AnUpdateThatDoesNotFitChangesNothing) {
   const TestAuthority authority;
-  LiveGroup group(
-      1, [&](Options& o) { o.security.tls = Pem(authority, o.node_id); });
+  LiveGroup group(1, [&](Options& o) { o.security.tls = Pem(authority, o.node_id); });
   Node& node = group.master();
   const std::string address = node.status().server.address;
-  EXPECT_EQ(node.admin().UpdateSecurity({}).code(),
-            absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(node.admin().UpdateSecurity({}).code(), absl::StatusCode::kFailedPrecondition);
   TlsOptions one_way = Pem(authority, "a");
   one_way.client_certificates = false;
-  EXPECT_EQ(node.admin()
-                .UpdateSecurity({.tls = one_way, .secrets = {kSecret}})
-                .code(),
+  EXPECT_EQ(node.admin().UpdateSecurity({.tls = one_way, .secrets = {kSecret}}).code(),
             absl::StatusCode::kFailedPrecondition);
   TlsOptions mixed = Pem(authority, "a");
   mixed.key_pem = authority.Issue("a").key;
-  EXPECT_EQ(node.admin().UpdateSecurity({.tls = mixed}).code(),
-            absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(node.admin()
-                .UpdateSecurity({.tls = Pem(authority, "a"), .secrets = {"x"}})
-                .code(),
+  EXPECT_EQ(node.admin().UpdateSecurity({.tls = mixed}).code(), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(node.admin().UpdateSecurity({.tls = Pem(authority, "a"), .secrets = {"x"}}).code(),
             absl::StatusCode::kInvalidArgument);
   EXPECT_TRUE(AskIn(address, authority).ok());
 }
@@ -525,8 +486,7 @@ TEST(NodeUnixSocket, AGroupOnUnixSocketsReplicatesAndFailsOver) {
   ASSERT_GE(next, 0);
   EXPECT_EQ(group.live(next)->Get("k")->data, "v");
   group.Open(master);
-  EXPECT_TRUE(Eventually(
-      [&] { return group.live(master)->Exists("k").value_or(false); }));
+  EXPECT_TRUE(Eventually([&] { return group.live(master)->Exists("k").value_or(false); }));
 }
 
 TEST(NodeUnixSocket, OneThatIsInUseIsRefusedAndGoesOnWorking) {
@@ -538,8 +498,7 @@ TEST(NodeUnixSocket, OneThatIsInUseIsRefusedAndGoesOnWorking) {
   second.members[0].address = address;
   const LiveNode refused(second);
   EXPECT_EQ(refused.status().code(), absl::StatusCode::kUnavailable);
-  EXPECT_THAT(std::string(refused.status().message()),
-              HasSubstr("another process listens on it"));
+  EXPECT_THAT(std::string(refused.status().message()), HasSubstr("another process listens on it"));
   EXPECT_TRUE(group.master().Set("k", "v", {.ack = Ack::kQuorum}).ok());
 }
 

@@ -56,12 +56,9 @@ class Silent : public testing::Test {
     ASSERT_EQ(listen(silent_.get(), 16), 0);
     getsockname(silent_.get(), name, &size);
   }
-  std::string address() const {
-    return absl::StrCat("127.0.0.1:", ntohs(address_.sin_port));
-  }
+  std::string address() const { return absl::StrCat("127.0.0.1:", ntohs(address_.sin_port)); }
 
-  const process::UniqueFd silent_{
-      socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  const process::UniqueFd silent_{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
   sockaddr_in address_{};
 };
 
@@ -71,9 +68,8 @@ INSTANTIATE_TEST_SUITE_P(WithoutASecretAndWithOne, SilentPeer, testing::Bool());
 
 TEST_P(SilentPeer, DialAndCloseDoNotWaitForIt) {
   // With a secret, closing must not wait for the admission call either.
-  const Credentials credentials(
-      Security{.secrets = GetParam() ? std::vector<std::string>{"secret"}
-                                     : std::vector<std::string>()});
+  const Credentials credentials(Security{.secrets = GetParam() ? std::vector<std::string>{"secret"}
+                                                               : std::vector<std::string>()});
   GrpcLoop loop;
   const auto transport = MakeGrpcTransport(loop, credentials, 1 << 20);
   CountingHandler handler;
@@ -119,8 +115,7 @@ int UnacknowledgedMsMax(const sockaddr_in& peer) {
 }
 
 TEST_F(Silent, AConnectionThatACutHasStalledIsGivenUpSoon) {
-  const auto channel =
-      MakeChannel(address(), Security{}, 1 << 20, grpc::ChannelArguments());
+  const auto channel = MakeChannel(address(), Security{}, 1 << 20, grpc::ChannelArguments());
   channel->GetState(/*try_to_connect=*/true);
   const process::UniqueFd accepted(accept(silent_.get(), nullptr, nullptr));
   ASSERT_TRUE(accepted.valid());

@@ -37,8 +37,7 @@ using google::protobuf::Message;
 using google::protobuf::MethodDescriptor;
 
 // The only two methods that a stranger may call.
-const std::set<std::string> kOpen = {"vigil.v1.Admission.Challenge",
-                                     "vigil.v1.Admission.Prove"};
+const std::set<std::string> kOpen = {"vigil.v1.Admission.Challenge", "vigil.v1.Admission.Prove"};
 
 std::vector<const MethodDescriptor*> AllMethods() {
   std::vector<const MethodDescriptor*> methods;
@@ -63,8 +62,7 @@ void Fill(const FieldDescriptor* field, Message* message) {
   const bool many = field->is_repeated();
   switch (field->cpp_type()) {
     case FieldDescriptor::CPPTYPE_MESSAGE: {
-      Message* inner = many ? r->AddMessage(message, field)
-                            : r->MutableMessage(message, field);
+      Message* inner = many ? r->AddMessage(message, field) : r->MutableMessage(message, field);
       for (int i = 0; i < inner->GetDescriptor()->field_count(); ++i) {
         const auto* next = inner->GetDescriptor()->field(i);
         if (next->containing_oneof() == nullptr) Fill(next, inner);
@@ -104,15 +102,13 @@ std::vector<std::string> RequestsOf(const Descriptor* type) {
   google::protobuf::DynamicMessageFactory factory;
   std::vector<const FieldDescriptor*> alternatives = {nullptr};
   for (int i = 0; i < type->field_count(); ++i) {
-    if (type->field(i)->containing_oneof() != nullptr)
-      alternatives.push_back(type->field(i));
+    if (type->field(i)->containing_oneof() != nullptr) alternatives.push_back(type->field(i));
   }
   for (const FieldDescriptor* alternative : alternatives) {
     const std::unique_ptr<Message> message(factory.GetPrototype(type)->New());
     for (int i = 0; i < type->field_count(); ++i) {
       const auto* field = type->field(i);
-      if (field->containing_oneof() == nullptr || field == alternative)
-        Fill(field, message.get());
+      if (field->containing_oneof() == nullptr || field == alternative) Fill(field, message.get());
     }
     requests.push_back(message->SerializeAsString());
   }
@@ -132,36 +128,30 @@ class Stranger : public testing::Test {
   }
 
   std::string Path(const MethodDescriptor* method) const {
-    return absl::StrCat("/", method->service()->full_name(), "/",
-                        method->name());
+    return absl::StrCat("/", method->service()->full_name(), "/", method->name());
   }
 
   // Calls every method without a pass and with a wrong one. The stranger uses
   // TLS if the node does.
   void CallEverything(const replication::Security& security) {
-    const auto channel =
-        replication::MakeChannel(address_, security, 1 << 20, {});
+    const auto channel = replication::MakeChannel(address_, security, 1 << 20, {});
     int called = 0;
     for (const MethodDescriptor* method : AllMethods()) {
       for (const std::string& request : RequestsOf(method->input_type())) {
         for (const char* pass : {"", "a pass of its own"}) {
           ++called;
-          Evaluate(method, security.tls,
-                   Call(channel, Path(method), BufferOf(request), pass));
+          Evaluate(method, security.tls, Call(channel, Path(method), BufferOf(request), pass));
         }
       }
     }
     EXPECT_GE(called, 30);
   }
 
-  static void Evaluate(const MethodDescriptor* method, bool tls,
-                       const CallResult& result) {
-    const std::string why =
-        absl::StrCat(method->full_name(), ": ", result.status.error_message());
+  static void Evaluate(const MethodDescriptor* method, bool tls, const CallResult& result) {
+    const std::string why = absl::StrCat(method->full_name(), ": ", result.status.error_message());
     EXPECT_EQ(result.messages, 0) << why;
     if (tls) {  // the handshake fails, and the words are the caller's own
-      EXPECT_EQ(result.status.error_code(), grpc::StatusCode::UNAVAILABLE)
-          << why;
+      EXPECT_EQ(result.status.error_code(), grpc::StatusCode::UNAVAILABLE) << why;
       return;
     }
     if (kOpen.contains(std::string(method->full_name()))) {
@@ -169,24 +159,23 @@ class Stranger : public testing::Test {
       // missing.
       EXPECT_FALSE(result.status.ok()) << why;
     } else {
-      EXPECT_EQ(result.status.error_code(), grpc::StatusCode::UNAUTHENTICATED)
-          << why;
+      EXPECT_EQ(result.status.error_code(), grpc::StatusCode::UNAUTHENTICATED) << why;
     }
     for (const char* word : {"test", "127.0.0.1", "'a'", "'b'", "epoch"})
       EXPECT_THAT(result.status.error_message(), Not(testing::HasSubstr(word)));
   }
 
   bool Answers() const {
-    return Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
-                "/vigil.v1.Sentinel/Ask", BufferOf(""), "")
+    return Call(replication::MakeChannel(address_, {}, 1 << 20, {}), "/vigil.v1.Sentinel/Ask",
+                BufferOf(""), "")
                .status.error_code() == grpc::StatusCode::UNAUTHENTICATED;
   }
 
   // The state that a stranger must not change.
   std::string State() {
     const NodeStatus s = (*node_)->status();
-    return absl::StrCat(s.role.epoch, " ", s.role.master, " ", s.lineage, " ",
-                        s.last_index, " ", s.keys);
+    return absl::StrCat(s.role.epoch, " ", s.role.master, " ", s.lineage, " ", s.last_index, " ",
+                        s.keys);
   }
 
   const TempDir folder_;
@@ -224,8 +213,7 @@ TEST_F(Stranger, LearnsAndChangesNothingWithACertificateOfAnotherAuthority) {
                           .ca_pem = authority.certificate()}});
   const std::string before = State();
   CallEverything(
-      {.tls = true,
-       .material = {theirs.certificate, theirs.key, authority.certificate()}});
+      {.tls = true, .material = {theirs.certificate, theirs.key, authority.certificate()}});
   EXPECT_EQ(State(), before);
 }
 
@@ -249,10 +237,9 @@ TEST_F(Stranger, CannotHaveAMessageInflated) {
   const std::string before = State();
   // An unknown field of 10,000 zero bytes, so that compression is worthwhile.
   const std::string padding = "\xc2\x3e\x90\x4e" + std::string(10'000, '\0');
-  const CallResult result =
-      Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
-           "/vigil.v1.Sentinel/Ask", BufferOf(AFence() + padding), "",
-           /*compress=*/true);
+  const CallResult result = Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
+                                 "/vigil.v1.Sentinel/Ask", BufferOf(AFence() + padding), "",
+                                 /*compress=*/true);
   EXPECT_FALSE(result.status.ok());
   EXPECT_EQ(result.messages, 0);
   EXPECT_EQ(State(), before);
@@ -261,12 +248,10 @@ TEST_F(Stranger, CannotHaveAMessageInflated) {
 // gRPC looks at the size of a message only when it has all of it.
 TEST_F(Stranger, CannotFillTheMemoryWithAHugeMessage) {
   Open({.secrets = {"what only members know"}});
-  const std::vector<grpc::Slice> mebibytes(
-      1900, grpc::Slice(std::string(1 << 20, '\0')));
+  const std::vector<grpc::Slice> mebibytes(1900, grpc::Slice(std::string(1 << 20, '\0')));
   const CallResult result =
       Call(grpc::CreateChannel(address_, grpc::InsecureChannelCredentials()),
-           "/vigil.v1.Sentinel/Ask",
-           grpc::ByteBuffer(mebibytes.data(), mebibytes.size()), "");
+           "/vigil.v1.Sentinel/Ask", grpc::ByteBuffer(mebibytes.data(), mebibytes.size()), "");
   EXPECT_FALSE(result.status.ok());
   rusage usage{};
   getrusage(RUSAGE_SELF, &usage);
@@ -277,8 +262,8 @@ TEST_F(Stranger, CannotFillTheMemoryWithAHugeMessage) {
 TEST_F(Stranger, IsRefusedBeforeItsRequestIsParsed) {
   Open({.secrets = {"what only members know"}});
   const auto code = [&](const std::string& method, size_t bytes) {
-    return Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
-                "/vigil.v1." + method, BufferOf(std::string(bytes, '\xff')), "")
+    return Call(replication::MakeChannel(address_, {}, 1 << 20, {}), "/vigil.v1." + method,
+                BufferOf(std::string(bytes, '\xff')), "")
         .status.error_code();
   };
   EXPECT_EQ(code("Sentinel/Ask", 100), grpc::StatusCode::UNAUTHENTICATED);
@@ -307,17 +292,15 @@ TEST_F(Stranger, IsAnsweredAgainAfterTheProcessHadNoDescriptorLeft) {
 TEST_F(Stranger, LearnsAndChangesWhereNobodyIsAsked) {
   Open({});
   const std::string before = State();
-  const CallResult result =
-      Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
-           "/vigil.v1.Sentinel/Ask", BufferOf(AFence()), "");
+  const CallResult result = Call(replication::MakeChannel(address_, {}, 1 << 20, {}),
+                                 "/vigil.v1.Sentinel/Ask", BufferOf(AFence()), "");
   EXPECT_TRUE(result.status.ok()) << result.status.error_message();
   EXPECT_EQ(result.messages, 1);
   EXPECT_TRUE(Eventually([&] { return State() != before; }));
 }
 
 // Opens a node on `host`, and tells whether it warns of strangers as `expected`.
-bool WarnsAs(bool expected, const std::string& host,
-             const SecurityOptions& security = {}) {
+bool WarnsAs(bool expected, const std::string& host, const SecurityOptions& security = {}) {
   constexpr char kWarning[] = "without authentication";
   Options options = OptionsOfGroup(1, "")[0];
   const std::string& own = options.members[0].address;
@@ -325,8 +308,7 @@ bool WarnsAs(bool expected, const std::string& host,
   options.security = security;
   LiveNode node(options);
   if (expected) return node.AwaitLog(kWarning);
-  return node.AwaitLog("listening on") &&
-         node.LogText().find(kWarning) == std::string::npos;
+  return node.AwaitLog("listening on") && node.LogText().find(kWarning) == std::string::npos;
 }
 
 TEST(OpenPort, BeyondLoopbackIsWarnedOf) {
@@ -334,8 +316,7 @@ TEST(OpenPort, BeyondLoopbackIsWarnedOf) {
   const auto run = [] {
     // Where that is allowed, nobody can reach these nodes.
     process::EnterSandbox().IgnoreError();
-    return WarnsAs(true, "0.0.0.0") && WarnsAs(true, "[::]") &&
-           WarnsAs(false, "127.0.0.1") &&
+    return WarnsAs(true, "0.0.0.0") && WarnsAs(true, "[::]") && WarnsAs(false, "127.0.0.1") &&
            WarnsAs(false, "0.0.0.0", {.secrets = {"what only members know"}});
   };
   EXPECT_EXIT(std::_Exit(run() ? 0 : 1), testing::ExitedWithCode(0), "");

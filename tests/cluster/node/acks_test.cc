@@ -11,13 +11,11 @@ namespace vigil::test {
 namespace {
 
 TEST(NodeAcks, EachLevelIsReached) {
-  testing::Group group(3, {.directories = true, .configure = [](Options& o) {
-                             o.fsync = Fsync::kNever;
-                           }});
+  testing::Group group(
+      3, {.directories = true, .configure = [](Options& o) { o.fsync = Fsync::kNever; }});
   Node& master = group[group.master()];
-  for (const Ack& ack :
-       {Ack(Ack::kMemory), Ack(Ack::kDisk), Ack::Replicas(1), Ack::Replicas(2),
-        Ack(Ack::kQuorum), Ack(Ack::kQuorumDurable)}) {
+  for (const Ack& ack : {Ack(Ack::kMemory), Ack(Ack::kDisk), Ack::Replicas(1), Ack::Replicas(2),
+                         Ack(Ack::kQuorum), Ack(Ack::kQuorumDurable)}) {
     const auto set = master.Set("k", "v", {.ack = ack});
     ASSERT_TRUE(set.ok()) << set.status();
     EXPECT_EQ(set->receipt.reached, ack);
@@ -26,8 +24,7 @@ TEST(NodeAcks, EachLevelIsReached) {
     EXPECT_EQ(later->reached, ack);
   }
   // The nodes sync only because this write asks for it.
-  const Receipt synced =
-      master.Set("k", "v", {.ack = Ack::kQuorumDurable})->receipt;
+  const Receipt synced = master.Set("k", "v", {.ack = Ack::kQuorumDurable})->receipt;
   int members = master.status().durable_index >= synced.index;
   for (int replica : group.replicas())
     members += group[replica].status().durable_index >= synced.index;
@@ -48,8 +45,7 @@ TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
   ASSERT_TRUE(master.Set("k", "v").ok());
   const SystemClock clock;
   const MonoTime began = clock.Mono();
-  const auto late =
-      master.Set("late", "v", {.timeout = absl::Milliseconds(50)});
+  const auto late = master.Set("late", "v", {.timeout = absl::Milliseconds(50)});
   const absl::Duration took = clock.Mono() - began;
   EXPECT_TRUE(absl::IsResourceExhausted(late.status())) << late.status();
   const BackPressureStatus reported = master.status().back_pressure;
@@ -63,10 +59,9 @@ TEST(NodeAcks, WhatAMasterAloneAcceptsIsBoundedAndTold) {
   EXPECT_EQ(unreplicated().operations, 1u);
   EXPECT_GT(unreplicated().bytes, 0u);
   // The age is that of the replicator's last step, which may be a while ago.
+  EXPECT_TRUE(Eventually([&] { return unreplicated().age >= absl::Milliseconds(50); }));
   EXPECT_TRUE(
-      Eventually([&] { return unreplicated().age >= absl::Milliseconds(50); }));
-  EXPECT_TRUE(absl::StrContains(InfoText(master.status(), "replication"),
-                                "unreplicated_operations:1\n"));
+      absl::StrContains(InfoText(master.status(), "replication"), "unreplicated_operations:1\n"));
   for (int i : group.replicas()) group.Restart(i);
   EXPECT_TRUE(master.Set("late", "v", {.timeout = absl::Seconds(20)}).ok());
 }
@@ -88,8 +83,7 @@ TEST(NodeAcks, AMasterWithoutEnoughReplicasRefusesWrites) {
   }));
   EXPECT_TRUE(absl::IsUnavailable(refused)) << refused;
   EXPECT_GT(master.status().back_pressure.refused.replicas, 0u);
-  EXPECT_TRUE(
-      absl::StrContains(refused.message(), "0 good replicas, 1 needed"));
+  EXPECT_TRUE(absl::StrContains(refused.message(), "0 good replicas, 1 needed"));
   for (int i : group.replicas()) group.Restart(i);
   EXPECT_TRUE(Eventually([&] { return master.Set("k", "v").ok(); }));
 }
@@ -102,11 +96,9 @@ TEST(NodeAcks, AnIsolatedMasterRefusesQuorumWritesAndByOptionAll) {
     Node& master = group[group.master()];
     const int other = 1 - group.master();
     group.Stop(other);
-    const SetOptions quorum = {.ack = Ack::kQuorum,
-                               .timeout = absl::Milliseconds(10)};
-    ASSERT_TRUE(Eventually([&] {
-      return absl::IsUnavailable(master.Set("probe", "v", quorum).status());
-    }));
+    const SetOptions quorum = {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(10)};
+    ASSERT_TRUE(
+        Eventually([&] { return absl::IsUnavailable(master.Set("probe", "v", quorum).status()); }));
     EXPECT_EQ(master.Set("k", "v").status().code(),
               all ? absl::StatusCode::kUnavailable : absl::StatusCode::kOk);
     EXPECT_EQ(master.Exists("k").value(), !all);

@@ -20,9 +20,7 @@ namespace {
 
 class NodeBackup : public ::testing::Test {
  protected:
-  std::string Dir(const std::string& name) const {
-    return absl::StrCat(folder_.path(), "/", name);
-  }
+  std::string Dir(const std::string& name) const { return absl::StrCat(folder_.path(), "/", name); }
   // Options of a new group of `members` nodes, with data below this test's
   // folder.
   std::vector<Options> NewGroup(int members) const {
@@ -38,8 +36,7 @@ TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
   ASSERT_TRUE(SetKeys(node, "before", 1000).ok());
   std::atomic<bool> stop{false};
   std::thread writer([&] {
-    for (int i = 0; !stop; ++i)
-      node.Set(absl::StrCat("beside", i), "v").status().IgnoreError();
+    for (int i = 0; !stop; ++i) node.Set(absl::StrCat("beside", i), "v").status().IgnoreError();
   });
   const absl::Status made = node.admin().Backup(Dir("backup"));
   stop = true;
@@ -47,8 +44,7 @@ TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
   ASSERT_TRUE(made.ok()) << made;
 
   int reported = 0;
-  const auto checked =
-      VerifyBackup(Dir("backup"), [&](const TaskStatus&) { ++reported; });
+  const auto checked = VerifyBackup(Dir("backup"), [&](const TaskStatus&) { ++reported; });
   ASSERT_TRUE(checked.ok()) << checked.status();
   EXPECT_GT(checked->bytes, 0u);
   EXPECT_GE(checked->position.index, 1000u);
@@ -62,8 +58,7 @@ TEST_F(NodeBackup, HasWhatWasWrittenBeforeAndIsWholeThoughWritesGoOn) {
   LiveNode again(restored);
   ASSERT_TRUE(again.status().ok()) << again.status();
   ASSERT_TRUE(again.AwaitRole(NodeRole::kMaster)) << again.LogText();
-  for (int i = 0; i < 1000; ++i)
-    EXPECT_TRUE(again->Exists(absl::StrCat("before", i)).value()) << i;
+  for (int i = 0; i < 1000; ++i) EXPECT_TRUE(again->Exists(absl::StrCat("before", i)).value()) << i;
   EXPECT_TRUE(again->Set("after", "v", {.ack = Ack::kQuorum}).ok());
 }
 
@@ -90,21 +85,18 @@ TEST_F(NodeBackup, AGroupBeginsAgainFromOneRestoredMember) {
   std::map<std::string, std::string> data;
   {
     Group group(3, OnDisk());
-    ASSERT_TRUE(
-        SetKeys(Master(group), "k", 100, "v", {.ack = Ack::kQuorum}).ok());
+    ASSERT_TRUE(SetKeys(Master(group), "k", 100, "v", {.ack = Ack::kQuorum}).ok());
     data = DataOf(Master(group));
     const absl::Status made = Master(group).admin().Backup(Dir("backup"));
     ASSERT_TRUE(made.ok()) << made;
   }
   Group again(3, OnDisk([&](Options& o) {
                 if (o.node_id != "b") return;
-                EXPECT_EQ(RestoreBackup(Dir("backup"), o).status(),
-                          absl::OkStatus());
+                EXPECT_EQ(RestoreBackup(Dir("backup"), o).status(), absl::OkStatus());
               }));
   EXPECT_EQ(again.master(), 1);
   for (int i = 0; i < 3; ++i)
-    EXPECT_TRUE(Eventually([&] { return DataOf(again[i]) == data; }))
-        << again.log(i);
+    EXPECT_TRUE(Eventually([&] { return DataOf(again[i]) == data; })) << again.log(i);
 }
 
 // Two of three machines are lost for good, so no master can be elected any
@@ -119,8 +111,7 @@ TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
       if (i != left) group.Stop(i);
     }
     Node& node = group[left];
-    EXPECT_TRUE(
-        Eventually([&] { return !node.status().unavailable_reason.empty(); }));
+    EXPECT_TRUE(Eventually([&] { return !node.status().unavailable_reason.empty(); }));
     data = DataOf(node);
     const absl::Status made = node.admin().Backup(Dir("backup"));
     ASSERT_TRUE(made.ok()) << made;
@@ -134,16 +125,14 @@ TEST_F(NodeBackup, WhoIsLeftOfALostMajorityBeginsAgainAlone) {
 }
 
 // The parameter says whether the member that is lost is the master.
-class NodeBackupOfLostMember : public NodeBackup,
-                               public testing::WithParamInterface<bool> {};
+class NodeBackupOfLostMember : public NodeBackup, public testing::WithParamInterface<bool> {};
 
 // Regression test: the others took the restored node for their master, and gave
 // up all that was written after the backup.
 TEST_P(NodeBackupOfLostMember, RestoredAloneAtItsAddressItLeavesTheGroupAlone) {
   const std::vector<Options> options = NewGroup(3);
   std::vector<std::unique_ptr<LiveNode>> nodes;
-  for (const Options& each : options)
-    nodes.push_back(std::make_unique<LiveNode>(each));
+  for (const Options& each : options) nodes.push_back(std::make_unique<LiveNode>(each));
   const int index = AwaitMaster(nodes);
   ASSERT_GE(index, 0);
   LiveNode& master = *nodes[static_cast<size_t>(index)];
@@ -171,8 +160,7 @@ TEST_P(NodeBackupOfLostMember, RestoredAloneAtItsAddressItLeavesTheGroupAlone) {
   EXPECT_FALSE(restored->Exists("other").value());
 }
 
-INSTANTIATE_TEST_SUITE_P(ReplicaAndMaster, NodeBackupOfLostMember,
-                         testing::Bool());
+INSTANTIATE_TEST_SUITE_P(ReplicaAndMaster, NodeBackupOfLostMember, testing::Bool());
 
 TEST_F(NodeBackup, AForeignOrDamagedOneIsRefusedAndLeavesNothing) {
   Group group(1, OnDisk());
@@ -183,21 +171,18 @@ TEST_F(NodeBackup, AForeignOrDamagedOneIsRefusedAndLeavesNothing) {
   other.group = "another";
   EXPECT_EQ(RestoreBackup(Dir("backup"), other).status().code(),
             absl::StatusCode::kFailedPrecondition);
-  EXPECT_EQ(VerifyBackup(folder_.path()).status().code(),
-            absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(VerifyBackup(folder_.path()).status().code(), absl::StatusCode::kFailedPrecondition);
 
   for (const auto& file : std::filesystem::directory_iterator(Dir("backup"))) {
     if (file.path().filename() == "BACKUP" || file.file_size() == 0) continue;
-    std::fstream bytes(file.path(),
-                       std::ios::in | std::ios::out | std::ios::binary);
+    std::fstream bytes(file.path(), std::ios::in | std::ios::out | std::ios::binary);
     const int first = bytes.get();
     bytes.seekp(0);
     bytes.put(static_cast<char>(first ^ 1));
     break;
   }
   const Options fresh = NewGroup(1)[0];
-  EXPECT_EQ(RestoreBackup(Dir("backup"), fresh).status().code(),
-            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(RestoreBackup(Dir("backup"), fresh).status().code(), absl::StatusCode::kDataLoss);
   EXPECT_FALSE(std::filesystem::exists(fresh.data_dir));
   EXPECT_EQ(Master(group).admin().Backup(Dir("backup")).code(),
             absl::StatusCode::kFailedPrecondition)
@@ -211,8 +196,7 @@ TEST_F(NodeBackup, ARestoreNeedsTheMembersAndRemembersThem) {
   Options joining = listed;
   joining.members.resize(1);
   joining.join = {listed.members[1].address};
-  EXPECT_TRUE(
-      absl::IsInvalidArgument(RestoreBackup(Dir("backup"), joining).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(RestoreBackup(Dir("backup"), joining).status()));
   ASSERT_TRUE(RestoreBackup(Dir("backup"), listed).ok());
   EXPECT_EQ(Node::Open(joining).value()->status().members.size(), 3u);
   joining.members[0].address = listed.members[2].address;
@@ -232,10 +216,8 @@ TEST_F(NodeBackup, VerifyAndRestoreTellKeysAndBytesOfHowMany) {
   for (const std::string what : {"verify", "restore"}) {
     TaskStatus last;
     const OnProgress on_progress = [&](const TaskStatus& work) { last = work; };
-    const auto done =
-        what == "verify"
-            ? VerifyBackup(Dir("backup"), on_progress)
-            : RestoreBackup(Dir("backup"), NewGroup(1)[0], on_progress);
+    const auto done = what == "verify" ? VerifyBackup(Dir("backup"), on_progress)
+                                       : RestoreBackup(Dir("backup"), NewGroup(1)[0], on_progress);
     ASSERT_TRUE(done.ok()) << done.status();
     EXPECT_EQ(last.what, what);
     EXPECT_EQ(last.keys, 2000u);
@@ -253,9 +235,7 @@ TEST_F(NodeBackup, OpeningTellsHowFarItIs) {
   Options restored = NewGroup(1)[0];
   ASSERT_TRUE(RestoreBackup(Dir("backup"), restored).ok());
   std::atomic<int> loads{0};
-  restored.on_progress = [&](const TaskStatus& work) {
-    loads += work.what == "load";
-  };
+  restored.on_progress = [&](const TaskStatus& work) { loads += work.what == "load"; };
   const LiveNode node(restored);
   EXPECT_TRUE(node.status().ok()) << node.status();
   EXPECT_GT(loads, 0);
@@ -266,12 +246,10 @@ TEST_F(NodeBackup, CancellingAndErrorsReachTheCallerWithoutANode) {
   ASSERT_TRUE(Master(group).admin().Backup(Dir("backup")).ok());
   std::stop_source stop;
   stop.request_stop();
-  const auto checked =
-      VerifyBackup(Dir("backup"), nullptr, {.cancel = stop.get_token()});
+  const auto checked = VerifyBackup(Dir("backup"), nullptr, {.cancel = stop.get_token()});
   EXPECT_EQ(checked.status().code(), absl::StatusCode::kCancelled);
-  EXPECT_EQ(
-      ReadDroppedWrites(Dir("missing"), [](const DroppedWrite&) {}).code(),
-      absl::StatusCode::kNotFound);
+  EXPECT_EQ(ReadDroppedWrites(Dir("missing"), [](const DroppedWrite&) {}).code(),
+            absl::StatusCode::kNotFound);
 }
 
 }  // namespace

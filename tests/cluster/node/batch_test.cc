@@ -25,21 +25,20 @@ TEST_F(NodeBatch, ABatchHappensAsOne) {
   ASSERT_TRUE(node().Set("n", "5", {.ttl = absl::Hours(1)}).ok());
   ASSERT_TRUE(node().Set("old", "v").ok());
   const uint64_t last = Last();
-  const auto done =
-      node().Write(Batch()
-                       .CheckExists("n")
-                       .CheckAbsent("x")
-                       .Increment("n", 2)
-                       .Increment("n", 3)
-                       .Append("x", "ab")
-                       .SetRange("x", 3, "d")
-                       .IncrementFloat("f", 1.5)
-                       .Rename("old", "new")
-                       .Delete("none")
-                       .Persist("n")
-                       .Set("y", "4", {.database = 4})
-                       .ExpireAt("y", absl::UnixEpoch(), {.database = 4}),
-                   {.ack = Ack::kQuorum});
+  const auto done = node().Write(Batch()
+                                     .CheckExists("n")
+                                     .CheckAbsent("x")
+                                     .Increment("n", 2)
+                                     .Increment("n", 3)
+                                     .Append("x", "ab")
+                                     .SetRange("x", 3, "d")
+                                     .IncrementFloat("f", 1.5)
+                                     .Rename("old", "new")
+                                     .Delete("none")
+                                     .Persist("n")
+                                     .Set("y", "4", {.database = 4})
+                                     .ExpireAt("y", absl::UnixEpoch(), {.database = 4}),
+                                 {.ack = Ack::kQuorum});
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(Last(), last + 1) << "one record";
   EXPECT_EQ(done->receipt.index, last + 1);
@@ -74,9 +73,7 @@ TEST_F(NodeBatch, ARejectedBatchChangesNothing) {
   const uint64_t version = node().Get("k")->version;
   ASSERT_TRUE(node().Set("max", absl::StrCat(kLargest)).ok());
   const uint64_t last = Last();
-  const auto begin = [] {
-    return Batch().Set("a", "1").Delete("k").Append("max", "");
-  };
+  const auto begin = [] { return Batch().Set("a", "1").Delete("k").Append("max", ""); };
   struct Case {
     const char* name;
     Batch batch;
@@ -84,25 +81,19 @@ TEST_F(NodeBatch, ARejectedBatchChangesNothing) {
   };
   const Case cases[] = {
       {"version", begin().Check("max", 1), StatusCode::kAborted},
-      {"a version of this batch", begin().Check("a", last + 1),
-       StatusCode::kAborted},
-      {"deleted before in it", begin().Check("k", version),
-       StatusCode::kAborted},
+      {"a version of this batch", begin().Check("a", last + 1), StatusCode::kAborted},
+      {"deleted before in it", begin().Check("k", version), StatusCode::kAborted},
       {"should be there", begin().CheckExists("none"), StatusCode::kAborted},
       {"should not", begin().CheckAbsent("max"), StatusCode::kAborted},
       {"condition of a set", begin().Set("max", "1", {.when = When::kIfAbsent}),
        StatusCode::kAborted},
-      {"version of a set", begin().Set("max", "1", {.if_version = 0}),
-       StatusCode::kAborted},
+      {"version of a set", begin().Set("max", "1", {.if_version = 0}), StatusCode::kAborted},
       {"overflow", begin().Increment("max"), StatusCode::kOutOfRange},
-      {"no number", Batch().Set("a", "1").Increment("k"),
-       StatusCode::kInvalidArgument},
+      {"no number", Batch().Set("a", "1").Increment("k"), StatusCode::kInvalidArgument},
       {"no key to rename", begin().Rename("none", "n"), StatusCode::kNotFound},
-      {"a name that is taken",
-       begin().Rename("a", "max", {.only_if_absent = true}),
+      {"a name that is taken", begin().Rename("a", "max", {.only_if_absent = true}),
        StatusCode::kAborted},
-      {"no ttl", begin().Set("b", "1", {.ttl = absl::Seconds(-1)}),
-       StatusCode::kInvalidArgument},
+      {"no ttl", begin().Set("b", "1", {.ttl = absl::Seconds(-1)}), StatusCode::kInvalidArgument},
       {"too long", begin().Set("b", std::string((16 << 20) + 1, 'v')),
        StatusCode::kInvalidArgument},
   };
@@ -125,8 +116,7 @@ TEST_F(NodeBatch, CompareAndSetLosesNoUpdate) {
       for (int done = 0; done < 250;) {
         const auto seen = node().Get("n");
         const auto set =
-            node().Set("n", absl::StrCat(std::stoi(seen->data) + 1),
-                       {.if_version = seen->version});
+            node().Set("n", absl::StrCat(std::stoi(seen->data) + 1), {.if_version = seen->version});
         ASSERT_TRUE(set.ok());
         done += set->applied ? 1 : 0;
       }

@@ -15,16 +15,13 @@ namespace vigil::test {
 namespace {
 
 // A callback of any type.
-constexpr auto kThrows = [](const auto&...) {
-  throw std::runtime_error("oops");
-};
+constexpr auto kThrows = [](const auto&...) { throw std::runtime_error("oops"); };
 
 TEST(Callbacks, WhatThoseOfANodeThrowIsLoggedAndCounted) {
   LiveNode live({});
   Node& node = *live;
   const auto caught = [&](uint64_t count) {
-    return Eventually(
-        [&] { return node.status().callback_exceptions == count; });
+    return Eventually([&] { return node.status().callback_exceptions == count; });
   };
   const Subscription role = node.OnRole([](const RoleView&) { throw 1; });
   EXPECT_TRUE(caught(1));
@@ -35,8 +32,7 @@ TEST(Callbacks, WhatThoseOfANodeThrowIsLoggedAndCounted) {
   EXPECT_TRUE(caught(2));
   ASSERT_TRUE(node.Set("watched", "again").ok());
   EXPECT_TRUE(caught(3));
-  ASSERT_TRUE(
-      node.Write(Batch().Publish("news", "1").Publish("news", "2")).ok());
+  ASSERT_TRUE(node.Write(Batch().Publish("news", "1").Publish("news", "2")).ok());
   EXPECT_TRUE(caught(5)) << "each message is a call";
 
   ASSERT_TRUE(node.async().Set("k", "v").Then(kThrows).accepted());
@@ -48,32 +44,25 @@ TEST(Callbacks, WhatThoseOfANodeThrowIsLoggedAndCounted) {
                   .accepted());
   EXPECT_TRUE(absl::IsUnknown(read.get_future().get()));
 
-  EXPECT_TRUE(
-      live.AwaitLog("for Watch threw an exception, which was ignored: oops"));
-  EXPECT_NE(Metrics(node.status()).find("vigil_callback_exceptions_total"),
-            std::string::npos);
+  EXPECT_TRUE(live.AwaitLog("for Watch threw an exception, which was ignored: oops"));
+  EXPECT_NE(Metrics(node.status()).find("vigil_callback_exceptions_total"), std::string::npos);
   EXPECT_EQ(node.status().callback_exceptions, 7u);
 }
 
 TEST(Callbacks, ALoggerThatThrowsIsCounted) {
   const TempDir folder;
-  const auto node =
-      Node::Open({.data_dir = folder.path() + "/data", .logger = kThrows})
-          .value();
-  EXPECT_TRUE(
-      Eventually([&] { return node->status().callback_exceptions > 0; }));
+  const auto node = Node::Open({.data_dir = folder.path() + "/data", .logger = kThrows}).value();
+  EXPECT_TRUE(Eventually([&] { return node->status().callback_exceptions > 0; }));
 }
 
 TEST(Callbacks, ThoseForEventsAndThoseOfAClientMayThrow) {
-  Group group(3,
-              InMemory([](Options& options) { options.on_event = kThrows; }));
+  Group group(3, InMemory([](Options& options) { options.on_event = kThrows; }));
   const Subscription events = Master(group).OnEvent(kThrows);
   const auto lines = std::make_shared<std::atomic<int>>(0);
   const auto count = [lines](LogSeverity, std::string_view line) {
     *lines += line.find("on_event") != line.npos;
   };
-  Client& client = group.Connect(
-      {.on_topology = kThrows, .on_event = kThrows, .logger = count});
+  Client& client = group.Connect({.on_topology = kThrows, .on_event = kThrows, .logger = count});
   EXPECT_TRUE(Eventually([&] { return client.callback_exceptions() > 0; }));
   group.Stop(group.replicas()[0]);
   EXPECT_TRUE(Logs(group, group.master(), "for on_event threw"));

@@ -28,8 +28,7 @@ TEST_F(NodeChange, DeleteManyIsOneRecord) {
   ASSERT_TRUE(node().Set("b", "1").ok());
   ASSERT_TRUE(node().Set("a", "other", {.database = 1}).ok());
   const uint64_t last = Last();
-  EXPECT_EQ(node().DeleteMany({"a", "b", "a", "none"})->deleted, 2u)
-      << "a key counts once";
+  EXPECT_EQ(node().DeleteMany({"a", "b", "a", "none"})->deleted, 2u) << "a key counts once";
   EXPECT_EQ(Last(), last + 1);
   EXPECT_EQ(Read("a", 1), "other");
   EXPECT_EQ(node().DeleteMany({})->deleted, 0u);
@@ -51,8 +50,7 @@ TEST_F(NodeChange, Rename) {
   EXPECT_EQ(node().Get("b")->expires_at, at);
   EXPECT_EQ(node().Get("b")->version, renamed->receipt.index);
   EXPECT_EQ(StatusName(node().Rename("a", "c")), "NOT_FOUND");
-  EXPECT_EQ(StatusName(node().Rename("a", "b", {.only_if_absent = true})),
-            "NOT_FOUND");
+  EXPECT_EQ(StatusName(node().Rename("a", "b", {.only_if_absent = true})), "NOT_FOUND");
   EXPECT_TRUE(node().Rename("b", "c", {.only_if_absent = true})->applied);
   EXPECT_TRUE(node().Rename("c", "c")->applied);
   EXPECT_EQ(Read("c"), "1");

@@ -25,8 +25,7 @@ std::string AddressOfNode(LiveGroup& group, size_t i) {
 }
 
 std::unique_ptr<Client> ClientAt(const std::string& address) {
-  return Client::Connect({.addresses = {address}, .timeout = kClientPatience},
-                         kClientPatience)
+  return Client::Connect({.addresses = {address}, .timeout = kClientPatience}, kClientPatience)
       .value();
 }
 
@@ -35,8 +34,7 @@ TEST(Client, ReadsAndWritesAsANodeDoes) {
   const auto client = ClientAt(AddressOfNode(group, 0));
   const std::string key("k\0\xff", 3);
   const auto set =
-      client->Set(key, "value",
-                  {.ttl = absl::Hours(1), .ack = Ack::kQuorum, .database = 2});
+      client->Set(key, "value", {.ttl = absl::Hours(1), .ack = Ack::kQuorum, .database = 2});
   ASSERT_TRUE(set.ok()) << set.status();
   const Value here = group.master().Get(key, {2}).value();
   const Value there = client->Get(key, {2}).value();
@@ -44,17 +42,15 @@ TEST(Client, ReadsAndWritesAsANodeDoes) {
   EXPECT_EQ(there.version, here.version);
   EXPECT_EQ(there.expires_at, here.expires_at);
   EXPECT_TRUE(absl::IsNotFound(client->Get(key).status()));
-  EXPECT_GE(
-      client->Get(key, Freshness::Linearizable(), {2}).value().point.index,
-      set->receipt.index);
+  EXPECT_GE(client->Get(key, Freshness::Linearizable(), {2}).value().point.index,
+            set->receipt.index);
   EXPECT_EQ(client->GetRange(key, 1, 3, {2}).value(), "alu");
   EXPECT_EQ(client->Inspect(key, {2}).value().size, 5u);
   EXPECT_GT(client->TimeToLive(key, {2}).value(), absl::Minutes(50));
   EXPECT_TRUE(client->Exists(key, {2}).value());
   EXPECT_FALSE(client->Exists("none").value());
   const Values values = client->GetMany({key, "none", key}, {2}).value();
-  EXPECT_TRUE(values[0] && !values[1] && values[2] &&
-              values[2]->data == "value");
+  EXPECT_TRUE(values[0] && !values[1] && values[2] && values[2]->data == "value");
 
   ASSERT_TRUE(SetKeys(group.master(), "k", 3000).ok());
   EXPECT_EQ(client->KeyCount().value(), 3000u);
@@ -68,8 +64,7 @@ TEST(Client, ReadsAndWritesAsANodeDoes) {
   EXPECT_EQ(scanned.size(), 1111u);
 
   EXPECT_TRUE(absl::IsInvalidArgument(client->Increment("k1").status()));
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      client->Set("k", std::string(20 << 20, 'x')).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(client->Set("k", std::string(20 << 20, 'x')).status()));
   EXPECT_TRUE(absl::IsNotFound(client->status("z").status()));
 
   const auto restart = [&](const std::vector<std::string>&) {
@@ -90,16 +85,13 @@ TEST(Client, CallsProceduresAndGetsAPopThatMissesItsAck) {
     return std::to_string(t.List(keys[0]).PushBack(job)->value);
   };
   const auto registered = Hooks(group.master()).RegisterProcedure("push", push);
-  EXPECT_TRUE(absl::IsAlreadyExists(
-      Hooks(group.master()).RegisterProcedure("push", push).status()));
-  EXPECT_EQ(client->Call("push", {"q"}, "job", {.timeout = kClientPatience})
-                .value()
-                .value,
-            "1");
+  EXPECT_TRUE(
+      absl::IsAlreadyExists(Hooks(group.master()).RegisterProcedure("push", push).status()));
+  EXPECT_EQ(client->Call("push", {"q"}, "job", {.timeout = kClientPatience}).value().value, "1");
 
   group.Close((group.master_index() + 1) % 3);
-  const auto popped = client->List("q").PopFront(
-      {.ack = Ack::Replicas(2), .timeout = absl::Seconds(2)});
+  const auto popped =
+      client->List("q").PopFront({.ack = Ack::Replicas(2), .timeout = absl::Seconds(2)});
   ASSERT_TRUE(popped.ok()) << popped.status();
   EXPECT_EQ(popped->value, "job");
   EXPECT_NE(popped->receipt.reached, Ack::Replicas(2));
@@ -108,20 +100,17 @@ TEST(Client, CallsProceduresAndGetsAPopThatMissesItsAck) {
 TEST(Client, FollowsAFailoverAndAppliesEachWriteOnce) {
   LiveGroup group(3);
   const size_t first = group.master_index();
-  const auto client =
-      ClientAt(AddressOfNode(group, first));  // the only one that it is given
+  const auto client = ClientAt(AddressOfNode(group, first));  // the only one that it is given
   std::atomic<int64_t> count = 0;
   std::atomic<bool> stop = false;
   std::thread writer([&] {
     while (!stop) {
-      const auto sum = client->Increment(
-          "n", 1, {.ack = Ack::kQuorum, .timeout = kClientPatience});
+      const auto sum = client->Increment("n", 1, {.ack = Ack::kQuorum, .timeout = kClientPatience});
       // A master that has lost its quorum refuses, and applies nothing.
       if (absl::IsUnavailable(sum.status())) continue;
       ASSERT_TRUE(sum.ok()) << sum.status();
       ASSERT_EQ(sum->value, ++count);
-      ASSERT_EQ(client->Get("n").value_or(Value{}).data,
-                absl::StrCat(sum->value));
+      ASSERT_EQ(client->Get("n").value_or(Value{}).data, absl::StrCat(sum->value));
     }
   });
   EXPECT_TRUE(Eventually([&] { return count > 20; }));
@@ -131,8 +120,7 @@ TEST(Client, FollowsAFailoverAndAppliesEachWriteOnce) {
   stop = true;
   writer.join();
   EXPECT_NE(client->topology().master, group.options(first).node_id);
-  EXPECT_TRUE(absl::IsUnavailable(
-      client->status(group.options(first).node_id).status()));
+  EXPECT_TRUE(absl::IsUnavailable(client->status(group.options(first).node_id).status()));
 }
 
 TEST(Client, ChangesMembersThroughAnyNodeAndSeesThem) {
@@ -145,23 +133,19 @@ TEST(Client, ChangesMembersThroughAnyNodeAndSeesThem) {
   const absl::Status added = client->admin().AddReadReplica("d");
   ASSERT_TRUE(added.ok()) << added;
   EXPECT_TRUE(absl::IsAlreadyExists(client->admin().AddReadReplica("d")));
-  EXPECT_TRUE(Eventually([&] {
-    return client->topology().Find("d")->kind == MemberKind::kReadReplica;
-  }));
+  EXPECT_TRUE(
+      Eventually([&] { return client->topology().Find("d")->kind == MemberKind::kReadReplica; }));
   EXPECT_EQ(client->status("d").value().server.node_id, "d");
 }
 
 TEST(Client, SetsOptionsSeesLabelsAndWritesThroughAHandover) {
-  LiveGroup group(3,
-                  [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
+  LiveGroup group(3, [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
   const auto client = ClientAt(AddressOfNode(group, 0));
-  const std::string next =
-      group.options((group.master_index() + 1) % 3).node_id;
-  EXPECT_TRUE(absl::IsInvalidArgument(client->admin(next).ConfigSet(
-      {{"labels", "zone=east"}, {"priority", "5000"}})));
+  const std::string next = group.options((group.master_index() + 1) % 3).node_id;
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      client->admin(next).ConfigSet({{"labels", "zone=east"}, {"priority", "5000"}})));
   EXPECT_EQ(client->admin(next).ConfigGet().value().at("labels"), "");
-  ASSERT_EQ(client->admin(next).ConfigSet({{"labels", "zone=west"}}),
-            absl::OkStatus());
+  ASSERT_EQ(client->admin(next).ConfigSet({{"labels", "zone=west"}}), absl::OkStatus());
   EXPECT_EQ(client->admin(next).ConfigGet().value().at("labels"), "zone=west");
 
   std::atomic<int64_t> count = 0;
@@ -188,19 +172,16 @@ TEST(Client, SetsOptionsSeesLabelsAndWritesThroughAHandover) {
 
 TEST(Client, SaysWhyItCannotConnect) {
   LiveGroup group(1);
-  const std::string nobody =
-      absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);
+  const std::string nobody = absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);
   const auto code = [](const ClientOptions& options) {
     return Client::Connect(options, kClientPatience).status().code();
   };
   // The first endpoint of this name is ::1, where nobody listens.
-  EXPECT_EQ(code({.addresses = {absl::StrCat(
-                      "localhost:", group.master().status().server.port)}}),
+  EXPECT_EQ(code({.addresses = {absl::StrCat("localhost:", group.master().status().server.port)}}),
             absl::StatusCode::kOk);
   EXPECT_EQ(code({}), absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(code({.addresses = {nobody}}), absl::StatusCode::kUnavailable);
-  EXPECT_EQ(code({.addresses = {nobody, AddressOfNode(group, 0)}}),
-            absl::StatusCode::kOk);
+  EXPECT_EQ(code({.addresses = {nobody, AddressOfNode(group, 0)}}), absl::StatusCode::kOk);
   EXPECT_EQ(code({.addresses = {AddressOfNode(group, 0)}, .group = "other"}),
             absl::StatusCode::kFailedPrecondition);
 }
@@ -216,34 +197,30 @@ TEST(ClientTopology, ItsCallbacksReportAFailover) {
       return condition();
     });
   };
-  const auto client =
-      Client::Connect({.addresses = {AddressOfNode(shop, 0)},
-                       .group = "shop",
-                       .on_topology =
-                           [&](const Topology& topology) {
-                             const std::lock_guard lock(mu);
-                             latest = topology;
-                           },
-                       .on_event =
-                           [&](const std::string&, const Event& event) {
-                             const std::lock_guard lock(mu);
-                             events.insert(event.name);
-                           }},
-                      absl::ZeroDuration());
+  const auto client = Client::Connect({.addresses = {AddressOfNode(shop, 0)},
+                                       .group = "shop",
+                                       .on_topology =
+                                           [&](const Topology& topology) {
+                                             const std::lock_guard lock(mu);
+                                             latest = topology;
+                                           },
+                                       .on_event =
+                                           [&](const std::string&, const Event& event) {
+                                             const std::lock_guard lock(mu);
+                                             events.insert(event.name);
+                                           }},
+                                      absl::ZeroDuration());
   ASSERT_TRUE(client.ok());
   ASSERT_TRUE(holds([&] {
     return latest.nodes.size() == 3 &&
-           std::ranges::all_of(latest.nodes, [](const auto& node) {
-             return node.reachable.ok();
-           });
+           std::ranges::all_of(latest.nodes, [](const auto& node) { return node.reachable.ok(); });
   }));
 
   const std::string old = shop.options(shop.master_index()).node_id;
   shop.Close(shop.master_index());
   EXPECT_TRUE(holds([&] {
-    return events.contains("+switch-master") && !latest.master.empty() &&
-           latest.master != old && !latest.Find(old)->reachable.ok() &&
-           latest.Find(old)->sdown_count == 2;
+    return events.contains("+switch-master") && !latest.master.empty() && latest.master != old &&
+           !latest.Find(old)->reachable.ok() && latest.Find(old)->sdown_count == 2;
   }));
   EXPECT_NE((*client)->topology().master, old);
 }

@@ -39,16 +39,14 @@ class NodeCollectionModel : public testing::Test {
     return wanted == nullptr ? 1 : std::strtoull(wanted, nullptr, 10);
   }
   static bool Writes(std::string_view rule) {
-    return engine::MadeCall{.value = std::string(rule)}.has(
-        engine::Rule::kWrites);
+    return engine::MadeCall{.value = std::string(rule)}.has(engine::Rule::kWrites);
   }
   static internal::Request RequestOf(const KeyName& key, std::string_view rule,
                                      absl::Duration timeout = kLong) {
-    internal::Request request =
-        engine::RequestOf({.kind = engine::Mutation::Kind::kRule,
-                           .database = static_cast<uint8_t>(key.database),
-                           .key = key.name,
-                           .value = rule});
+    internal::Request request = engine::RequestOf({.kind = engine::Mutation::Kind::kRule,
+                                                   .database = static_cast<uint8_t>(key.database),
+                                                   .key = key.name,
+                                                   .value = rule});
     if (!Writes(rule)) request.command().kind = internal::Command::Kind::kRead;
     request.command().timeout = timeout;
     return request;
@@ -56,8 +54,7 @@ class NodeCollectionModel : public testing::Test {
   static Answer TupleOf(const absl::StatusOr<WholeTuple>& tuple) {
     return tuple.ok() ? Answer(tuple->bytes) : tuple.status();
   }
-  static Answer Send(Transaction& to, absl::Span<const KeyName> keys,
-                     std::string_view rule) {
+  static Answer Send(Transaction& to, absl::Span<const KeyName> keys, std::string_view rule) {
     return TupleOf(internal::Access::Execute<WholeTuple>(
         to, RequestOf(keys[0], rule, WriteOptions().timeout)));
   }
@@ -75,45 +72,36 @@ class NodeCollectionModel : public testing::Test {
     }
     if (way == 1) {
       Answer answer;
-      const auto body = [&](Transaction& t) {
-        return (answer = Send(t, {key}, rule)).status();
-      };
+      const auto body = [&](Transaction& t) { return (answer = Send(t, {key}, rule)).status(); };
       const auto updated = node.Update({key}, body, {.timeout = kLong});
       return updated.ok() ? answer : updated.status();
     }
     if (!Writes(rule)) CatchUp(node);
-    if (way == 2)
-      return TupleOf(
-          internal::Access::Execute<WholeTuple>(node, RequestOf(key, rule)));
+    if (way == 2) return TupleOf(internal::Access::Execute<WholeTuple>(node, RequestOf(key, rule)));
     const auto answer = std::make_shared<std::promise<Answer>>();
-    const AsyncOperation begun =
-        Defer<WholeTuple>(node.async(), RequestOf(key, rule).command())
-            .Then([answer](absl::StatusOr<WholeTuple> tuple) {
-              answer->set_value(TupleOf(tuple));
-            });
+    const AsyncOperation begun = Defer<WholeTuple>(node.async(), RequestOf(key, rule).command())
+                                     .Then([answer](absl::StatusOr<WholeTuple> tuple) {
+                                       answer->set_value(TupleOf(tuple));
+                                     });
     return begun.accepted() ? answer->get_future().get() : begun.status();
   }
   static void CatchUp(Node& node) {
-    EXPECT_EQ(node.Read(Freshness::Linearizable(), {}, kLong).status(),
-              absl::OkStatus());
+    EXPECT_EQ(node.Read(Freshness::Linearizable(), {}, kLong).status(), absl::OkStatus());
   }
 
   void Step() {
     engine::MadeCall call;
     do {
       call = maker_.NextRule();
-    } while (call.rule() != "set.pop" &&
-             !engine::ReferenceStore::Predicts(call));
-    const Answer actual = Do(group_[random_.Uniform(2) == 0],
-                             {call.key, {call.database}}, call.value);
+    } while (call.rule() != "set.pop" && !engine::ReferenceStore::Predicts(call));
+    const Answer actual =
+        Do(group_[random_.Uniform(2) == 0], {call.key, {call.database}}, call.value);
     const auto expected = reference_.Do(call, {}, actual.value_or(""));
-    ASSERT_EQ(TextOf(actual), TextOf(expected.value()))
-        << call.Text() << "\nVIGIL_SEED=" << Seed();
+    ASSERT_EQ(TextOf(actual), TextOf(expected.value())) << call.Text() << "\nVIGIL_SEED=" << Seed();
   }
 
-  Group group_{2, OnDisk([](Options& options) {
-                 options.sentinel.down_after = absl::Seconds(10);
-               })};
+  Group group_{2,
+               OnDisk([](Options& options) { options.sentinel.down_after = absl::Seconds(10); })};
   Random random_{Seed()};
   engine::CallMaker maker_{random_, 0, 1};
   engine::ReferenceStore reference_;

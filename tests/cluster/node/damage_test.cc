@@ -52,8 +52,7 @@ TEST_F(NodeDamage, ADirectoryIsSetAsideBesideTheLastOne) {
     ASSERT_TRUE(Master(group_).Set(key, "v", {.ack = Ack::Replicas(2)}).ok());
     StopAndDeleteLogs(victim_);
     fs::create_directory(DirOf(victim_) / "dropped");
-    engine::Overwrite(DirOf(victim_) / "dropped" /
-                          (key == "first" ? "1.pending" : "2.pending"),
+    engine::Overwrite(DirOf(victim_) / "dropped" / (key == "first" ? "1.pending" : "2.pending"),
                       "");
     group_.Restart(victim_);
     EXPECT_TRUE(fs::exists(DirOf(victim_) / "dropped/unreadable.1.pending"));
@@ -74,8 +73,7 @@ TEST(NodeDamageOverGrpc, AMasterWaitsForItsSuccessorAndRejoins) {
   group.Close(victim);
   fs::remove(group.options(victim).data_dir + "/CURRENT");
   group.Open(victim);
-  EXPECT_TRUE(Eventually(
-      [&] { return group.live(victim)->Exists("k").value_or(false); }));
+  EXPECT_TRUE(Eventually([&] { return group.live(victim)->Exists("k").value_or(false); }));
   EXPECT_EQ(group.live(victim)->status().repairs, 1u);
 }
 
@@ -91,16 +89,14 @@ TEST_F(NodeDamage, ADirectoryStaysWithoutTheOptionOrWithoutAQuorum) {
 
 TEST_F(NodeDamage, AMasterWhoseOldLogIsRottenWarnsAndSendsAFullSync) {
   group_.Stop(victim_);
-  ASSERT_TRUE(SetKeys(Master(group_), "pad", 400, std::string(65536, 'p'),
-                      {.ack = Ack::kDisk})
-                  .ok());
+  ASSERT_TRUE(
+      SetKeys(Master(group_), "pad", 400, std::string(65536, 'p'), {.ack = Ack::kDisk}).ok());
   ASSERT_TRUE(Master(group_).Set("last", "v").ok());
   fs::path table;
   ASSERT_TRUE(Eventually([&] {
     for (const auto& file : fs::directory_iterator(DirOf(group_.master()))) {
       std::error_code gone;
-      if (file.path().extension() == ".sst" && file.file_size(gone) > 3 << 20 &&
-          !gone)
+      if (file.path().extension() == ".sst" && file.file_size(gone) > 3 << 20 && !gone)
         table = file;
     }
     return !table.empty();

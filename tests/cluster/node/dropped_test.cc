@@ -19,11 +19,9 @@ namespace vigil::test {
 namespace {
 
 // Describes a write that was made, or one that was handed back.
-std::string Describe(DroppedWrite::Kind kind, int database,
-                     const std::string& key, const std::string& value,
-                     uint64_t index) {
-  return absl::StrCat(index, ": ", static_cast<int>(kind), " ", database, " ",
-                      key, "=", value);
+std::string Describe(DroppedWrite::Kind kind, int database, const std::string& key,
+                     const std::string& value, uint64_t index) {
+  return absl::StrCat(index, ": ", static_cast<int>(kind), " ", database, " ", key, "=", value);
 }
 
 // Collects the writes that the nodes of a group hand back, by node name.
@@ -35,9 +33,8 @@ class HandedBack {
         const std::lock_guard lock(mu_);
         Reported& reported = reported_[name];
         for (const DroppedWrite& w : d.writes) {
-          reported.writes.push_back(Describe(w.kind, w.database,
-                                             w.key + w.element.name, w.value,
-                                             w.position.index));
+          reported.writes.push_back(
+              Describe(w.kind, w.database, w.key + w.element.name, w.value, w.position.index));
         }
         reported.files.push_back(d.file);
         reported.ended = reported.ended || !d.more;
@@ -67,8 +64,7 @@ class HandedBack {
 void ExpectAllAlike(testing::Group& group) {
   const Node& master = group[group.WaitForMaster()];
   for (int i : group.replicas())
-    EXPECT_TRUE(Eventually([&] { return DataOf(group[i]) == DataOf(master); }))
-        << i;
+    EXPECT_TRUE(Eventually([&] { return DataOf(group[i]) == DataOf(master); })) << i;
 }
 
 TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
@@ -85,8 +81,7 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   // The master accepts these alone.
   std::vector<std::string> alone;
   using Kind = DroppedWrite::Kind;
-  const auto add = [&](Kind kind, const std::string& key,
-                       const std::string& value, uint64_t index,
+  const auto add = [&](Kind kind, const std::string& key, const std::string& value, uint64_t index,
                        int database = 0) {
     alone.push_back(Describe(kind, database, key, value, index));
   };
@@ -99,21 +94,16 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   }
   // Of a large string only the change is reported, and of a collection no page.
   const std::string large(3000, 'v');
-  add(Kind::kSet, "large", large,
-      master.Set("large", large).value().receipt.index);
-  add(Kind::kPatched, "large", "end",
-      master.Append("large", "end").value().receipt.index);
-  const uint64_t put =
-      master.Hash("hash").Set(".field", large).value().receipt.index;
+  add(Kind::kSet, "large", large, master.Set("large", large).value().receipt.index);
+  add(Kind::kPatched, "large", "end", master.Append("large", "end").value().receipt.index);
+  const uint64_t put = master.Hash("hash").Set(".field", large).value().receipt.index;
   add(Kind::kElement, "hash", "", put);
   add(Kind::kElement, "hash.field", large, put);
   const auto gone = master.Delete("k1");
   ASSERT_TRUE(gone.ok()) << gone.status();
   add(Kind::kDeleted, "k1", "", gone->receipt.index);
-  const auto batch = master.Write(Batch()
-                                      .Set("b1", "alone")
-                                      .Set("b2", "alone", {.database = 3})
-                                      .Delete("k3"));
+  const auto batch =
+      master.Write(Batch().Set("b1", "alone").Set("b2", "alone", {.database = 3}).Delete("k3"));
   ASSERT_TRUE(batch.ok()) << batch.status();
   add(Kind::kSet, "b1", "alone", batch->receipt.index);
   add(Kind::kSet, "b2", "alone", batch->receipt.index, 3);
@@ -127,8 +117,7 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   }
   group.Restart(old);
   const std::string name = group[old].status().server.node_id;
-  EXPECT_TRUE(Eventually([&] { return back.of(name).ended; }))
-      << group.log(old);
+  EXPECT_TRUE(Eventually([&] { return back.of(name).ended; })) << group.log(old);
   ExpectAllAlike(group);
   EXPECT_FALSE(group[old].Exists("n1").value());
   EXPECT_EQ(group[old].Get("k3")->data, "new");
@@ -137,21 +126,19 @@ TEST(NodeDropped, AMasterThatWroteAloneHandsItBackAndRewinds) {
   EXPECT_EQ(reported.writes, alone);
   EXPECT_EQ(back.nodes(), 1u) << "nobody else lost anything";
   // The callback runs on another thread, before or after the status changes.
-  EXPECT_TRUE(Eventually(
-      [&] { return group[old].status().dropped_writes == alone.size(); }));
+  EXPECT_TRUE(Eventually([&] { return group[old].status().dropped_writes == alone.size(); }));
   const NodeStatus status = group[old].status();
   EXPECT_EQ(status.rewinds, 1u);
   EXPECT_EQ(status.full_syncs, 0u);
   ASSERT_FALSE(status.dropped_file.empty());
   EXPECT_EQ(reported.files.front(), status.dropped_file);
   std::vector<std::string> in_file;
-  const absl::Status read =
-      ReadDroppedWrites(status.dropped_file, [&](const DroppedWrite& w) {
-        EXPECT_EQ(w.position.epoch, common->receipt.epoch);
-        EXPECT_EQ(w.reached, Ack::kDisk) << "it was closed cleanly";
-        in_file.push_back(Describe(w.kind, w.database, w.key + w.element.name,
-                                   w.value, w.position.index));
-      });
+  const absl::Status read = ReadDroppedWrites(status.dropped_file, [&](const DroppedWrite& w) {
+    EXPECT_EQ(w.position.epoch, common->receipt.epoch);
+    EXPECT_EQ(w.reached, Ack::kDisk) << "it was closed cleanly";
+    in_file.push_back(
+        Describe(w.kind, w.database, w.key + w.element.name, w.value, w.position.index));
+  });
   EXPECT_TRUE(read.ok()) << read;
   EXPECT_EQ(in_file, alone);
 
@@ -185,8 +172,8 @@ TEST(NodeDropped, AReadThatHangsEndsAtItsTimeOut) {
   const std::string pipe = dir.path() + "/pipe";
   ASSERT_EQ(mkfifo(pipe.c_str(), 0600), 0);
   const auto none = [](const DroppedWrite&) { FAIL(); };
-  EXPECT_TRUE(absl::IsDeadlineExceeded(
-      ReadDroppedWrites(pipe, none, {.timeout = absl::Milliseconds(1)})));
+  EXPECT_TRUE(
+      absl::IsDeadlineExceeded(ReadDroppedWrites(pipe, none, {.timeout = absl::Milliseconds(1)})));
   std::ofstream{pipe};  // lets the read end
 }
 

@@ -93,8 +93,7 @@ TEST_F(NodeExpiry, KeysOfABatchExpireTogetherAndSubscribersAreTold) {
                               for (const Change& change : batch.changes) {
                                 if (change.kind == ChangeKind::kSet)
                                   expiries.insert(change.expires_at);
-                                if (change.kind == ChangeKind::kExpired)
-                                  ++expired;
+                                if (change.kind == ChangeKind::kExpired) ++expired;
                               }
                             });
   ASSERT_TRUE(watch.ok()) << watch.status();

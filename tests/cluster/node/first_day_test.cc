@@ -21,21 +21,18 @@ TEST(NodeFirstDay, DefaultAckHoldsUnlessAWriteNamesAnother) {
   EXPECT_FALSE(Node::Open({.default_ack = Ack::kDisk}).ok());
   const auto node = Node::Open({.default_ack = Ack::kQuorum}).value();
   EXPECT_EQ(node->Set("k", "v")->receipt.reached, Ack::kQuorum);
-  EXPECT_EQ(node->Set("k", "v", {.ack = Ack::kMemory})->receipt.reached,
-            Ack::kMemory);
+  EXPECT_EQ(node->Set("k", "v", {.ack = Ack::kMemory})->receipt.reached, Ack::kMemory);
   EXPECT_EQ(node->Hash("h").Set("f", "v")->receipt.reached, Ack::kQuorum);
   const auto body = [](Transaction& t) { return t.Delete("k").status(); };
   EXPECT_EQ(node->Update({"k"}, body)->reached, Ack::kQuorum);
-  EXPECT_EQ(node->Update({"k"}, body, {.ack = Ack::kMemory})->reached,
-            Ack::kMemory);
+  EXPECT_EQ(node->Update({"k"}, body, {.ack = Ack::kMemory})->reached, Ack::kMemory);
 
   std::promise<Ack> promise;
   std::future<Ack> reached = promise.get_future();
   auto move_only = [to = std::move(promise)](auto set) mutable {
     to.set_value(set->receipt.reached);
   };
-  ASSERT_TRUE(
-      node->async().Set("k", "v").Then(std::move(move_only)).accepted());
+  ASSERT_TRUE(node->async().Set("k", "v").Then(std::move(move_only)).accepted());
   EXPECT_EQ(reached.get(), Ack::kQuorum);
 }
 
@@ -72,26 +69,20 @@ TEST(NodeFirstDay, AGroupIsOneCache) {
   EXPECT_EQ(pages.Get("k", [] { return "loaded"; }).value(), "loaded");
   for (Node* other : {&master, group.replicas()[1]}) {
     const Cache<std::string> same(*other, "pages");
-    EXPECT_TRUE(Eventually(
-        [&] { return same.GetIfPresent("k").value_or("") == "loaded"; }));
+    EXPECT_TRUE(Eventually([&] { return same.GetIfPresent("k").value_or("") == "loaded"; }));
   }
 
   // A read on a replica is a use on the master.
   ASSERT_TRUE(master.Set("used", "v").ok());
   const auto unused = master.Inspect("used")->frequency;
-  EXPECT_TRUE(Eventually([&] {
-    return replica.Get("used").ok() &&
-           master.Inspect("used")->frequency > unused;
-  }));
+  EXPECT_TRUE(Eventually(
+      [&] { return replica.Get("used").ok() && master.Inspect("used")->frequency > unused; }));
 
   const auto client =
-      Client::Connect({.addresses = {master.role().master_address},
-                       .default_ack = Ack::kQuorum},
+      Client::Connect({.addresses = {master.role().master_address}, .default_ack = Ack::kQuorum},
                       kFirstDayTimeout)
           .value();
-  EXPECT_EQ(
-      client->Set("used", "w", {.timeout = kFirstDayTimeout})->receipt.reached,
-      Ack::kQuorum);
+  EXPECT_EQ(client->Set("used", "w", {.timeout = kFirstDayTimeout})->receipt.reached, Ack::kQuorum);
   EXPECT_EQ(master.Close(), absl::OkStatus());
   EXPECT_EQ(master.status().keys, 1u);
 }

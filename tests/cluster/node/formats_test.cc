@@ -16,8 +16,7 @@
 namespace vigil::test {
 namespace {
 
-constexpr char kFormatsFolder[] =
-    VIGIL_SOURCE_DIR "/tests/cluster/testdata/formats";
+constexpr char kFormatsFolder[] = VIGIL_SOURCE_DIR "/tests/cluster/testdata/formats";
 constexpr int64_t kFormatsExpiry = 32'503'680'000;  // the year 3000
 constexpr int kFormatsCollections = 4;              // their database
 const KeyName kFormatsJobs{"jobs", {kFormatsCollections}};
@@ -39,21 +38,17 @@ void WriteStringsOfFormats(Node& node) {
   ASSERT_TRUE(node.Set("swapped", "s", {.database = 1}).ok());
   ASSERT_TRUE(node.SwapDatabases(1, 2).ok());
   ASSERT_TRUE(node.Set("deleted", "x").ok());
-  ASSERT_TRUE(node.Set("expiring", "e",
-                       {.expires_at = absl::FromUnixSeconds(kFormatsExpiry)})
-                  .ok());
-  ASSERT_TRUE(node.Set("long", std::string(3000, 'l')).ok());
   ASSERT_TRUE(
-      node.Set("protected", "p", {.database = kProtectedDatabase}).ok());
+      node.Set("expiring", "e", {.expires_at = absl::FromUnixSeconds(kFormatsExpiry)}).ok());
+  ASSERT_TRUE(node.Set("long", std::string(3000, 'l')).ok());
+  ASSERT_TRUE(node.Set("protected", "p", {.database = kProtectedDatabase}).ok());
 }
 
 void WriteCollectionsOfFormats(Node& node) {
   for (const char* job : {"1", "2", "3", "4", "5"})
     ASSERT_TRUE(node.List(kFormatsJobs).PushBack(job).ok());
   for (uint64_t i = 0; i < kFormatsFields; ++i) {
-    ASSERT_TRUE(node.Hash(kFormatsHash)
-                    .Set(std::to_string(i), std::string(100, 'h'))
-                    .ok());
+    ASSERT_TRUE(node.Hash(kFormatsHash).Set(std::to_string(i), std::string(100, 'h')).ok());
   }
   ASSERT_TRUE(node.UnorderedSet(kFormatsSet).Add("member").ok());
   ASSERT_TRUE(node.SortedSet(kFormatsRanks).Add("member", 1.5).ok());
@@ -62,14 +57,12 @@ void WriteCollectionsOfFormats(Node& node) {
 
 // The pop does not end: one of the two replicas is down.
 void BeginPopOfFormats(Node& node, uint64_t jobs_left) {
-  ASSERT_TRUE(
-      node.async()
-          .List(kFormatsJobs)
-          .PopFront({.ack = Ack::Replicas(2), .timeout = absl::Hours(1)})
-          .Then(nullptr)
-          .accepted());
-  ASSERT_TRUE(Eventually(
-      [&] { return node.List(kFormatsJobs).Size().value_or(0) == jobs_left; }));
+  ASSERT_TRUE(node.async()
+                  .List(kFormatsJobs)
+                  .PopFront({.ack = Ack::Replicas(2), .timeout = absl::Hours(1)})
+                  .Then(nullptr)
+                  .accepted());
+  ASSERT_TRUE(Eventually([&] { return node.List(kFormatsJobs).Size().value_or(0) == jobs_left; }));
 }
 
 // Leaves the directory of a replica, and its backup, in `folder`. They have a vote,
@@ -90,50 +83,39 @@ void WriteFormats(const std::string& folder) {
   group.Close(removed);
   BeginPopOfFormats(node, /*jobs_left=*/4);
   const uint64_t last = node.status().last_index;
-  ASSERT_TRUE(
-      Eventually([&] { return node.status().checkpoint_index >= last; }));
+  ASSERT_TRUE(Eventually([&] { return node.status().checkpoint_index >= last; }));
 
   group.Close(kept);
   group.options(kept).checkpoint_period = absl::Hours(1);
   group.Open(kept);
   BeginPopOfFormats(*group.live(kept), /*jobs_left=*/3);
-  ASSERT_TRUE(
-      group.master().admin().RemoveMember(group.options(removed).node_id).ok());
+  ASSERT_TRUE(group.master().admin().RemoveMember(group.options(removed).node_id).ok());
   ASSERT_EQ(group.live(kept)->List(kFormatsJobs).PopFront().value().value, "3");
   Batch batch;
   batch.Delete("deleted");
   batch.Increment("counter", 42);
-  ASSERT_TRUE(
-      group.live(kept)->Write(batch, {.ack = Ack::kQuorumDurable}).ok());
+  ASSERT_TRUE(group.live(kept)->Write(batch, {.ack = Ack::kQuorumDurable}).ok());
   std::filesystem::create_directories(folder);
   ASSERT_TRUE(group.live(kept)->admin().Backup(folder + "/backup").ok());
   group.Close(kept);
-  std::filesystem::copy(group.options(kept).data_dir,
-                        folder + "/" + group.options(kept).node_id,
+  std::filesystem::copy(group.options(kept).data_dir, folder + "/" + group.options(kept).node_id,
                         std::filesystem::copy_options::recursive);
 }
 
 void ExpectDataOfFormats(Node& node) {
-  std::map<std::string, std::string> values =
-      DataOf(node, /*databases=*/kFormatsCollections);
+  std::map<std::string, std::string> values = DataOf(node, /*databases=*/kFormatsCollections);
   for (auto& [key, value] : values) value.resize(value.find(' '));
-  EXPECT_EQ(values, (std::map<std::string, std::string>{
-                        {"0 counter", "42"},
-                        {"0 expiring", "e"},
-                        {"0 long", std::string(3000, 'l')},
-                        {"2 swapped", "s"}}));
-  EXPECT_EQ(node.Get("expiring").value().expires_at,
-            absl::FromUnixSeconds(kFormatsExpiry));
-  EXPECT_EQ(
-      node.Get("protected", {.database = kProtectedDatabase}).value().data,
-      "p");
+  EXPECT_EQ(values, (std::map<std::string, std::string>{{"0 counter", "42"},
+                                                        {"0 expiring", "e"},
+                                                        {"0 long", std::string(3000, 'l')},
+                                                        {"2 swapped", "s"}}));
+  EXPECT_EQ(node.Get("expiring").value().expires_at, absl::FromUnixSeconds(kFormatsExpiry));
+  EXPECT_EQ(node.Get("protected", {.database = kProtectedDatabase}).value().data, "p");
 
-  EXPECT_THAT(node.List(kFormatsJobs).Range().value(),
-              ::testing::ElementsAre("4", "5"));
+  EXPECT_THAT(node.List(kFormatsJobs).Range().value(), ::testing::ElementsAre("4", "5"));
   EXPECT_EQ(node.Hash(kFormatsHash).Fields().value().size(), kFormatsFields);
   EXPECT_EQ(node.Hash(kFormatsHash).Get("7").value(), std::string(100, 'h'));
-  EXPECT_THAT(node.UnorderedSet(kFormatsSet).Members().value(),
-              ::testing::ElementsAre("member"));
+  EXPECT_THAT(node.UnorderedSet(kFormatsSet).Members().value(), ::testing::ElementsAre("member"));
   EXPECT_EQ(node.SortedSet(kFormatsRanks).Score("member").value(), 1.5);
   EXPECT_EQ(node.Stream(kFormatsStream).Range().value().size(), 1u);
 }
@@ -141,8 +123,7 @@ void ExpectDataOfFormats(Node& node) {
 void ExpectFormatsReadable(const std::filesystem::path& original) {
   SCOPED_TRACE(original.string());
   const TempDir copy;
-  std::filesystem::copy(original, copy.path(),
-                        std::filesystem::copy_options::recursive);
+  std::filesystem::copy(original, copy.path(), std::filesystem::copy_options::recursive);
   const size_t index = std::filesystem::exists(original / "a") ? 0 : 1;
   Options options = OptionsOf({1, 2, 3}, index, copy.path());
   UseFixedAddresses(options);
@@ -155,8 +136,7 @@ void ExpectFormatsReadable(const std::filesystem::path& original) {
 
   Options alone;
   alone.data_dir = copy.path() + "/restored";
-  ASSERT_EQ(RestoreBackup(copy.path() + "/backup", alone).status(),
-            absl::OkStatus());
+  ASSERT_EQ(RestoreBackup(copy.path() + "/backup", alone).status(), absl::OkStatus());
   LiveNode restored(alone);
   ASSERT_EQ(restored.status(), absl::OkStatus());
   ExpectDataOfFormats(*restored);
@@ -167,8 +147,7 @@ TEST(NodeFormats, DirectoriesAndBackupsOfEarlierVersionsOpen) {
   if (const char* name = std::getenv("VIGIL_WRITE_FORMATS"))
     WriteFormats(std::string(kFormatsFolder) + "/" + name);
   int folders = 0;
-  for (const auto& entry :
-       std::filesystem::directory_iterator(kFormatsFolder)) {
+  for (const auto& entry : std::filesystem::directory_iterator(kFormatsFolder)) {
     if (!entry.is_directory()) continue;
     ++folders;
     ExpectFormatsReadable(entry.path());

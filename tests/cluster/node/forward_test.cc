@@ -39,14 +39,10 @@ TEST(NodeForward, EveryWriteOnAReplicaIsTheMastersAndIsSeenHere) {
   const auto set = here.Set("k", "new", {.return_previous = true});
   EXPECT_FALSE(set->previous.has_value());
   const auto swapped =
-      here.Set("k", "newer",
-               {.if_version = set->receipt.index, .return_previous = true});
+      here.Set("k", "newer", {.if_version = set->receipt.index, .return_previous = true});
   EXPECT_EQ(swapped->previous->data, "new");
   EXPECT_FALSE(here.Set("k", "x", {.if_version = 1})->applied);
-  EXPECT_EQ(here.Write(Batch().Set("a", "1").Increment("a", 4), kPatient)
-                ->results[1]
-                .integer,
-            5);
+  EXPECT_EQ(here.Write(Batch().Set("a", "1").Increment("a", 4), kPatient)->results[1].integer, 5);
   EXPECT_TRUE(absl::IsAborted(here.Write(Batch().CheckAbsent("a")).status()));
   EXPECT_EQ(here.DeleteMany({"a", "none"})->deleted, 1u);
   EXPECT_TRUE(here.Delete("k")->existed);
@@ -56,8 +52,7 @@ TEST(NodeForward, EveryWriteOnAReplicaIsTheMastersAndIsSeenHere) {
   EXPECT_TRUE(here.FlushDatabase().ok());
   const auto flushed = here.FlushAll();
   ASSERT_TRUE(flushed.ok());
-  EXPECT_EQ(here.Wait(*flushed, Ack::kQuorumDurable)->reached,
-            Ack::kQuorumDurable);
+  EXPECT_EQ(here.Wait(*flushed, Ack::kQuorumDurable)->reached, Ack::kQuorumDurable);
   std::promise<absl::StatusOr<IncrementResult>> reported;
   EXPECT_TRUE(here.async()
                   .Increment("n", 3, kPatient)
@@ -70,36 +65,27 @@ TEST(NodeForward, EveryWriteOnAReplicaIsTheMastersAndIsSeenHere) {
   EXPECT_GE(status.forwarding.sent, 20u);
   EXPECT_EQ(status.forwarding.unknown, 0u);
   EXPECT_GE(group.master().status().forwarding.received, 20u);
-  EXPECT_TRUE(absl::StrContains(InfoText(status, "forwarding"),
-                                "forwarded_writes_received:0"));
+  EXPECT_TRUE(absl::StrContains(InfoText(status, "forwarding"), "forwarded_writes_received:0"));
 }
 
 TEST(NodeForward, LargeAndManyValuesPass) {
   // With a sanitizer, this load can keep the replicas silent for the default isolation_timeout.
-  LiveGroup group(
-      3, [](Options& o) { o.sentinel.down_after = absl::Seconds(10); });
+  LiveGroup group(3, [](Options& o) { o.sentinel.down_after = absl::Seconds(10); });
   Node& here = *group.replicas()[0];
   const std::string large(16 << 20, 'x');
-  const auto set = here.Set(
-      "large", large, {.ack = Ack::kQuorum, .timeout = absl::Seconds(60)});
+  const auto set = here.Set("large", large, {.ack = Ack::kQuorum, .timeout = absl::Seconds(60)});
   ASSERT_TRUE(set.ok()) << set.status();
   const auto again =
-      here.Set("large", "small",
-               {.return_previous = true, .timeout = absl::Seconds(60)});
+      here.Set("large", "small", {.return_previous = true, .timeout = absl::Seconds(60)});
   ASSERT_TRUE(again.ok()) << again.status();
   EXPECT_EQ(again->previous->data.size(), large.size());
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      here.Set("k", std::string((16 << 20) + 1, 'x')).status()));
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      here.Set("k", std::string(64 << 20, 'x')).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(here.Set("k", std::string((16 << 20) + 1, 'x')).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(here.Set("k", std::string(64 << 20, 'x')).status()));
   // The largest record.
-  ASSERT_TRUE(
-      here.Set(std::string(65536, 'k'), large, {.timeout = kPatient.timeout})
-          .ok());
-  EXPECT_TRUE(
-      here.Rename(std::string(65536, 'k'), std::string(65536, 'n'),
-                  {.ack = Ack::Replicas(2), .timeout = kPatient.timeout})
-          .ok());
+  ASSERT_TRUE(here.Set(std::string(65536, 'k'), large, {.timeout = kPatient.timeout}).ok());
+  EXPECT_TRUE(here.Rename(std::string(65536, 'k'), std::string(65536, 'n'),
+                          {.ack = Ack::Replicas(2), .timeout = kPatient.timeout})
+                  .ok());
   std::atomic<int> done{0};
   constexpr int kMany = 5000;
   for (int i = 0; i < kMany; ++i) {
@@ -130,10 +116,8 @@ TEST(NodeForward, OneWriteMayBeLargerThanAnyMessageOfThePort) {
   Node& replica = *group.replicas()[0];
   EXPECT_EQ(push(replica, 20), absl::OkStatus());
   EXPECT_EQ(ReasonOf(push(replica, 33)), Reason::kTooLarge) << "by the master";
-  EXPECT_EQ(ReasonOf(push(replica, 50)), Reason::kTooLarge)
-      << "before it is sent";
-  const auto popped = replica.List("l").PopMany(ListEnd::kFront, 20,
-                                                {.timeout = kPatient.timeout});
+  EXPECT_EQ(ReasonOf(push(replica, 50)), Reason::kTooLarge) << "before it is sent";
+  const auto popped = replica.List("l").PopMany(ListEnd::kFront, 20, {.timeout = kPatient.timeout});
   ASSERT_TRUE(popped.ok()) << popped.status();
   EXPECT_TRUE(popped->value == std::vector(20, value));
 }
@@ -145,16 +129,11 @@ TEST(NodeForward, WhatAReplicaHasAcceptedIsSentWhenItIsClosed) {
   int confirmed = 0;
   for (int i = 0; i < kWrites; ++i) {
     const auto count = [&](const auto& result) { confirmed += result.ok(); };
-    ASSERT_TRUE(group.live(replica)
-                    ->async()
-                    .Increment("n", 1, kPatient)
-                    .Then(count)
-                    .accepted());
+    ASSERT_TRUE(group.live(replica)->async().Increment("n", 1, kPatient).Then(count).accepted());
   }
   group.Close(replica);
   EXPECT_EQ(confirmed, kWrites);
-  EXPECT_EQ(group.master().Get("n", Freshness::Linearizable()).value().data,
-            absl::StrCat(kWrites));
+  EXPECT_EQ(group.master().Get("n", Freshness::Linearizable()).value().data, absl::StrCat(kWrites));
 }
 
 TEST(NodeForward, WithoutAMasterTheCloseCancelsWritesWithinItsTimeout) {
@@ -171,8 +150,7 @@ TEST(NodeForward, WithoutAMasterTheCloseCancelsWritesWithinItsTimeout) {
 }
 
 TEST(NodeForward, WhatWaitsForAMasterIsToldAsMemory) {
-  Group group(2,
-              InMemory([](Options& o) { o.close_timeout = absl::Seconds(1); }));
+  Group group(2, InMemory([](Options& o) { o.close_timeout = absl::Seconds(1); }));
   Node& here = Replica(group);
   group.Stop(group.master());
   EXPECT_EQ(here.status().memory.forwarding_bytes, 0u);
@@ -181,8 +159,7 @@ TEST(NodeForward, WhatWaitsForAMasterIsToldAsMemory) {
                   .Set("k", value, {.timeout = absl::Seconds(60)})
                   .Then([](const auto&) {})
                   .accepted());
-  EXPECT_TRUE(Eventually(
-      [&] { return here.status().memory.forwarding_bytes > value.size(); }));
+  EXPECT_TRUE(Eventually([&] { return here.status().memory.forwarding_bytes > value.size(); }));
 }
 
 }  // namespace

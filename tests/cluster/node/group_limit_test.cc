@@ -21,22 +21,19 @@ void EvictKeysAtOldLimit(Options& options) {
 }
 
 absl::Status FillBeyondOldLimit(Node& node) {
-  return SetKeys(node, "k", kKeysBeyondOldLimit, std::string(100'000, 'v'),
-                 {.ack = Ack::kQuorum});
+  return SetKeys(node, "k", kKeysBeyondOldLimit, std::string(100'000, 'v'), {.ack = Ack::kQuorum});
 }
 
 // A write would evict at once what the housekeeper has left.
 void ExpectKeepsAllKeys(Node& master) {
-  const auto set =
-      master.Set("new", std::string(200'000, 'v'), {.ack = Ack::kQuorum});
+  const auto set = master.Set("new", std::string(200'000, 'v'), {.ack = Ack::kQuorum});
   ASSERT_TRUE(set.ok()) << set.status();
   ASSERT_TRUE(master.Delete("new", {.ack = Ack::kQuorum}).ok());
   const NodeStatus status = master.status();
   EXPECT_EQ(status.evicted_keys, 0u);
   EXPECT_EQ(master.KeyCount().value(), uint64_t{kKeysBeyondOldLimit});
   EXPECT_EQ(status.memory.limit_bytes, kRaisedLimit);
-  EXPECT_THAT(status.memory.warning,
-              testing::HasSubstr("max_memory is 1048576"));
+  EXPECT_THAT(status.memory.warning, testing::HasSubstr("max_memory is 1048576"));
 }
 
 void RestartAndPromote(Group& group, int i) {
@@ -44,8 +41,7 @@ void RestartAndPromote(Group& group, int i) {
   Node& node = group[i];
   ASSERT_TRUE(Eventually([&] {
     const NodeStatus status = node.status();
-    return status.kind == MemberKind::kMember &&
-           status.unavailable_reason.empty();
+    return status.kind == MemberKind::kMember && status.unavailable_reason.empty();
   }));
   ASSERT_EQ(node.admin().Failover(group.options(i).node_id), absl::OkStatus());
 }
@@ -63,8 +59,7 @@ class NodeGroupLimit : public testing::TestWithParam<bool> {
 
 TEST_P(NodeGroupLimit, ARaisedLimitOutlastsARestartOfEachMember) {
   for (int i = 0; i < 3; ++i) {
-    ASSERT_TRUE(
-        group_[i].admin().SetOptions({.max_memory = kRaisedLimit}).ok());
+    ASSERT_TRUE(group_[i].admin().SetOptions({.max_memory = kRaisedLimit}).ok());
   }
   ASSERT_EQ(FillBeyondOldLimit(Master(group_)), absl::OkStatus());
   int master = 0;
@@ -77,8 +72,7 @@ TEST_P(NodeGroupLimit, ARaisedLimitOutlastsARestartOfEachMember) {
   EXPECT_TRUE(Logs(group_, master, "stays in force"));
 
   ASSERT_TRUE(node.admin().SetOptions({.max_memory = kOldLimit}).ok());
-  EXPECT_TRUE(
-      Eventually([&] { return node.status().memory.used_bytes <= kOldLimit; }));
+  EXPECT_TRUE(Eventually([&] { return node.status().memory.used_bytes <= kOldLimit; }));
   EXPECT_EQ(node.status().memory.warning, "");
 }
 
@@ -90,8 +84,7 @@ TEST(NodeRaisedLimit, IsInTheReplicasLogWhenTheCallReturns) {
                 o.max_memory = kOldLimit;
                 o.sentinel.down_after = absl::Seconds(2);
               }));
-  ASSERT_EQ(Master(group).admin().SetOptions({.max_memory = kRaisedLimit}),
-            absl::OkStatus());
+  ASSERT_EQ(Master(group).admin().SetOptions({.max_memory = kRaisedLimit}), absl::OkStatus());
   const int replica = 1 - group.master();
   group.Stop(replica);
   group.Stop(1 - replica);
@@ -101,8 +94,7 @@ TEST(NodeRaisedLimit, IsInTheReplicasLogWhenTheCallReturns) {
 
 TEST(NodeOwnLimit, ARaisedLimitOutlastsTheRestartOfTheOnlyNode) {
   Group group(1, OnDisk(EvictKeysAtOldLimit));
-  ASSERT_TRUE(
-      Master(group).admin().SetOptions({.max_memory = kRaisedLimit}).ok());
+  ASSERT_TRUE(Master(group).admin().SetOptions({.max_memory = kRaisedLimit}).ok());
   ASSERT_EQ(FillBeyondOldLimit(Master(group)), absl::OkStatus());
   group.Restart(0);
   ExpectKeepsAllKeys(Master(group));
@@ -111,17 +103,13 @@ TEST(NodeOwnLimit, ARaisedLimitOutlastsTheRestartOfTheOnlyNode) {
   group.Stop(0);
   group.options(0).max_memory = 2 * kOldLimit;
   group.Restart(0);
-  EXPECT_TRUE(Eventually([&] {
-    return Master(group).status().memory.used_bytes <= 2 * kOldLimit;
-  }));
+  EXPECT_TRUE(
+      Eventually([&] { return Master(group).status().memory.used_bytes <= 2 * kOldLimit; }));
 }
 
 TEST(NodeOwnLimit, AnOverruledPolicyRefusesWritesAndEvictsNothing) {
   Group group(1, OnDisk(EvictKeysAtOldLimit));
-  ASSERT_TRUE(Master(group)
-                  .admin()
-                  .SetOptions({.eviction = Eviction::kNoEviction})
-                  .ok());
+  ASSERT_TRUE(Master(group).admin().SetOptions({.eviction = Eviction::kNoEviction}).ok());
   group.Restart(0);
   Node& node = Master(group);
   EXPECT_TRUE(absl::IsResourceExhausted(FillBeyondOldLimit(node)));
@@ -145,14 +133,10 @@ TEST(NodeDefaultEviction, ADirectoryThatEvictedKeysGoesOnUntilAPolicyIsChosen) {
   ASSERT_TRUE(Master(group).Set("k", "v").ok());
   group.options(0).eviction.reset();
   group.Restart(0);
-  ASSERT_TRUE(
-      Master(group).admin().SetOptions({.max_memory = 2 * kOldLimit}).ok());
+  ASSERT_TRUE(Master(group).admin().SetOptions({.max_memory = 2 * kOldLimit}).ok());
   ExpectEvictsKeys(Master(group));
 
-  ASSERT_TRUE(Master(group)
-                  .admin()
-                  .SetOptions({.eviction = Eviction::kCacheEntries})
-                  .ok());
+  ASSERT_TRUE(Master(group).admin().SetOptions({.eviction = Eviction::kCacheEntries}).ok());
   group.Restart(0);
   EXPECT_EQ(Master(group).status().memory.policy, "cache-entries");
 }

@@ -19,12 +19,10 @@ namespace {
 void ExpectAlike(Group& group) {
   const uint64_t last = Master(group).status().last_index;
   for (Node* replica : {&Replica(group), &Replica(group, 1)}) {
-    ASSERT_TRUE(
-        Eventually([&] { return replica->status().last_index >= last; }));
+    ASSERT_TRUE(Eventually([&] { return replica->status().last_index >= last; }));
   }
   for (Node* replica : {&Replica(group), &Replica(group, 1)}) {
-    EXPECT_TRUE(
-        Eventually([&] { return DataOf(*replica) == DataOf(Master(group)); }));
+    EXPECT_TRUE(Eventually([&] { return DataOf(*replica) == DataOf(Master(group)); }));
   }
 }
 
@@ -54,8 +52,7 @@ TEST(NodeGroup, AReplicaContinuesFromTheDiskOfAMasterThatHasRestarted) {
   for (const int step : {2, 1}) group.Stop((away + step) % 3);
   for (const int step : {1, 2, 3}) group.Restart((away + step) % 3);
   Node& replica = group[away];
-  ASSERT_TRUE(
-      Eventually([&] { return replica.KeyCount().value_or(0) == 1001; }));
+  ASSERT_TRUE(Eventually([&] { return replica.KeyCount().value_or(0) == 1001; }));
   EXPECT_EQ(replica.status().full_syncs, 0u);
 }
 
@@ -68,11 +65,9 @@ TEST(NodeGroup, OnlyTheMasterEvictsAndTheReplicasFollow) {
   std::vector<Subscription> watches;
   std::vector<std::unique_ptr<std::atomic<uint64_t>>> evicted;
   const auto watch = [&](Node& node) {
-    auto& count =
-        *evicted.emplace_back(std::make_unique<std::atomic<uint64_t>>(0));
-    auto added = node.Watch(
-        {.kinds = static_cast<uint32_t>(ChangeKind::kEvicted)},
-        [&count](const ChangeBatch& batch) { count += batch.changes.size(); });
+    auto& count = *evicted.emplace_back(std::make_unique<std::atomic<uint64_t>>(0));
+    auto added = node.Watch({.kinds = static_cast<uint32_t>(ChangeKind::kEvicted)},
+                            [&count](const ChangeBatch& batch) { count += batch.changes.size(); });
     ASSERT_TRUE(added.ok());
     watches.push_back(*std::move(added));
   };
@@ -88,8 +83,7 @@ TEST(NodeGroup, OnlyTheMasterEvictsAndTheReplicasFollow) {
   const uint64_t gone = kKeys - master.KeyCount().value();
   EXPECT_GT(gone, 3000u);
   for (const auto& count : evicted) {
-    EXPECT_TRUE(Eventually([&] { return *count == gone; }))
-        << *count << " of " << gone;
+    EXPECT_TRUE(Eventually([&] { return *count == gone; })) << *count << " of " << gone;
   }
 }
 
@@ -97,10 +91,8 @@ TEST(NodeGroup, KeysExpireEverywhere) {
   Group group(3, OnDisk());
   Node& master = Master(group);
   for (int i = 0; i < 1000; ++i) {
-    ASSERT_TRUE(master
-                    .Set(absl::StrCat("k", i), "v",
-                         {.ttl = absl::Milliseconds(i % 200 + 1)})
-                    .ok());
+    ASSERT_TRUE(
+        master.Set(absl::StrCat("k", i), "v", {.ttl = absl::Milliseconds(i % 200 + 1)}).ok());
   }
   ASSERT_TRUE(master.Set("stays", "v").ok());
   for (Node* node : {&Replica(group), &Replica(group, 1), &master}) {
@@ -111,13 +103,11 @@ TEST(NodeGroup, KeysExpireEverywhere) {
 }
 
 TEST(NodeGroup, WithoutForwardingAReplicaRefusesEveryWriteAndNamesTheMaster) {
-  Group group(3,
-              OnDisk([](Options& options) { options.forward_writes = false; }));
+  Group group(3, OnDisk([](Options& options) { options.forward_writes = false; }));
   Node& master = Master(group);
   Node& replica = Replica(group);
   ASSERT_TRUE(master.Set("k", "v", {.ack = Ack::kQuorum}).ok());
-  ASSERT_TRUE(
-      Eventually([&] { return !replica.status().role.master.empty(); }));
+  ASSERT_TRUE(Eventually([&] { return !replica.status().role.master.empty(); }));
   const absl::Status statuses[] = {
       replica.Set("k", "w").status(),
       replica.Delete("k").status(),

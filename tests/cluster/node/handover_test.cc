@@ -29,19 +29,15 @@ void NoFalseFailovers(Options& options) {
 // asynchronously in turn. Every error fails the test.
 class Incrementers {
  public:
-  Incrementers(Node& node, const std::vector<Ack>& acks,
-               std::atomic<int64_t>& acknowledged) {
+  Incrementers(Node& node, const std::vector<Ack>& acks, std::atomic<int64_t>& acknowledged) {
     for (const Ack ack : acks) {
-      threads_.emplace_back([&node, ack,
-                             &acknowledged](const std::stop_token& stop) {
+      threads_.emplace_back([&node, ack, &acknowledged](const std::stop_token& stop) {
         const WriteOptions options{.ack = ack, .timeout = kHandoverTimeout};
         while (!stop.stop_requested()) {
           const auto done = std::make_shared<std::promise<absl::Status>>();
           ASSERT_EQ(node.async()
                         .Increment("n", 1, options)
-                        .Then([done](const auto& result) {
-                          done->set_value(result.status());
-                        })
+                        .Then([done](const auto& result) { done->set_value(result.status()); })
                         .status(),
                     absl::OkStatus());
           ASSERT_EQ(node.Increment("n", 1, options).status(), absl::OkStatus());
@@ -68,8 +64,7 @@ bool IsMemberAgain(Node& node) {
 
 void ExpectCounter(Group& group, int64_t acknowledged) {
   for (int i = 0; i < 3; ++i) {
-    const auto read =
-        group[i].Get("n", Freshness::Linearizable(), {}, kHandoverTimeout);
+    const auto read = group[i].Get("n", Freshness::Linearizable(), {}, kHandoverTimeout);
     ASSERT_TRUE(read.ok()) << read.status();
     EXPECT_EQ(read->data, absl::StrCat(acknowledged));
     EXPECT_EQ(group[i].status().dropped_writes, 0u);
@@ -80,8 +75,8 @@ TEST(NodeHandover, NoWriterOnAnyNodeSeesAnErrorOrLosesAWrite) {
   Group group(3, OnDisk(NoFalseFailovers));
   std::atomic<int64_t> acknowledged = 0;
   {
-    const std::vector<Ack> acks = {Ack::kMemory, Ack::kDisk, Ack::Replicas(2),
-                                   Ack::kQuorum, Ack::kQuorumDurable};
+    const std::vector<Ack> acks = {Ack::kMemory, Ack::kDisk, Ack::Replicas(2), Ack::kQuorum,
+                                   Ack::kQuorumDurable};
     const Incrementers a(group[0], acks, acknowledged);
     const Incrementers b(group[1], acks, acknowledged);
     const Incrementers c(group[2], acks, acknowledged);
@@ -89,15 +84,12 @@ TEST(NodeHandover, NoWriterOnAnyNodeSeesAnErrorOrLosesAWrite) {
     // The caller is the master, its successor, and the third.
     for (int caller = 0; caller < 3; ++caller) {
       // A handover does not wait for a replica that does not follow yet.
-      const SetOptions everywhere{.ack = Ack::Replicas(2),
-                                  .timeout = kHandoverTimeout};
-      ASSERT_EQ(group[master].Set("k", "v", everywhere).status(),
-                absl::OkStatus());
+      const SetOptions everywhere{.ack = Ack::Replicas(2), .timeout = kHandoverTimeout};
+      ASSERT_EQ(group[master].Set("k", "v", everywhere).status(), absl::OkStatus());
       ASSERT_TRUE(AwaitMoreWrites(acknowledged));
       Node& node = group[(master + caller) % 3];
       master = (master + 1) % 3;
-      ASSERT_EQ(node.admin().Failover(group.options(master).node_id,
-                                      kHandoverTimeout),
+      ASSERT_EQ(node.admin().Failover(group.options(master).node_id, kHandoverTimeout),
                 absl::OkStatus());
       EXPECT_TRUE(BecomesMaster(group[master]));
     }
@@ -119,8 +111,8 @@ TEST_P(NodeRollingRestart, ShowsNoErrorAndLosesNothing) {
   std::atomic<int64_t> acknowledged = 0;
   std::unique_ptr<Incrementers> load[3];
   const auto start = [&](int i) {
-    load[i] = std::make_unique<Incrementers>(
-        group[i], std::vector<Ack>{Ack::kMemory, Ack::kQuorum}, acknowledged);
+    load[i] = std::make_unique<Incrementers>(group[i], std::vector<Ack>{Ack::kMemory, Ack::kQuorum},
+                                             acknowledged);
   };
   for (int i = 0; i < 3; ++i) start(i);
   for (int i = 0; i < 3; ++i) {
@@ -129,8 +121,7 @@ TEST_P(NodeRollingRestart, ShowsNoErrorAndLosesNothing) {
     group.Restart(i);
     start(i);
     ASSERT_TRUE(Eventually([&] { return IsMemberAgain(group[i]); }));
-    EXPECT_THAT(group.log((i + 1) % 3),
-                testing::Not(testing::HasSubstr("+sdown master")))
+    EXPECT_THAT(group.log((i + 1) % 3), testing::Not(testing::HasSubstr("+sdown master")))
         << "a master hands over before it goes";
   }
   for (auto& each : load) each.reset();
@@ -152,8 +143,7 @@ TEST(NodeHandover, PriorityZeroAndAnUnhealthyApplicationAreNotChosen) {
   ASSERT_TRUE(BecomesMaster(group[2]));
   EXPECT_TRUE(Logs(group, 0, "no database"));
   for (const char* target : {"a", "b", ""})
-    EXPECT_TRUE(absl::IsFailedPrecondition(c.admin().Failover(target)))
-        << target;
+    EXPECT_TRUE(absl::IsFailedPrecondition(c.admin().Failover(target))) << target;
   EXPECT_TRUE(absl::IsNotFound(c.admin().Failover("d")));
   a.SetHealth(absl::OkStatus());
   EXPECT_EQ(c.admin().Failover({}, kHandoverTimeout), absl::OkStatus());
@@ -169,14 +159,11 @@ TEST(NodeHandover, WhatOnlyAMemberWithPriorityZeroHasIsPassedOn) {
   const Subscription roles = group[1].OnRole([&](const RoleView& view) {
     if (view.role == NodeRole::kMaster) was_master = true;
   });
-  const SetOptions patient{.ack = Ack::Replicas(2),
-                           .timeout = kHandoverTimeout};
+  const SetOptions patient{.ack = Ack::Replicas(2), .timeout = kHandoverTimeout};
   ASSERT_TRUE(group[0].Set("k", "old", patient).ok());
   group.Stop(2);
-  ASSERT_TRUE(group[0]
-                  .Set("k", "new",
-                       {.ack = Ack::Replicas(1), .timeout = kHandoverTimeout})
-                  .ok());
+  ASSERT_TRUE(
+      group[0].Set("k", "new", {.ack = Ack::Replicas(1), .timeout = kHandoverTimeout}).ok());
   group.Stop(0);
   group.Restart(2);
   ASSERT_TRUE(BecomesMaster(group[2])) << group.log(1);
@@ -200,13 +187,10 @@ TEST(NodeHandover, IsOneLineInTheLogOfTheOldMaster) {
                   options.priority = 1;
                   options.logger = log;
                 }));
-    ASSERT_EQ(group[0].admin().Failover("b", kHandoverTimeout),
-              absl::OkStatus());
-    ASSERT_TRUE(Logs(group, 0, "replica of 'b'") &&
-                Logs(group, 0, "took over"));
+    ASSERT_EQ(group[0].admin().Failover("b", kHandoverTimeout), absl::OkStatus());
+    ASSERT_TRUE(Logs(group, 0, "replica of 'b'") && Logs(group, 0, "took over"));
   }
-  EXPECT_THAT(lines,
-              testing::ElementsAre(testing::HasSubstr("b took over from a")));
+  EXPECT_THAT(lines, testing::ElementsAre(testing::HasSubstr("b took over from a")));
 }
 
 TEST(NodeHandover, APrivateStoreStaysMaster) {

@@ -20,12 +20,10 @@ using engine::MemoryDisk;
 using engine::MemoryStorage;
 
 absl::StatusOr<std::unique_ptr<Node>> OpenOn(std::shared_ptr<MemoryDisk> disk,
-                                             const Options& options,
-                                             const TaskOptions& work = {}) {
-  return NodeImpl::Open(options, work,
-                        [disk](const std::string&, const Logger&) {
-                          return std::make_unique<MemoryStorage>(disk);
-                        });
+                                             const Options& options, const TaskOptions& work = {}) {
+  return NodeImpl::Open(options, work, [disk](const std::string&, const Logger&) {
+    return std::make_unique<MemoryStorage>(disk);
+  });
 }
 
 class NodeHangingDisk : public ::testing::Test {
@@ -52,21 +50,18 @@ class NodeHangingDisk : public ::testing::Test {
 };
 
 bool IsReplica(const Node& node) {
-  return Eventually(
-      [&] { return node.status().role.role == NodeRole::kReplica; });
+  return Eventually([&] { return node.status().role.role == NodeRole::kReplica; });
 }
 
 bool IsMaster(const Node& node) {
-  return Eventually(
-      [&] { return node.status().role.role == NodeRole::kMaster; });
+  return Eventually([&] { return node.status().role.role == NodeRole::kMaster; });
 }
 
 TEST_F(NodeHangingDisk, ADamagedIdentityIsRefusedWithAWayForward) {
   ASSERT_TRUE(MemoryStorage(disk_).WriteMeta("member", "rubbish").ok());
   const absl::Status opened = Open().status();
   EXPECT_TRUE(absl::IsDataLoss(opened)) << opened;
-  EXPECT_NE(opened.message().find("Restore a backup"), std::string::npos)
-      << opened;
+  EXPECT_NE(opened.message().find("Restore a backup"), std::string::npos) << opened;
 }
 
 TEST_F(NodeHangingDisk, ByOptionWritesGoOnInMemoryAfterAFailure) {
@@ -75,8 +70,7 @@ TEST_F(NodeHangingDisk, ByOptionWritesGoOnInMemoryAfterAFailure) {
   ASSERT_TRUE(node.ok()) << node.status();
   ASSERT_TRUE(IsMaster(**node));
   disk_->FailWrites(absl::ResourceExhaustedError("full"));
-  EXPECT_TRUE(
-      absl::IsInternal((*node)->Set("a", "v", {.ack = Ack::kDisk}).status()));
+  EXPECT_TRUE(absl::IsInternal((*node)->Set("a", "v", {.ack = Ack::kDisk}).status()));
   EXPECT_TRUE((*node)->Set("b", "v").ok());
   EXPECT_TRUE((*node)->Exists("b").value());
   EXPECT_FALSE((*node)->status().health.ok());
@@ -84,8 +78,7 @@ TEST_F(NodeHangingDisk, ByOptionWritesGoOnInMemoryAfterAFailure) {
 
 TEST_F(NodeHangingDisk, OpenEndsInTimeAndTheDirectoryIsFreeWhenTheDiskAnswers) {
   disk_->Hang(true);
-  EXPECT_TRUE(absl::IsDeadlineExceeded(
-      Open({.timeout = absl::Milliseconds(50)}).status()));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(Open({.timeout = absl::Milliseconds(50)}).status()));
   std::stop_source stop;
   std::thread other([&] { stop.request_stop(); });
   EXPECT_TRUE(absl::IsCancelled(Open({.cancel = stop.get_token()}).status()));
@@ -112,8 +105,7 @@ TEST_F(NodeHangingDisk, TheDestructorLeavesItBehindAndTellsEverybodyBefore) {
   };
   EXPECT_TRUE((*node)
                   ->async()
-                  .Set("k", "v",
-                       {.ack = Ack::kDisk, .timeout = absl::InfiniteDuration()})
+                  .Set("k", "v", {.ack = Ack::kDisk, .timeout = absl::InfiniteDuration()})
                   .Then(tell)
                   .accepted());
   const absl::Time before = absl::Now();
@@ -137,9 +129,7 @@ TEST_F(NodeHangingDisk, TheDestructorGetsBackACallbackThatWaitsInACall) {
   options_.log_memory_bytes = 1 << 20;
   const std::string large(64 << 10, 'x');
   const auto set = [&](Node& node, const Ack& ack) {
-    return node
-        .Set("k", large, {.ack = ack, .timeout = absl::InfiniteDuration()})
-        .status();
+    return node.Set("k", large, {.ack = ack, .timeout = absl::InfiniteDuration()}).status();
   };
   const std::function<absl::Status(Node&)> calls[] = {
       [&](Node& node) { return set(node, Ack::kDisk); },
@@ -151,9 +141,7 @@ TEST_F(NodeHangingDisk, TheDestructorGetsBackACallbackThatWaitsInACall) {
         return last;
       },
       [&](Node& node) { return node.admin().Backup("/unused", {}); },
-      [&](Node& node) {
-        return node.admin().AddMember("b", absl::InfiniteDuration());
-      },
+      [&](Node& node) { return node.admin().AddMember("b", absl::InfiniteDuration()); },
   };
   for (const auto& call : calls) {
     auto node = Open();
@@ -201,14 +189,12 @@ TEST(NodeHangingMaster, IsReplacedAndReturnsAsAReplica) {
   Node& other = *nodes[(old + 1) % 3];
   Node& third = *nodes[(old + 2) % 3];
   EXPECT_TRUE(Eventually([&] {
-    return other.role().role == NodeRole::kMaster ||
-           third.role().role == NodeRole::kMaster;
+    return other.role().role == NodeRole::kMaster || third.role().role == NodeRole::kMaster;
   }));
   EXPECT_TRUE(other.Set("after", "v", {.ack = Ack::kQuorum}).ok());
   disks[old]->Hang(false);
   EXPECT_TRUE(IsReplica(*nodes[old]));
-  EXPECT_TRUE(
-      Eventually([&] { return nodes[old]->KeyCount().value_or(0) == 3; }));
+  EXPECT_TRUE(Eventually([&] { return nodes[old]->KeyCount().value_or(0) == 3; }));
 }
 
 }  // namespace

@@ -49,9 +49,7 @@ class HangingBody {
 };
 
 // Nothing but a hanging body may cause a failover, however slow the machine is.
-void WithPatientSentinels(Options& options) {
-  options.sentinel.down_after = absl::Seconds(2);
-}
+void WithPatientSentinels(Options& options) { options.sentinel.down_after = absl::Seconds(2); }
 
 void ExpectReplacedWhileItHangs(bool all_keys) {
   LiveGroup group(3, WithPatientSentinels);
@@ -65,19 +63,13 @@ void ExpectReplacedWhileItHangs(bool all_keys) {
                          .busy_after = absl::ZeroDuration()});
   // It needs no lock, and keeps the old master's log ahead of the others'.
   std::jthread publisher([&](const std::stop_token& stop) {
-    while (
-        !stop.stop_requested() &&
-        old.Transact(
-               {}, [](Transaction& t) { return t.Publish("c", "m").status(); })
-            .ok()) {
+    while (!stop.stop_requested() &&
+           old.Transact({}, [](Transaction& t) { return t.Publish("c", "m").status(); }).ok()) {
       absl::SleepFor(absl::Microseconds(200));
     }
   });
   // This one holds up a network thread of the old master.
-  EXPECT_TRUE(
-      others[0]
-          ->Increment("stuck", 1, {.ack = safe.ack, .timeout = safe.timeout})
-          .ok());
+  EXPECT_TRUE(others[0]->Increment("stuck", 1, {.ack = safe.ack, .timeout = safe.timeout}).ok());
   EXPECT_TRUE(Eventually([&] {
     return others[0]->role().role == NodeRole::kMaster ||
            others[1]->role().role == NodeRole::kMaster;
@@ -92,9 +84,7 @@ void ExpectReplacedWhileItHangs(bool all_keys) {
   EXPECT_EQ(old.Get("stuck").value().data, "1");
   EXPECT_TRUE(old.Get("before").ok());
   // It counts again.
-  EXPECT_TRUE(
-      old.Set("k", "v", {.ack = Ack::Replicas(2), .timeout = safe.timeout})
-          .ok());
+  EXPECT_TRUE(old.Set("k", "v", {.ack = Ack::Replicas(2), .timeout = safe.timeout}).ok());
 }
 
 TEST(NodeHangingTransaction, AMasterWithOneKeyLockedIsReplaced) {
@@ -107,8 +97,7 @@ TEST(NodeHangingTransaction, AMasterWithAllKeysLockedIsReplaced) {
 
 // Only time can show that nothing happens: three times down_after.
 TEST(NodeHangingTransaction, OneWithinItsTimeOrOnALoneNodeIsLeftAlone) {
-  const auto hasty = InMemory(
-      [](Options& o) { o.sentinel.down_after = absl::Milliseconds(500); });
+  const auto hasty = InMemory([](Options& o) { o.sentinel.down_after = absl::Milliseconds(500); });
   Group pair(2, hasty);
   Group alone(1, hasty);
   ASSERT_TRUE(Master(pair).Set("k", "v", {.ack = Ack::kQuorum}).ok());

@@ -80,8 +80,7 @@ class Writer {
  private:
   void Run() {
     for (int i = 0; !stop_; ++i) {
-      const SetOptions options{.ack = Ack::kQuorum,
-                               .timeout = absl::Seconds(5)};
+      const SetOptions options{.ack = Ack::kQuorum, .timeout = absl::Seconds(5)};
       if (!node_.Set(absl::StrCat("w", i), "x", options).ok()) continue;
       written_.push_back(i);
       ++acknowledged_;
@@ -111,8 +110,7 @@ TEST(NodeMembers, BeforeItsFirstSyncANodeDoesNotSayThatThereIsNoKey) {
   EXPECT_EQ(node->Get("k").status().code(), absl::StatusCode::kUnavailable);
   EXPECT_EQ(node->Inspect("k").status().code(), absl::StatusCode::kUnavailable);
   const auto read =
-      node->Transact({"k"}, [](Transaction&) { return absl::OkStatus(); },
-                     {.read_only = true});
+      node->Transact({"k"}, [](Transaction&) { return absl::OkStatus(); }, {.read_only = true});
   EXPECT_EQ(ReasonOf(read.status()), Reason::kLoading);
 }
 
@@ -167,8 +165,7 @@ TEST(NodeMembers, AMemberIsRemovedAndTheRestGoesOn) {
   // There may be a new master before this node learns that the change is
   // committed.
   EXPECT_TRUE(self.ok() || absl::IsDeadlineExceeded(self)) << self;
-  EXPECT_TRUE(Eventually(
-      [&] { return group[1].status().role.role == NodeRole::kMaster; }));
+  EXPECT_TRUE(Eventually([&] { return group[1].status().role.role == NodeRole::kMaster; }));
   EXPECT_EQ(MembersOf(group[1]), "b");
   EXPECT_TRUE(group[1].Set("k2", "v", quorum).ok());
   EXPECT_TRUE(group[1].Exists("k").value());
@@ -202,8 +199,7 @@ TEST(NodeMembers, AWipedMemberWhoseOptionsNameNoPresentMemberIsFound) {
   group.options(2).join.clear();
   group.options(2).members.push_back({"gone", "127.0.0.1:1"});
   group.Restart(2);
-  EXPECT_TRUE(
-      Eventually([&] { return group[2].Exists("before").value_or(false); }));
+  EXPECT_TRUE(Eventually([&] { return group[2].Exists("before").value_or(false); }));
   EXPECT_TRUE(Becomes(group[2], MemberKind::kMember));
   EXPECT_EQ(MembersOf(group[2]), "a b c");
 }
@@ -230,12 +226,10 @@ TEST(NodeMembers, AReadReplicaFollowsAndCountsForNothing) {
   // A read replica forwards its writes, and does not vote.
   EXPECT_TRUE(group[1].Set("k2", "v", quorum).ok());
   group.Stop(1);
-  EXPECT_TRUE(group[0].Set("k3", "v", quorum).ok())
-      << "nobody waits for a read replica";
+  EXPECT_TRUE(group[0].Set("k3", "v", quorum).ok()) << "nobody waits for a read replica";
   // After a restart it is still a read replica.
   group.Restart(1);
-  EXPECT_TRUE(
-      Eventually([&] { return group[1].Exists("k3").value_or(false); }));
+  EXPECT_TRUE(Eventually([&] { return group[1].Exists("k3").value_or(false); }));
   EXPECT_TRUE(Becomes(group[1], MemberKind::kReadReplica));
   EXPECT_TRUE(group[0].admin().RemoveMember("b").ok());
   EXPECT_EQ(MembersOf(group[0]), "a");
@@ -250,13 +244,10 @@ TEST(NodeMembers, ReadReplicasFollowEachOtherInAChain) {
                 if (o.node_id == "d") o.replicate_from = o.join[2];
               }));
   for (int i = 1; i < 4; ++i) {
-    const absl::Status added =
-        group[0].admin().AddReadReplica(group.options(i).node_id);
+    const absl::Status added = group[0].admin().AddReadReplica(group.options(i).node_id);
     ASSERT_TRUE(added.ok()) << added;
   }
-  const auto chained = [&](int i) {
-    return Eventually([&] { return group[i].status().chained; });
-  };
+  const auto chained = [&](int i) { return Eventually([&] { return group[i].status().chained; }); };
   EXPECT_TRUE(chained(2));
   EXPECT_TRUE(chained(3));
   EXPECT_TRUE(Eventually([&] {
@@ -273,8 +264,7 @@ TEST(NodeMembers, ReadReplicasFollowEachOtherInAChain) {
   // If a node of the chain is down, the next one skips it.
   group.Stop(2);
   ASSERT_TRUE(group[0].Set("k3", "v").ok());
-  EXPECT_TRUE(
-      Eventually([&] { return group[3].Exists("k3").value_or(false); }));
+  EXPECT_TRUE(Eventually([&] { return group[3].Exists("k3").value_or(false); }));
   EXPECT_FALSE(group[3].status().chained);
   group.Restart(2);
   EXPECT_TRUE(chained(2));
@@ -286,20 +276,17 @@ TEST(NodeMembers, OnlyTheMasterChangesTheMembersAndSaysWhatItWaitsFor) {
   Group group(2, OnDisk(Joining));
   group.Stop(1);
   ASSERT_TRUE(Eventually([&] { return group[0].status().replicas.empty(); }));
-  const absl::Status nobody =
-      group[0].admin().AddMember("b", absl::Milliseconds(300));
+  const absl::Status nobody = group[0].admin().AddMember("b", absl::Milliseconds(300));
   EXPECT_TRUE(absl::IsUnavailable(nobody)) << nobody;
   group.Restart(1);
-  EXPECT_EQ(group[0].admin().AddMember("b", absl::Seconds(60)),
-            absl::OkStatus());
+  EXPECT_EQ(group[0].admin().AddMember("b", absl::Seconds(60)), absl::OkStatus());
   const absl::Status elsewhere = group[1].admin().RemoveMember("a");
   EXPECT_TRUE(absl::IsFailedPrecondition(elsewhere)) << elsewhere;
   EXPECT_EQ(MasterOf(elsewhere).value_or(MasterHint{}).name, "a");
   // One member of two is no quorum, and cannot remove the other.
   group.Stop(1);
   ASSERT_TRUE(Eventually([&] { return group[0].status().good_replicas == 0; }));
-  const absl::Status alone =
-      group[0].admin().RemoveMember("b", absl::Milliseconds(300));
+  const absl::Status alone = group[0].admin().RemoveMember("b", absl::Milliseconds(300));
   EXPECT_TRUE(absl::IsUnavailable(alone)) << alone;
   EXPECT_EQ(MembersOf(group[0]), "a b");
 }
@@ -317,8 +304,7 @@ TEST(NodeMembers, ANewcomerGetsManySmallValuesWhereLongOnesAreNotAccepted) {
   const std::string value(1500, 'v');
   ASSERT_TRUE(SetKeys(group.master(), "k", kKeys, value).ok());
   // Wait until the log has dropped them.
-  ASSERT_TRUE(Eventually(
-      [&] { return group.master().status().log_disk_bytes < 4 << 20; }));
+  ASSERT_TRUE(Eventually([&] { return group.master().status().log_disk_bytes < 4 << 20; }));
   Options options = group.options(0);
   options.join = {options.members[0].address};
   options.members = OptionsOfGroup(1, "")[0].members;

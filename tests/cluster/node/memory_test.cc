@@ -30,8 +30,7 @@ class NodeMemory : public testing::Test {
       : group_(1, OnDisk(change)) {}
 
   void Write(int keys, size_t value_bytes) {
-    ASSERT_TRUE(
-        SetKeys(node_, "key", keys, std::string(value_bytes, 'v')).ok());
+    ASSERT_TRUE(SetKeys(node_, "key", keys, std::string(value_bytes, 'v')).ok());
   }
 
   // At most a tenth is missing or reported in excess. (40 runs of each test on a
@@ -41,8 +40,7 @@ class NodeMemory : public testing::Test {
     double resident = 0;
     // RocksDB needs more memory for the moment in which it writes a table.
     const bool equal = Eventually([&] {
-      reported =
-          static_cast<double>(node_.status().memory.total_bytes - reported_);
+      reported = static_cast<double>(node_.status().memory.total_bytes - reported_);
       resident = static_cast<double>(ResidentBytes() - resident_);
       return reported > 0.9 * resident && reported < 1.1 * resident;
     });

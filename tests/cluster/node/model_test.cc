@@ -24,9 +24,8 @@ TEST(NodeModel, AgreesWithTheNode) {
     if (run.violation().empty()) run.CompareMessages();
     if (run.violation().empty()) run.Reopen();
   }
-  ASSERT_EQ(run.violation(), "")
-      << "\nVIGIL_SEED=" << seed
-      << " node_api_test --gtest_filter=NodeModel.AgreesWithTheNode";
+  ASSERT_EQ(run.violation(), "") << "\nVIGIL_SEED=" << seed
+                                 << " node_api_test --gtest_filter=NodeModel.AgreesWithTheNode";
   // Make sure that the run did something.
   EXPECT_GT(run.changes(), 1000u);
   EXPECT_GT(run.refused(), 100u);
@@ -40,10 +39,9 @@ TEST(NodeModel, AgreesWithUpdatesOnAReplica) {
     NodeModel run(seed, /*with_replica=*/true);
     for (int i = 0; i < 800 && run.violation().empty(); ++i) run.Step();
     if (run.violation().empty()) run.CompareMessages();
-    ASSERT_EQ(run.violation(), "")
-        << "\nVIGIL_SEED=" << seed
-        << " node_api_test "
-           "--gtest_filter=NodeModel.AgreesWithUpdatesOnAReplica";
+    ASSERT_EQ(run.violation(), "") << "\nVIGIL_SEED=" << seed
+                                   << " node_api_test "
+                                      "--gtest_filter=NodeModel.AgreesWithUpdatesOnAReplica";
     messages += run.messages();
     reruns += run.reruns();
   }

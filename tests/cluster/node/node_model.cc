@@ -26,17 +26,13 @@ constexpr int kDatabases = 16;
 constexpr int64_t kHourMs = 3'600'000;
 
 absl::Time ToTime(int64_t expires_ms) {
-  return expires_ms == 0 ? absl::InfiniteFuture()
-                         : absl::FromUnixMillis(expires_ms);
+  return expires_ms == 0 ? absl::InfiniteFuture() : absl::FromUnixMillis(expires_ms);
 }
 
-engine::Entry ToEntry(std::string_view data, uint64_t version,
-                      absl::Time expires_at) {
-  return {
-      std::string(data),
-      version,
-      {expires_at == absl::InfiniteFuture() ? 0
-                                            : absl::ToUnixMillis(expires_at)}};
+engine::Entry ToEntry(std::string_view data, uint64_t version, absl::Time expires_at) {
+  return {std::string(data),
+          version,
+          {expires_at == absl::InfiniteFuture() ? 0 : absl::ToUnixMillis(expires_at)}};
 }
 
 When ToWhen(Existence existence) {
@@ -46,22 +42,19 @@ When ToWhen(Existence existence) {
 }
 
 std::string Name(const char* what, std::string_view key) {
-  return absl::StrCat(what, " of \"",
-                      absl::CHexEscape(std::string(key.substr(0, 20))), "\"");
+  return absl::StrCat(what, " of \"", absl::CHexEscape(std::string(key.substr(0, 20))), "\"");
 }
 
 // Around those that MutationMaker aims at.
 ModelStore::Limits DrawLimits(Random& random) {
-  const auto around = [&](size_t limit) {
-    return limit / 2 + random.Uniform(limit);
-  };
+  const auto around = [&](size_t limit) { return limit / 2 + random.Uniform(limit); };
   return {.key_bytes = around(MutationMaker::kLimits.key_bytes),
           .value_bytes = around(MutationMaker::kLimits.value_bytes)};
 }
 
 Ack DrawAck(Random& random, bool with_replica) {
-  constexpr Ack kAcks[] = {Ack::kMemory, Ack::kDisk, Ack::kQuorum,
-                           Ack::kQuorumDurable, Ack::Replicas(1)};
+  constexpr Ack kAcks[] = {Ack::kMemory, Ack::kDisk, Ack::kQuorum, Ack::kQuorumDurable,
+                           Ack::Replicas(1)};
   return kAcks[random.Uniform(with_replica ? 5 : 4)];
 }
 
@@ -118,13 +111,11 @@ void NodeModel::Step() {
 void NodeModel::Reopen() {
   heard_.reset();
   group_.Close(0);
-  group_.options(0).default_ack = default_ack_ =
-      DrawAck(random_, /*with_replica=*/false);
+  group_.options(0).default_ack = default_ack_ = DrawAck(random_, /*with_replica=*/false);
   group_.Open(0);
   Check("reopen", group_.live(0).AwaitRole(NodeRole::kMaster));
   if (!violation_.empty()) return;
-  for (int database = 0; database < MutationMaker::kDatabases; ++database)
-    CompareWhole(database);
+  for (int database = 0; database < MutationMaker::kDatabases; ++database) CompareWhole(database);
   CompareWhole(kProtectedDatabase);
   Subscribe();
 }
@@ -132,8 +123,7 @@ void NodeModel::Reopen() {
 // --- Messages
 
 void NodeModel::Subscribe() {
-  const auto caught_up =
-      other().Read(Freshness::Linearizable(), {}, absl::Seconds(30));
+  const auto caught_up = other().Read(Freshness::Linearizable(), {}, absl::Seconds(30));
   if (!caught_up.ok()) return Blame("catch up", caught_up.status().ToString());
   heard_ = std::make_unique<Heard>();
   heard_->since = model_.last_index();
@@ -143,16 +133,13 @@ void NodeModel::Subscribe() {
       heard->messages.emplace_back(change.key, change.value);
   };
   heard_->subscription =
-      other()
-          .Watch({.kinds = static_cast<uint32_t>(ChangeKind::kPublished)}, hear)
-          .value();
+      other().Watch({.kinds = static_cast<uint32_t>(ChangeKind::kPublished)}, hear).value();
 }
 
 void NodeModel::CompareMessages() {
   ModelStore::Messages expected;
   for (uint64_t i = heard_->since + 1; i <= model_.last_index(); ++i) {
-    for (auto& message : model_.MessagesOf(i))
-      expected.push_back(std::move(message));
+    for (auto& message : model_.MessagesOf(i)) expected.push_back(std::move(message));
   }
   messages_ += expected.size();
   Check("messages", Eventually([&] {
@@ -186,8 +173,7 @@ engine::Mutation NodeModel::Sayable(Mutation mutation, bool in_batch) const {
 
 engine::Mutation NodeModel::NextMutation(bool in_batch) {
   Mutation mutation = maker_.Next(now_ms_);
-  while (!in_batch && mutation.kind == Kind::kCheck)
-    mutation = maker_.Next(now_ms_);
+  while (!in_batch && mutation.kind == Kind::kCheck) mutation = maker_.Next(now_ms_);
   return Sayable(mutation, in_batch);
 }
 
@@ -207,14 +193,11 @@ WriteOptions NodeModel::HowToWrite(int database) {
           .database = database};
 }
 
-void NodeModel::CheckAck(const std::string& what, Ack asked,
-                         const Receipt& receipt) {
-  Check(what + ": its Ack",
-        receipt.reached == (asked == Ack::kDefault ? default_ack_ : asked));
+void NodeModel::CheckAck(const std::string& what, Ack asked, const Receipt& receipt) {
+  Check(what + ": its Ack", receipt.reached == (asked == Ack::kDefault ? default_ack_ : asked));
 }
 
-absl::StatusOr<MutationResult> NodeModel::DoExpire(WriteCommands& to,
-                                                   const Mutation& mutation,
+absl::StatusOr<MutationResult> NodeModel::DoExpire(WriteCommands& to, const Mutation& mutation,
                                                    const WriteOptions& how,
                                                    Receipt& receipt) const {
   const ExpireOptions options{.when = static_cast<ExpireIf>(mutation.expire_if),
@@ -225,25 +208,21 @@ absl::StatusOr<MutationResult> NodeModel::DoExpire(WriteCommands& to,
   const bool persist = !mutation.version && mutation.expires_at == WallTime{} &&
                        mutation.expire_if == Mutation::ExpireIf::kAlways;
   const absl::Time at = ToTime(mutation.expires_at.ms);
-  const auto result =
-      persist ? to.Persist(mutation.key, how)
-      // These two cases do not depend on the clock.
-      : at == absl::InfiniteFuture()
-          ? to.Expire(mutation.key, absl::InfiniteDuration(), options)
-          : to.ExpireAt(mutation.key, at, options);
+  const auto result = persist ? to.Persist(mutation.key, how)
+                      // These two cases do not depend on the clock.
+                      : at == absl::InfiniteFuture()
+                          ? to.Expire(mutation.key, absl::InfiniteDuration(), options)
+                          : to.ExpireAt(mutation.key, at, options);
   if (!result.ok()) return result.status();
   receipt = result->receipt;
   return MutationResult{.applied = result->applied};
 }
 
-absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to,
-                                             const Mutation& mutation,
-                                             const WriteOptions& how,
-                                             Receipt& receipt) const {
+absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to, const Mutation& mutation,
+                                             const WriteOptions& how, Receipt& receipt) const {
   MutationResult done{.applied = true};
   // Stores the receipt and the fields of a result, by `how_to`.
-  const auto take = [&](auto result,
-                        auto how_to) -> absl::StatusOr<MutationResult> {
+  const auto take = [&](auto result, auto how_to) -> absl::StatusOr<MutationResult> {
     if (!result.ok()) return result.status();
     receipt = result->receipt;
     how_to(*result);
@@ -260,19 +239,16 @@ absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to,
                          .ack = how.ack,
                          .timeout = how.timeout,
                          .database = how.database};
-      return take(to.Set(mutation.key, mutation.value, options),
-                  [&](const SetResult& r) {
-                    done.applied = r.applied;
-                    if (!r.previous) return;
-                    done.previous =
-                        ToEntry(r.previous->data, r.previous->version,
-                                r.previous->expires_at);
-                  });
+      return take(to.Set(mutation.key, mutation.value, options), [&](const SetResult& r) {
+        done.applied = r.applied;
+        if (!r.previous) return;
+        done.previous = ToEntry(r.previous->data, r.previous->version, r.previous->expires_at);
+      });
     }
     case Kind::kDelete:
-      return take(to.Delete(mutation.key, {ConditionOf(mutation), how.ack,
-                                           how.timeout, how.database}),
-                  [&](const DeleteResult& r) { done.applied = r.existed; });
+      return take(
+          to.Delete(mutation.key, {ConditionOf(mutation), how.ack, how.timeout, how.database}),
+          [&](const DeleteResult& r) { done.applied = r.existed; });
     case Kind::kExpire:
       return DoExpire(to, mutation, how, receipt);
     case Kind::kIncrement:
@@ -292,17 +268,14 @@ absl::StatusOr<MutationResult> NodeModel::Do(WriteCommands& to,
     case Kind::kAppend:
       return take(to.Append(mutation.key, mutation.value, how), take_size);
     case Kind::kSetRange:
-      return take(
-          to.SetRange(mutation.key, mutation.offset, mutation.value, how),
-          take_size);
+      return take(to.SetRange(mutation.key, mutation.offset, mutation.value, how), take_size);
     case Kind::kRename:
-      return take(
-          to.Rename(mutation.key, mutation.value,
-                    {.only_if_absent = mutation.existence == Existence::kAbsent,
-                     .ack = how.ack,
-                     .timeout = how.timeout,
-                     .database = how.database}),
-          [&](const ChangeResult& r) { done.applied = r.applied; });
+      return take(to.Rename(mutation.key, mutation.value,
+                            {.only_if_absent = mutation.existence == Existence::kAbsent,
+                             .ack = how.ack,
+                             .timeout = how.timeout,
+                             .database = how.database}),
+                  [&](const ChangeResult& r) { done.applied = r.applied; });
     case Kind::kPublish: {
       const auto published = to.Publish(mutation.key, mutation.value, how);
       if (!published.ok()) return published.status();
@@ -334,17 +307,15 @@ void NodeModel::WriteOne(const Mutation& mutation) {
   const MutationResult& result = expected.results[0];
   CheckAck(what, how.ack, receipt);
   Check(what + ": applied", actual->applied == result.applied);
-  Check(what + ": the sum",
-        actual->integer == result.integer && actual->real == result.real);
+  Check(what + ": the sum", actual->integer == result.integer && actual->real == result.real);
   Check(what + ": the expiry", actual->expires_at == result.expires_at);
   Check(what + ": the size", actual->size == result.size);
   Check(
       what + ": the previous value",
       actual->previous.has_value() == result.previous.has_value() &&
-          (!result.previous ||
-           (actual->previous->value == result.previous->value &&
-            actual->previous->version == VersionOf(result.previous->version) &&
-            actual->previous->expires_at == result.previous->expires_at)));
+          (!result.previous || (actual->previous->value == result.previous->value &&
+                                actual->previous->version == VersionOf(result.previous->version) &&
+                                actual->previous->expires_at == result.previous->expires_at)));
   RecordWrite(last, receipt.index);
 }
 
@@ -372,8 +343,7 @@ void NodeModel::AddTo(Batch& batch, const Mutation& mutation) const {
       }
       return;
     case Kind::kIncrement:
-      batch.Increment(mutation.key, mutation.delta,
-                      {.max = mutation.max, .database = in.database});
+      batch.Increment(mutation.key, mutation.delta, {.max = mutation.max, .database = in.database});
       return;
     case Kind::kIncrementFloat:
       batch.IncrementFloat(mutation.key, mutation.delta_float, in);
@@ -423,45 +393,38 @@ void NodeModel::WriteBatch() {
   const WriteOptions how = HowToWrite(0);
   const auto actual = node().Write(batch, how);
   if (!actual.ok()) ++refused_;
-  if (expected.may_be_too_large && absl::IsInvalidArgument(actual.status()))
-    return model_.Undo();
+  if (expected.may_be_too_large && absl::IsInvalidArgument(actual.status())) return model_.Undo();
   if (actual.status().code() != expected.code) {
-    return Blame("batch",
-                 absl::StrCat(actual.status().ToString(), "; expected ",
-                              absl::StatusCodeToString(expected.code)));
+    return Blame("batch", absl::StrCat(actual.status().ToString(), "; expected ",
+                                       absl::StatusCodeToString(expected.code)));
   }
   if (!actual.ok()) return;
   CheckAck("batch", how.ack, actual->receipt);
-  Check("batch: as many results",
-        actual->results.size() == expected.results.size());
+  Check("batch: as many results", actual->results.size() == expected.results.size());
   if (!violation_.empty()) return;
   for (size_t i = 0; i < mutations.size(); ++i) {
     const OperationResult& one = actual->results[i];
     const MutationResult& other = expected.results[i];
     Check(Name("in a batch, a write", mutations[i].key),
-          one.applied == other.applied && one.integer == other.integer &&
-              one.real == other.real && one.size == other.size);
+          one.applied == other.applied && one.integer == other.integer && one.real == other.real &&
+              one.size == other.size);
   }
   RecordWrite(last, actual->receipt.index);
 }
 
 void NodeModel::SetMany() {
   const WriteOptions how = HowToWrite(maker_.Database());
-  std::vector<std::pair<std::string_view, std::string_view>> entries(
-      random_.Uniform(4));
+  std::vector<std::pair<std::string_view, std::string_view>> entries(random_.Uniform(4));
   std::vector<Mutation> sets;
   for (auto& [key, value] : entries) {
     key = maker_.Key();
     value = maker_.Key();
-    sets.push_back({.database = static_cast<uint8_t>(how.database),
-                    .key = key,
-                    .value = value});
+    sets.push_back({.database = static_cast<uint8_t>(how.database), .key = key, .value = value});
   }
   const uint64_t last = model_.last_index();
   const ModelStore::Answer expected = model_.MutateMany(sets, now_ms_);
-  const auto actual = node().SetMany(
-      entries,
-      {.ack = how.ack, .timeout = how.timeout, .database = how.database});
+  const auto actual =
+      node().SetMany(entries, {.ack = how.ack, .timeout = how.timeout, .database = how.database});
   Check("SetMany", actual.status().code() == expected.code);
   if (!actual.ok()) return;
   CheckAck("SetMany", how.ack, *actual);
@@ -474,18 +437,17 @@ void NodeModel::DeleteMany() {
   std::vector<Mutation> deletes;
   for (std::string_view& key : keys) {
     key = maker_.Key();
-    deletes.push_back({.kind = Kind::kDelete,
-                       .database = static_cast<uint8_t>(database),
-                       .key = key});
+    deletes.push_back(
+        {.kind = Kind::kDelete, .database = static_cast<uint8_t>(database), .key = key});
   }
   const uint64_t last = model_.last_index();
   const ModelStore::Answer expected = model_.MutateMany(deletes, now_ms_);
   const auto actual = node().DeleteMany(keys, HowToWrite(database));
   Check("DeleteMany", actual.status().code() == expected.code);
   if (!actual.ok()) return;
-  const auto deleted = static_cast<uint64_t>(
-      std::count_if(expected.results.begin(), expected.results.end(),
-                    [](const MutationResult& each) { return each.applied; }));
+  const auto deleted =
+      static_cast<uint64_t>(std::count_if(expected.results.begin(), expected.results.end(),
+                                          [](const MutationResult& each) { return each.applied; }));
   Check("DeleteMany: how many", actual->deleted == deleted);
   RecordWrite(last, actual->receipt.index);
 }
@@ -542,23 +504,17 @@ class NodeModel::Subject final : public engine::ModelTransaction::Subject {
     if (!written.ok()) return written.status();
     std::vector<MutationResult> results;
     for (const OperationResult& each : written->results) {
-      results.push_back(
-          {.applied = each.applied,
-           .integer = each.integer,
-           .expires_at = ToEntry("", 0, each.expires_at).expires_at,
-           .real = each.real,
-           .size = each.size});
+      results.push_back({.applied = each.applied,
+                         .integer = each.integer,
+                         .expires_at = ToEntry("", 0, each.expires_at).expires_at,
+                         .real = each.real,
+                         .size = each.size});
     }
     return results;
   }
-  absl::Status Flush(int database) override {
-    return t_.FlushDatabase(How(database)).status();
-  }
-  absl::Status Swap(int a, int b) override {
-    return t_.SwapDatabases(a, b, How(0)).status();
-  }
-  std::optional<engine::Entry> Get(std::string_view key,
-                                   int database) override {
+  absl::Status Flush(int database) override { return t_.FlushDatabase(How(database)).status(); }
+  absl::Status Swap(int a, int b) override { return t_.SwapDatabases(a, b, How(0)).status(); }
+  std::optional<engine::Entry> Get(std::string_view key, int database) override {
     const auto view = t_.Get(key, {database});
     if (!view) return std::nullopt;
     return ToEntry(view->data, view->version, view->expires_at);
@@ -578,9 +534,7 @@ class NodeModel::Subject final : public engine::ModelTransaction::Subject {
     } while (options.cursor != 0);
     return keys;
   }
-  std::optional<std::string> RandomKey(int database) override {
-    return t_.RandomKey({database});
-  }
+  std::optional<std::string> RandomKey(int database) override { return t_.RandomKey({database}); }
   uint64_t KeyCount(int database) override { return t_.KeyCount({database}); }
 
  private:
@@ -599,34 +553,30 @@ void NodeModel::Transact() {
   const uint64_t way = random_.Uniform(5);
   Node& at = way < 2 ? other() : node();
   const bool forwarded = &at != &node();
-  engine::ModelTransaction transaction(
-      random_, maker_, model_, now_ms_, /*whole_databases=*/!forwarded,
-      [&](bool in_batch) { return NextMutation(in_batch); });
+  engine::ModelTransaction transaction(random_, maker_, model_, now_ms_,
+                                       /*whole_databases=*/!forwarded,
+                                       [&](bool in_batch) { return NextMutation(in_batch); });
   std::vector<KeyName> keys;
   std::vector<KeyName> expired;
   for (const auto& [name, database] : transaction.keys()) {
     keys.emplace_back(name, KeyOptions{database});
     if (Find(database, name) == nullptr &&
-        model_.state().databases[static_cast<size_t>(database)].contains(
-            name)) {
+        model_.state().databases[static_cast<size_t>(database)].contains(name)) {
       expired.push_back(keys.back());
     }
   }
   const WriteOptions how = HowToWrite(0);
   // A replica would read its stale data.
-  const TransactOptions options{
-      .all_keys = transaction.all_keys(),
-      .read_only = transaction.read_only() && !forwarded,
-      .ack = how.ack == Ack::kDefault ? Ack::kDefault : Ack::kMemory,
-      .timeout = how.timeout};
+  const TransactOptions options{.all_keys = transaction.all_keys(),
+                                .read_only = transaction.read_only() && !forwarded,
+                                .ack = how.ack == Ack::kDefault ? Ack::kDefault : Ack::kMemory,
+                                .timeout = how.timeout};
   uint64_t runs = 0;
   Ack ack = Ack::kMemory;
   const auto body = [&](Transaction& t) {
     Subject subject(*this, t, how.ack);
     const absl::Status verdict = transaction.Run(subject);
-    ack = options.read_only ? Ack::kMemory
-          : subject.wrote() ? how.ack
-                            : options.ack;
+    ack = options.read_only ? Ack::kMemory : subject.wrote() ? how.ack : options.ack;
     reruns_ += runs++ > 0;
     return verdict;
   };
@@ -638,24 +588,20 @@ void NodeModel::Transact() {
   };
   const auto call = [&]() -> absl::StatusOr<Receipt> {
     const auto registered = Hooks(at).RegisterProcedure(
-        "model",
-        [&](Transaction& t, auto,
-            std::string_view) -> absl::StatusOr<std::string> {
+        "model", [&](Transaction& t, auto, std::string_view) -> absl::StatusOr<std::string> {
           if (absl::Status verdict = body(t); !verdict.ok()) return verdict;
           return "";
         });
-    const auto called = other().Call("model", keys, "",
-                                     {.all_keys = options.all_keys,
-                                      .ack = options.ack,
-                                      .timeout = how.timeout});
+    const auto called =
+        other().Call("model", keys, "",
+                     {.all_keys = options.all_keys, .ack = options.ack, .timeout = how.timeout});
     if (!called.ok()) return called.status();
     return called->receipt;
   };
   const uint64_t last = model_.last_index();
-  const absl::StatusOr<Receipt> receipt =
-      way == 4 && !options.read_only ? call()
-      : way == 3                     ? transact_and_wait()
-                                     : at.Update(keys, body, options);
+  const absl::StatusOr<Receipt> receipt = way == 4 && !options.read_only ? call()
+                                          : way == 3                     ? transact_and_wait()
+                                                     : at.Update(keys, body, options);
   Blame("transaction", transaction.End(receipt.status()));
   if (!receipt.ok()) return;
   CheckAck("transaction", ack, *receipt);
@@ -684,8 +630,7 @@ void NodeModel::ReadOne() {
   const ModelEntry* const expected = Find(database, key);
   const bool exists = expected != nullptr;
   const auto value = node().Get(key, in);
-  Blame(Name("Get", key),
-        Compare(value.ok() ? std::optional(*value) : std::nullopt, expected));
+  Blame(Name("Get", key), Compare(value.ok() ? std::optional(*value) : std::nullopt, expected));
   const auto pinned = node().GetPinned(key, in);
   Check("GetPinned", pinned.ok() == exists);
   const auto info = node().Inspect(key, in);
@@ -695,24 +640,22 @@ void NodeModel::ReadOne() {
   Check("Exists", node().Exists(key, in).value() == exists);
   Check("Touch", node().Touch(key, in).value() == exists);
   const uint64_t offset = random_.Uniform(80);
-  const uint64_t length =
-      random_.Uniform(4) == 0 ? UINT64_MAX : random_.Uniform(80);
+  const uint64_t length = random_.Uniform(4) == 0 ? UINT64_MAX : random_.Uniform(80);
   const auto range = node().GetRange(key, offset, length, in);
   Check("GetRange", range.ok() == exists);
   if (!exists || !violation_.empty()) return;
-  Blame("GetPinned", Compare(Value{std::string(pinned->data()),
-                                   pinned->version(), pinned->expires_at()},
-                             expected));
+  Blame("GetPinned",
+        Compare(Value{std::string(pinned->data()), pinned->version(), pinned->expires_at()},
+                expected));
   Check("Inspect", info->version == VersionOf(expected->version) &&
                        info->expires_at == ToTime(expected->expires_ms) &&
                        info->size == expected->value.size() &&
                        info->memory_bytes >= key.size() + info->size);
   const absl::Duration due = ToTime(expected->expires_ms) - absl::Now();
-  Check("TimeToLive", *left == due || (*left >= due - absl::Seconds(1) &&
-                                       *left <= due + absl::Seconds(1)));
-  Check("GetRange", *range == (offset < expected->value.size()
-                                   ? expected->value.substr(offset, length)
-                                   : ""));
+  Check("TimeToLive",
+        *left == due || (*left >= due - absl::Seconds(1) && *left <= due + absl::Seconds(1)));
+  Check("GetRange",
+        *range == (offset < expected->value.size() ? expected->value.substr(offset, length) : ""));
 }
 
 void NodeModel::ReadMany() {
@@ -724,8 +667,7 @@ void NodeModel::ReadMany() {
   for (size_t i = 0; i < keys.size() && violation_.empty(); ++i) {
     std::optional<Value> value;
     if (values[i]) {
-      value = {std::string(values[i]->data), values[i]->version,
-               values[i]->expires_at};
+      value = {std::string(values[i]->data), values[i]->version, values[i]->expires_at};
     }
     Blame(Name("GetMany", keys[i]), Compare(value, Find(database, keys[i])));
   }
@@ -738,14 +680,11 @@ void NodeModel::ReadDatabase() {
   const bool users = random_.Uniform(2) == 0;
   const auto& entries = model_.state().databases[static_cast<size_t>(database)];
   for (const auto& [key, entry] : entries) {
-    if (entry.LiveAt(now_ms_) && (!users || key.starts_with("user:")))
-      expected.insert(key);
+    if (entry.LiveAt(now_ms_) && (!users || key.starts_with("user:"))) expected.insert(key);
   }
-  ScanOptions options{.type = ValueType::kString,
-                      .count = 1 + random_.Uniform(20),
-                      .database = database};
-  if (users)
-    (random_.Uniform(2) == 0 ? options.prefix : options.pattern) = "user:";
+  ScanOptions options{
+      .type = ValueType::kString, .count = 1 + random_.Uniform(20), .database = database};
+  if (users) (random_.Uniform(2) == 0 ? options.prefix : options.pattern) = "user:";
   if (!options.pattern.empty()) options.pattern += "*";
   std::set<std::string> scanned;
   do {
@@ -756,30 +695,25 @@ void NodeModel::ReadDatabase() {
   Check("Scan", scanned == expected);
 
   const auto key = node().RandomKey({database});
-  Check("RandomKey",
-        key.ok() ? Find(database, *key) != nullptr : users || expected.empty());
+  Check("RandomKey", key.ok() ? Find(database, *key) != nullptr : users || expected.empty());
   // KeyCount may include expired keys that the master has not deleted yet.
   const uint64_t keys = node().KeyCount({database}).value();
-  Check("KeyCount",
-        keys <= entries.size() && keys >= (users ? 0 : expected.size()));
+  Check("KeyCount", keys <= entries.size() && keys >= (users ? 0 : expected.size()));
 }
 
 void NodeModel::CompareWhole(int database) {
   std::map<std::string, Value> actual;
   const absl::Status listed = node().ForEach(
       [&](std::string_view key, const Value& value) {
-        Check("ForEach: each once",
-              actual.emplace(std::string(key), value).second);
+        Check("ForEach: each once", actual.emplace(std::string(key), value).second);
       },
       {database});
   Check("ForEach", listed.ok());
-  for (const auto& [key, entry] :
-       model_.state().databases[static_cast<size_t>(database)]) {
+  for (const auto& [key, entry] : model_.state().databases[static_cast<size_t>(database)]) {
     if (!entry.LiveAt(now_ms_)) continue;
     const auto at = actual.find(key);
     Blame(Name("ForEach", key),
-          Compare(at == actual.end() ? std::nullopt : std::optional(at->second),
-                  &entry));
+          Compare(at == actual.end() ? std::nullopt : std::optional(at->second), &entry));
     actual.erase(key);
   }
   Check("ForEach: nothing else", actual.empty());
@@ -797,8 +731,7 @@ uint64_t NodeModel::VersionOf(uint64_t model_version) const {
   if (model_version == 0) return 0;
   // Some versions belong to no write yet.
   constexpr uint64_t kNever = uint64_t{1} << 50;
-  return model_version <= index_of_.size() ? index_of_[model_version - 1]
-                                           : kNever;
+  return model_version <= index_of_.size() ? index_of_[model_version - 1] : kNever;
 }
 
 std::string NodeModel::Compare(const std::optional<Value>& actual,
@@ -811,8 +744,7 @@ std::string NodeModel::Compare(const std::optional<Value>& actual,
     return absl::StrCat("its version is ", actual->version, "; expected ",
                         VersionOf(expected->version));
   }
-  return actual->expires_at == ToTime(expected->expires_ms) ? ""
-                                                            : "another expiry";
+  return actual->expires_at == ToTime(expected->expires_ms) ? "" : "another expiry";
 }
 
 void NodeModel::Blame(const std::string& what, const std::string& wrong) {

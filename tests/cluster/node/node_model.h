@@ -76,14 +76,10 @@ class NodeModel {
   Mutation Sayable(Mutation mutation, bool in_batch) const;
   // Applies a mutation to the node, and returns the result in the model's
   // terms.
-  absl::StatusOr<engine::MutationResult> Do(WriteCommands& to,
-                                            const Mutation& mutation,
-                                            const WriteOptions& how,
-                                            Receipt& receipt) const;
-  absl::StatusOr<engine::MutationResult> DoExpire(WriteCommands& to,
-                                                  const Mutation& mutation,
-                                                  const WriteOptions& how,
-                                                  Receipt& receipt) const;
+  absl::StatusOr<engine::MutationResult> Do(WriteCommands& to, const Mutation& mutation,
+                                            const WriteOptions& how, Receipt& receipt) const;
+  absl::StatusOr<engine::MutationResult> DoExpire(WriteCommands& to, const Mutation& mutation,
+                                                  const WriteOptions& how, Receipt& receipt) const;
   void AddTo(Batch& batch, const Mutation& mutation) const;
   std::optional<uint64_t> ConditionOf(const engine::Mutation& mutation) const;
   WriteOptions HowToWrite(int database);
@@ -98,14 +94,11 @@ class NodeModel {
   const engine::ModelEntry* Find(int database, std::string_view key) const {
     return model_.Find(database, key, now_ms_);
   }
-  std::string Compare(const std::optional<Value>& actual,
-                      const engine::ModelEntry* expected) const;
+  std::string Compare(const std::optional<Value>& actual, const engine::ModelEntry* expected) const;
   void CompareWhole(int database);
   // Records a violation unless `wrong` is empty.
   void Blame(const std::string& what, const std::string& wrong);
-  void Check(const std::string& what, bool holds) {
-    Blame(what, holds ? "" : "wrong");
-  }
+  void Check(const std::string& what, bool holds) { Blame(what, holds ? "" : "wrong"); }
 
   const int64_t now_ms_;  // of the model
   Random random_;

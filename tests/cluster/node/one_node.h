@@ -16,9 +16,7 @@ namespace vigil::test {
 
 class OneNode : public testing::Test {
  protected:
-  static void SetUpTestSuite() {
-    group_ = std::make_unique<Group>(1, OnDisk());
-  }
+  static void SetUpTestSuite() { group_ = std::make_unique<Group>(1, OnDisk()); }
   static void TearDownTestSuite() { group_.reset(); }
   void SetUp() override { ASSERT_TRUE(node().FlushAll().ok()); }
 

@@ -40,18 +40,15 @@ class NodeEviction : public testing::TestWithParam<Eviction> {};
 
 // Writes three times as much as max_memory allows.
 TEST_P(NodeEviction, WritesGoOnAndKeysGo) {
-  testing::Group group(
-      1, {.directories = true, .configure = TwoMiBWith(GetParam())});
+  testing::Group group(1, {.directories = true, .configure = TwoMiBWith(GetParam())});
   Node& node = group[0];
   std::atomic<uint64_t> evicted{0};
-  const auto watch = node.Watch(
-      {.kinds = static_cast<uint32_t>(ChangeKind::kEvicted)},
-      [&](const ChangeBatch& batch) { evicted += batch.changes.size(); });
+  const auto watch = node.Watch({.kinds = static_cast<uint32_t>(ChangeKind::kEvicted)},
+                                [&](const ChangeBatch& batch) { evicted += batch.changes.size(); });
   ASSERT_TRUE(watch.ok());
   constexpr uint64_t kKeys = 6000;
   for (uint64_t i = 0; i < kKeys; ++i) {
-    const auto set =
-        node.Set(absl::StrCat("k", i), kValue, {.ttl = absl::Hours(1)});
+    const auto set = node.Set(absl::StrCat("k", i), kValue, {.ttl = absl::Hours(1)});
     ASSERT_TRUE(set.ok()) << i << ": " << set.status();
     ASSERT_TRUE(node.Exists(absl::StrCat("k", i)).value()) << "not the new one";
   }
@@ -62,18 +59,16 @@ TEST_P(NodeEviction, WritesGoOnAndKeysGo) {
       << evicted << " reported, " << left << " left";
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    All, NodeEviction,
-    testing::Values(Eviction::kAllkeysLru, Eviction::kAllkeysLfu,
-                    Eviction::kAllkeysRandom, Eviction::kVolatileLru,
-                    Eviction::kVolatileLfu, Eviction::kVolatileRandom,
-                    Eviction::kVolatileTtl, Eviction::kS3Fifo));
+INSTANTIATE_TEST_SUITE_P(All, NodeEviction,
+                         testing::Values(Eviction::kAllkeysLru, Eviction::kAllkeysLfu,
+                                         Eviction::kAllkeysRandom, Eviction::kVolatileLru,
+                                         Eviction::kVolatileLfu, Eviction::kVolatileRandom,
+                                         Eviction::kVolatileTtl, Eviction::kS3Fifo));
 
 TEST(NodeMemory, ByDefaultEntriesOfCachesAreEvictedAndKeysAreNot) {
   const auto node = Node::Open({.max_memory = 2 * kMiB}).value();
   EXPECT_EQ(node->status().memory.policy, "cache-entries");
-  ASSERT_TRUE(
-      SetKeys(*node, "session", 1000, "idle", {.ttl = absl::Hours(1)}).ok());
+  ASSERT_TRUE(SetKeys(*node, "session", 1000, "idle", {.ttl = absl::Hours(1)}).ok());
   const Cache<std::string> pages(*node, "pages", {.ttl = absl::Hours(1)});
   const std::string page(10'000, 'p');
   for (int i = 0; i < 600; ++i)
@@ -94,8 +89,7 @@ TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
   Node& node = group[0];
   absl::Status full;
   int keys = 0;
-  for (; full.ok(); ++keys)
-    full = node.Set(absl::StrCat("k", keys), kValue).status();
+  for (; full.ok(); ++keys) full = node.Set(absl::StrCat("k", keys), kValue).status();
   --keys;
   EXPECT_EQ(full.code(), StatusCode::kResourceExhausted);
   EXPECT_GT(keys, 1000);
@@ -104,8 +98,7 @@ TEST(NodeMemory, WithoutEvictionAFullNodeRefusesAndChangesNothing) {
   // More than the write that was just refused.
   const std::string more(3000, 'v');
   EXPECT_EQ(code(node.Append("k0", more)), StatusCode::kResourceExhausted);
-  EXPECT_EQ(code(node.SetRange("k0", 1000, more)),
-            StatusCode::kResourceExhausted);
+  EXPECT_EQ(code(node.SetRange("k0", 1000, more)), StatusCode::kResourceExhausted);
   EXPECT_EQ(code(node.Write(Batch().Set("k0", "v").Append("k1", more))),
             StatusCode::kResourceExhausted);
   std::promise<StatusCode> reported;
@@ -145,8 +138,7 @@ TEST(NodeMemory, WhatCanNeverBeDoneEvictsNobody) {
   ASSERT_TRUE(SetKeys(node, "k", 1000, kValue).ok());
   EXPECT_EQ(node.SetRange("k0", uint64_t{1} << 60, "v").status().code(),
             StatusCode::kInvalidArgument);
-  EXPECT_EQ(node.SetRange("k0", UINT64_MAX, "").status().code(),
-            StatusCode::kOk);
+  EXPECT_EQ(node.SetRange("k0", UINT64_MAX, "").status().code(), StatusCode::kOk);
   EXPECT_EQ(node.Set("large", std::string(3 * kMiB, 'v')).status().code(),
             StatusCode::kResourceExhausted);
   EXPECT_EQ(node.KeyCount().value(), 1000u);
@@ -157,13 +149,11 @@ TEST(NodeMemory, WhatCanNeverBeDoneEvictsNobody) {
 TEST(NodeDisk, WithoutADirectoryNothingIsSynced) {
   testing::Group group(1);
   Node& node = group[0];
-  EXPECT_EQ(node.Set("k", "v", {.ack = Ack::kDisk}).status().code(),
-            StatusCode::kInvalidArgument);
+  EXPECT_EQ(node.Set("k", "v", {.ack = Ack::kDisk}).status().code(), StatusCode::kInvalidArgument);
   EXPECT_FALSE(node.Exists("k").value());
   const auto set = node.Set("k", "v", {.ack = Ack::kQuorum});
   ASSERT_TRUE(set.ok()) << set.status();
-  EXPECT_EQ(node.Wait(set->receipt, Ack::kDisk).status().code(),
-            StatusCode::kInvalidArgument);
+  EXPECT_EQ(node.Wait(set->receipt, Ack::kDisk).status().code(), StatusCode::kInvalidArgument);
 }
 
 TEST(NodeDisk, ByDefaultAPlainSetBecomesDurableByItself) {
@@ -172,18 +162,15 @@ TEST(NodeDisk, ByDefaultAPlainSetBecomesDurableByItself) {
   const auto set = node.Set("k", "v");
   ASSERT_TRUE(set.ok()) << set.status();
   EXPECT_EQ(set->receipt.reached, Ack::kMemory);
-  EXPECT_TRUE(Eventually(
-      [&] { return node.status().durable_index >= set->receipt.index; }));
+  EXPECT_TRUE(Eventually([&] { return node.status().durable_index >= set->receipt.index; }));
 }
 
 TEST(NodeDisk, FsyncChangesWhileTheNodeRuns) {
   for (const Fsync opened : {Fsync::kNever, Fsync::kAlways}) {
-    testing::Group group(1, {.directories = true, .configure = [&](Options& o) {
-                               o.fsync = opened;
-                             }});
+    testing::Group group(1,
+                         {.directories = true, .configure = [&](Options& o) { o.fsync = opened; }});
     Node& node = group[0];
-    for (const Fsync fsync :
-         {Fsync::kAlways, Fsync::kNever, Fsync::kEverySecond}) {
+    for (const Fsync fsync : {Fsync::kAlways, Fsync::kNever, Fsync::kEverySecond}) {
       ASSERT_TRUE(node.admin().SetOptions({.fsync = fsync}).ok());
       EXPECT_TRUE(node.Set("k", "v", {.ack = Ack::kQuorum}).ok());
       EXPECT_EQ(node.Set("k", "v")->receipt.reached,
@@ -197,20 +184,17 @@ TEST(NodeDisk, FsyncChangesWhileTheNodeRuns) {
 }
 
 TEST(NodeDisk, FsyncAlwaysMakesEveryWriteWaitForTheDisk) {
-  testing::Group group(1, {.directories = true, .configure = [](Options& o) {
-                             o.fsync = Fsync::kAlways;
-                           }});
+  testing::Group group(
+      1, {.directories = true, .configure = [](Options& o) { o.fsync = Fsync::kAlways; }});
   Node& node = group[0];
   EXPECT_EQ(node.Set("k", "v")->receipt.reached, Ack::kDisk);
-  EXPECT_EQ(node.Set("k", "v", {.ack = Ack::kQuorum})->receipt.reached,
-            Ack::kQuorum);
+  EXPECT_EQ(node.Set("k", "v", {.ack = Ack::kQuorum})->receipt.reached, Ack::kQuorum);
   std::promise<Ack> reported;
-  EXPECT_TRUE(node.async()
-                  .Set("k", "v")
-                  .Then([&](absl::StatusOr<SetResult> set) {
-                    reported.set_value(set->receipt.reached);
-                  })
-                  .accepted());
+  EXPECT_TRUE(
+      node.async()
+          .Set("k", "v")
+          .Then([&](absl::StatusOr<SetResult> set) { reported.set_value(set->receipt.reached); })
+          .accepted());
   EXPECT_EQ(reported.get_future().get(), Ack::kDisk);
 }
 
@@ -242,18 +226,15 @@ TEST(NodeLimits, AValueThatIsOlderThanALowerLimitIsStillReplicated) {
     group.options(i).log_memory_bytes = 1 << 20;
     group.Open(i);
   }
-  ASSERT_TRUE(Eventually([&] {
-    return group.live(away)->Exists("k").value_or(false);
-  })) << group.live(away).LogText();
+  ASSERT_TRUE(Eventually([&] { return group.live(away)->Exists("k").value_or(false); }))
+      << group.live(away).LogText();
   EXPECT_TRUE(group.live(away)->Get("k")->data == large);
 }
 
 TEST(NodeLimits, ChangeWhenTheLastMemberHasRestartedWithThem) {
   LiveGroup group(3, [](Options& o) { o.max_value_bytes = 999; });
   const auto writes = [&](size_t i, const std::string& value, int database) {
-    return group.live(i)
-        ->Set("k", value, {.ack = Ack::Replicas(2), .database = database})
-        .ok();
+    return group.live(i)->Set("k", value, {.ack = Ack::Replicas(2), .database = database}).ok();
   };
   for (size_t i = 0; i < 3; ++i) {
     EXPECT_FALSE(writes(0, kValue, 0));
@@ -334,9 +315,8 @@ TEST(NodeWatch, TellsWhatHappenedInOrder) {
   const auto watch = node.Watch({.prefix = "k"}, [&](const ChangeBatch& batch) {
     const std::lock_guard lock(mu);
     for (const Change& change : batch.changes) {
-      reported.push_back(absl::StrCat(static_cast<uint32_t>(change.kind), " ",
-                                      change.database, change.key, "=",
-                                      change.value));
+      reported.push_back(absl::StrCat(static_cast<uint32_t>(change.kind), " ", change.database,
+                                      change.key, "=", change.value));
     }
   });
   ASSERT_TRUE(watch.ok());
@@ -352,8 +332,8 @@ TEST(NodeWatch, TellsWhatHappenedInOrder) {
     return !reported.empty() && reported.back() == "16 0=";
   }));
   const std::lock_guard lock(mu);
-  EXPECT_THAT(reported, ElementsAre("1 0k1=1", "1 0k2=2", "2 0k1=", "1 0k3=1",
-                                    "2 0k2=", "1 0k=v", "4 0k=", "16 0="));
+  EXPECT_THAT(reported, ElementsAre("1 0k1=1", "1 0k2=2", "2 0k1=", "1 0k3=1", "2 0k2=", "1 0k=v",
+                                    "4 0k=", "16 0="));
   EXPECT_EQ(node.Watch({.kinds = 0}, [](const ChangeBatch&) {}).status().code(),
             StatusCode::kInvalidArgument);
 }
@@ -383,11 +363,9 @@ TEST(NodeWatch, TellsTheApplicationsNumbersAfterASwap) {
   EXPECT_THAT(reported, ElementsAre("3a", "5", "3", "5b", "5"));
 }
 
-TEST(NodeAsync,
-     OfTooManyOperationsSomeAreNotAcceptedAndEachOfTheOthersIsToldOnce) {
-  testing::Group group(1, {.directories = true, .configure = [](Options& o) {
-                             o.max_async_operations = 4;
-                           }});
+TEST(NodeAsync, OfTooManyOperationsSomeAreNotAcceptedAndEachOfTheOthersIsToldOnce) {
+  testing::Group group(
+      1, {.directories = true, .configure = [](Options& o) { o.max_async_operations = 4; }});
   Node& node = group[0];
   constexpr int kCalls = 500;
   int accepted = 0;
@@ -395,14 +373,13 @@ TEST(NodeAsync,
   std::vector<std::atomic<int>> reported(kCalls);
   std::vector<bool> refused(kCalls);
   for (int i = 0; i < kCalls; ++i) {
-    const AsyncOperation operation =
-        node.async()
-            .Set(absl::StrCat("k", i), "v", {.ack = Ack::kDisk})
-            .Then([&, i](const absl::StatusOr<SetResult>& set) {
-              EXPECT_TRUE(set.ok()) << set.status();
-              ++reported[i];
-              ++done;
-            });
+    const AsyncOperation operation = node.async()
+                                         .Set(absl::StrCat("k", i), "v", {.ack = Ack::kDisk})
+                                         .Then([&, i](const absl::StatusOr<SetResult>& set) {
+                                           EXPECT_TRUE(set.ok()) << set.status();
+                                           ++reported[i];
+                                           ++done;
+                                         });
     if (operation.accepted()) {
       ++accepted;
       continue;
@@ -411,8 +388,7 @@ TEST(NodeAsync,
     EXPECT_TRUE(absl::IsResourceExhausted(operation.status()));
   }
   ASSERT_TRUE(Eventually([&] { return done == accepted; }));
-  for (int i = 0; i < kCalls; ++i)
-    EXPECT_EQ(reported[i], refused[i] ? 0 : 1) << i;
+  for (int i = 0; i < kCalls; ++i) EXPECT_EQ(reported[i], refused[i] ? 0 : 1) << i;
   EXPECT_EQ(node.KeyCount().value(), static_cast<uint64_t>(accepted));
   EXPECT_GE(accepted, 4);
   EXPECT_LT(accepted, kCalls);
@@ -428,13 +404,12 @@ TEST(NodeAsync, ANodeEndsInTheMiddleOfManyOperations) {
     Group group(1, OnDisk());
     Node& node = Master(group);
     std::function<void()> begin = [&] {
-      const AsyncOperation operation =
-          node.async()
-              .Set("k", "v", {.ack = Ack::kDisk})
-              .Then([&](const absl::StatusOr<SetResult>&) {
-                ++reported;
-                begin();
-              });
+      const AsyncOperation operation = node.async()
+                                           .Set("k", "v", {.ack = Ack::kDisk})
+                                           .Then([&](const absl::StatusOr<SetResult>&) {
+                                             ++reported;
+                                             begin();
+                                           });
       if (operation.accepted()) ++accepted;
     };
     for (int i = 0; i < 64; ++i) begin();

@@ -50,10 +50,7 @@ TEST_F(NodeRead, GetManySeesNoBatchInHalf) {
   std::thread writer([&] {
     for (int i = 0; !stop; ++i) {
       const std::string text = absl::StrCat(i);
-      ASSERT_TRUE(
-          node()
-              .Write(Batch().Set("a", text).Set("b", text).Set("c", text))
-              .ok());
+      ASSERT_TRUE(node().Write(Batch().Set("a", text).Set("b", text).Set("c", text)).ok());
     }
   });
   for (int i = 0; i < 5000; ++i) {
@@ -96,8 +93,7 @@ TEST_F(NodeRead, ScanFindsWhatIsThereWhileKeysComeAndGo) {
   uint64_t cursor = 0;
   int other = 0;
   do {
-    const ScanPage page =
-        *node().Scan({.cursor = cursor, .prefix = "stay:", .count = 50});
+    const ScanPage page = *node().Scan({.cursor = cursor, .prefix = "stay:", .count = 50});
     found.insert(page.keys.begin(), page.keys.end());
     cursor = page.cursor;
     for (int i = 0; i < 200; ++i, ++other) {
@@ -128,21 +124,19 @@ TEST_F(NodeRead, ScanByPrefixPatternAndCount) {
   EXPECT_EQ(all({.count = 1}).size(), 5u);
   EXPECT_EQ(all({.count = SIZE_MAX}).size(), 5u);
   EXPECT_THAT(all({.prefix = "item:"}), ElementsAre("item:1"));
-  EXPECT_THAT(all({.pattern = "user:?"}),
-              UnorderedElementsAre("user:1", "user:2"));
+  EXPECT_THAT(all({.pattern = "user:?"}), UnorderedElementsAre("user:1", "user:2"));
   EXPECT_THAT(all({.prefix = "user:", .pattern = "*1*"}),
               UnorderedElementsAre("user:1", "user:10"));
   EXPECT_THAT(all({.pattern = "u\\[x\\]"}), ElementsAre("u[x]"));
   EXPECT_THAT(all({.pattern = "[a-i]*"}), ElementsAre("item:1"));
   EXPECT_EQ(all({.type = ValueType::kString}).size(), 5u);
-  for (const ValueType other : {ValueType::kList, ValueType::kSet,
-                                ValueType::kSortedSet, ValueType::kHash}) {
+  for (const ValueType other :
+       {ValueType::kList, ValueType::kSet, ValueType::kSortedSet, ValueType::kHash}) {
     EXPECT_TRUE(all({.type = other}).empty());
   }
   for (const int unknown : {-1, 6, 99}) {
-    EXPECT_EQ(
-        StatusName(node().Scan({.type = static_cast<ValueType>(unknown)})),
-        "INVALID_ARGUMENT");
+    EXPECT_EQ(StatusName(node().Scan({.type = static_cast<ValueType>(unknown)})),
+              "INVALID_ARGUMENT");
   }
   EXPECT_TRUE(all({.database = 3}).empty());
   // No scan returned these cursors. Such a scan may miss any key, but it ends.
@@ -156,21 +150,19 @@ TEST_F(NodeRead, RandomKeyAndKeyCountAndForEach) {
   EXPECT_EQ(node().KeyCount().value(), 0u);
   for (int i = 0; i < 10; ++i) {
     ASSERT_TRUE(node().Set(absl::StrCat(i), "v").ok());
-    ASSERT_TRUE(
-        node().Set(absl::StrCat("other", i), "v", {.database = 2}).ok());
+    ASSERT_TRUE(node().Set(absl::StrCat("other", i), "v", {.database = 2}).ok());
   }
   EXPECT_EQ(node().KeyCount().value(), 10u);
   std::set<std::string> seen;
   for (int i = 0; i < 2000; ++i) seen.insert(*node().RandomKey());
   EXPECT_EQ(seen.size(), 10u);
   size_t visited = 0;
-  const absl::Status listed =
-      node().ForEach([&](std::string_view key, const Value& value) {
-        EXPECT_EQ(key.size(), 1u);
-        EXPECT_EQ(value.data, "v");
-        ++visited;
-        ASSERT_TRUE(node().Set("seen", "v", {.database = 5}).ok()) << "no lock";
-      });
+  const absl::Status listed = node().ForEach([&](std::string_view key, const Value& value) {
+    EXPECT_EQ(key.size(), 1u);
+    EXPECT_EQ(value.data, "v");
+    ++visited;
+    ASSERT_TRUE(node().Set("seen", "v", {.database = 5}).ok()) << "no lock";
+  });
   EXPECT_TRUE(listed.ok());
   EXPECT_EQ(visited, 10u);
 }

@@ -16,19 +16,16 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 
 bool TakesQuorumWrites(Node& node) {
-  return Eventually(
-      [&] { return node.Set("after", "v", {.ack = Ack::kQuorum}).ok(); });
+  return Eventually([&] { return node.Set("after", "v", {.ack = Ack::kQuorum}).ok(); });
 }
 
 bool SaysItWaitsFor(Node& node, const std::string& whom) {
-  return Eventually([&] {
-    return node.status().unavailable_reason.starts_with("waiting for " + whom);
-  });
+  return Eventually(
+      [&] { return node.status().unavailable_reason.starts_with("waiting for " + whom); });
 }
 
 void WriteToAll(testing::Group& group) {
-  ASSERT_TRUE(
-      group[group.master()].Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
+  ASSERT_TRUE(group[group.master()].Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
 }
 
 TEST(NodeRecovery, TwoOfThreeWithoutDirectoriesRestartTogether) {
@@ -39,11 +36,9 @@ TEST(NodeRecovery, TwoOfThreeWithoutDirectoriesRestartTogether) {
   for (int i = 0; i < 3; ++i) {
     Node& node = group[i];
     ASSERT_TRUE(Eventually([&] {
-      return node.Exists("k").value_or(false) &&
-             !node.status().possible_loss.empty();
+      return node.Exists("k").value_or(false) && !node.status().possible_loss.empty();
     })) << group.log(i);
-    EXPECT_THAT(node.status().possible_loss,
-                HasSubstr("restarted without a directory"));
+    EXPECT_THAT(node.status().possible_loss, HasSubstr("restarted without a directory"));
     EXPECT_TRUE(TakesQuorumWrites(node));
   }
 }
@@ -60,8 +55,7 @@ TEST(NodeRecovery, TwoOfThreeThatRestartEmptyWithJoinWaitForRecover) {
     options.members = {options.members[i]};
   }
   for (int i : group.replicas()) group.Restart(i);
-  ASSERT_TRUE(SaysItWaitsFor(master, "Recover"))
-      << master.status().unavailable_reason;
+  ASSERT_TRUE(SaysItWaitsFor(master, "Recover")) << master.status().unavailable_reason;
   EXPECT_TRUE(master.Set("weak", "v").ok());
 
   const auto made = master.admin().Recover();
@@ -73,8 +67,7 @@ TEST(NodeRecovery, TwoOfThreeThatRestartEmptyWithJoinWaitForRecover) {
 
 TEST(NodeRecovery, NobodyIsFencedWhileAWipedMemberCopiesTheData) {
   Group group(2, InMemory([](Options& o) { o.log_memory_bytes = 1 << 20; }));
-  ASSERT_TRUE(
-      SetKeys(Master(group), "k", 1000, std::string(100'000, 'v')).ok());
+  ASSERT_TRUE(SetKeys(Master(group), "k", 1000, std::string(100'000, 'v')).ok());
   group.Restart(group.replicas()[0]);
   ASSERT_TRUE(TakesQuorumWrites(Master(group)));
   const int copy = group.replicas()[0];
@@ -85,15 +78,13 @@ TEST(NodeRecovery, NobodyIsFencedWhileAWipedMemberCopiesTheData) {
 
 TEST(NodeRecovery, ACacheGoesOnWithOneMemberDownAndAnotherRestarted) {
   testing::Group group(3, {.configure = [](Options& o) {
-                         o.sentinel.unclean_election_after =
-                             absl::Milliseconds(100);
+                         o.sentinel.unclean_election_after = absl::Milliseconds(100);
                        }});
   WriteToAll(group);
   const int restarted = (group.master() + 1) % 3;
   for (int i : group.replicas()) group.Stop(i);
   group.Restart(restarted);
-  EXPECT_TRUE(
-      Eventually([&] { return group[restarted].Exists("k").value_or(false); }));
+  EXPECT_TRUE(Eventually([&] { return group[restarted].Exists("k").value_or(false); }));
   EXPECT_TRUE(TakesQuorumWrites(group[restarted])) << group.log(restarted);
   EXPECT_TRUE(Options::ForCache(1 << 20).sentinel.unclean_election_after);
 }
@@ -101,15 +92,14 @@ TEST(NodeRecovery, ACacheGoesOnWithOneMemberDownAndAnotherRestarted) {
 TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   testing::Group group(3, {.directories = true});
   WriteToAll(group);
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      group[group.master()].admin().Recover().status()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(group[group.master()].admin().Recover().status()));
   const int left = (group.master() + 1) % 3;
   const int lost[] = {(left + 1) % 3, (left + 2) % 3};
   const std::string name = group.options(left).node_id;
   for (const int i : lost) group.Stop(i);
   Node& survivor = group[left];
-  ASSERT_TRUE(SaysItWaitsFor(survivor, absl::StrCat(left == 0 ? "b" : "a", ", ",
-                                                    left == 2 ? "b" : "c")));
+  ASSERT_TRUE(
+      SaysItWaitsFor(survivor, absl::StrCat(left == 0 ? "b" : "a", ", ", left == 2 ? "b" : "c")));
 
   const auto dry = survivor.admin().Recover({.dry_run = true});
   ASSERT_TRUE(dry.ok()) << dry.status();
@@ -124,8 +114,7 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   outdated[0].survivors.push_back(dry->lost[0]);
   ++outdated[1].index;
   for (const RecoveryReport& each : outdated)
-    EXPECT_TRUE(absl::IsAborted(
-        survivor.admin().Recover({.confirmed = each}).status()));
+    EXPECT_TRUE(absl::IsAborted(survivor.admin().Recover({.confirmed = each}).status()));
 
   const auto made = survivor.admin().Recover({.confirmed = *dry});
   ASSERT_TRUE(made.ok()) << made.status() << group.log(left);
@@ -139,8 +128,7 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   group.Restart(left);
   for (const int i : lost) {
     ASSERT_TRUE(Eventually([&] {
-      return group[i].status().refusal.find("recovered without this node") !=
-             std::string::npos;
+      return group[i].status().refusal.find("recovered without this node") != std::string::npos;
     })) << group.log(i);
     EXPECT_EQ(group[i].status().role.role, NodeRole::kReplica);
   }
@@ -151,8 +139,7 @@ TEST(NodeRecovery, TheSurvivorBecomesTheGroupAndTheLostAreRefused) {
   group.Stop(lost[0]);
   std::filesystem::remove_all(group.options(lost[0]).data_dir);
   group.Restart(lost[0]);
-  const absl::Status added =
-      master.admin().AddMember(group.options(lost[0]).node_id);
+  const absl::Status added = master.admin().AddMember(group.options(lost[0]).node_id);
   ASSERT_TRUE(added.ok()) << added;
 
   // One call is one recovery, even if its time-out has not run out.

@@ -39,18 +39,15 @@ TEST(NodeRestart, NotKnowingIsNeverReportedAsAbsent) {
   }
 
   for (int i = 1; i < 3; ++i) group.Restart((wiped + i) % 3);
-  ASSERT_TRUE(
-      Eventually([&] { return !absl::IsUnavailable(node.Get("k").status()); }));
+  ASSERT_TRUE(Eventually([&] { return !absl::IsUnavailable(node.Get("k").status()); }));
   EXPECT_TRUE(node.Get("k").ok());
-  EXPECT_TRUE(
-      Eventually([&] { return absl::IsNotFound(node.Get("other").status()); }));
+  EXPECT_TRUE(Eventually([&] { return absl::IsNotFound(node.Get("other").status()); }));
 }
 
 // Regression test: it said kLoading until its disk had the data, too.
 TEST(NodeRestart, AWriteOrAFreshReadEndsTheLoading) {
   constexpr absl::Duration kPatience = absl::Seconds(60);
-  Group group(
-      3, OnDisk([](Options& o) { o.sentinel.down_after = absl::Seconds(5); }));
+  Group group(3, OnDisk([](Options& o) { o.sentinel.down_after = absl::Seconds(5); }));
   const int wiped = group.replicas()[0];
   const auto reopen_empty = [&]() -> Node& {
     group.Stop(wiped);
@@ -65,16 +62,12 @@ TEST(NodeRestart, AWriteOrAFreshReadEndsTheLoading) {
     EXPECT_EQ(writer.KeyCount().value_or(0), 1u);
   }
   const absl::Status missed =
-      reopen_empty()
-          .Get("none", Freshness::Linearizable(), {}, kPatience)
-          .status();
+      reopen_empty().Get("none", Freshness::Linearizable(), {}, kPatience).status();
   EXPECT_TRUE(absl::IsNotFound(missed)) << missed;
 }
 
 TEST(NodeRestart, ASubscriberGetsOnlyMessagesFromNowOn) {
-  Group group(3, InMemory([](Options& o) {
-                o.sentinel.down_after = absl::Seconds(5);
-              }));
+  Group group(3, InMemory([](Options& o) { o.sentinel.down_after = absl::Seconds(5); }));
   const WriteOptions safely{.ack = Ack::kQuorum, .timeout = absl::Seconds(30)};
   ASSERT_TRUE(Master(group).Publish("news", "old", safely).ok());
   const int restarted = group.replicas()[0];

@@ -24,10 +24,8 @@ TEST_F(NodeSet, SetSaysWhereItStandsAndGetReadsItBack) {
   EXPECT_EQ(value->data, "v");
   EXPECT_EQ(value->version, first->receipt.index);
   EXPECT_EQ(value->expires_at, absl::InfiniteFuture());
-  EXPECT_EQ(node().Set("k", "w", {.ack = Ack::kDisk})->receipt.reached,
-            Ack::kDisk);
-  EXPECT_EQ(node().Set("k", "w", {.ack = Ack::kQuorum})->receipt.reached,
-            Ack::kQuorum);
+  EXPECT_EQ(node().Set("k", "w", {.ack = Ack::kDisk})->receipt.reached, Ack::kDisk);
+  EXPECT_EQ(node().Set("k", "w", {.ack = Ack::kQuorum})->receipt.reached, Ack::kQuorum);
   EXPECT_EQ(Read("none"), "(NOT_FOUND)");
   EXPECT_EQ(Read(""), "(NOT_FOUND)");
   ASSERT_TRUE(node().Set("empty", "").ok());
@@ -54,8 +52,7 @@ TEST_F(NodeSet, SetWithATtlAnExpiryOrTheOldOne) {
   ASSERT_TRUE(node().Set("k", "z", {.ttl = absl::InfiniteDuration()}).ok());
   EXPECT_EQ(Ttl("k"), absl::InfiniteDuration());
   // Expiry times are rounded up to whole milliseconds.
-  ASSERT_TRUE(
-      node().Set("k", "v", {.expires_at = at + absl::Microseconds(1)}).ok());
+  ASSERT_TRUE(node().Set("k", "v", {.expires_at = at + absl::Microseconds(1)}).ok());
   EXPECT_EQ(node().Get("k")->expires_at, at + absl::Milliseconds(1));
 
   const SetOptions wrong[] = {
@@ -68,17 +65,15 @@ TEST_F(NodeSet, SetWithATtlAnExpiryOrTheOldOne) {
   };
   const uint64_t last = Last();
   for (const SetOptions& options : wrong) {
-    EXPECT_EQ(node().Set("k", "no", options).status().code(),
-              StatusCode::kInvalidArgument);
+    EXPECT_EQ(node().Set("k", "no", options).status().code(), StatusCode::kInvalidArgument);
   }
   EXPECT_EQ(Read("k"), "v");
   EXPECT_EQ(Last(), last);
 }
 
 TEST_F(NodeSet, ATimeInThePastIsAcceptedAndNobodySeesTheValue) {
-  for (const absl::Time past :
-       {absl::Now() - absl::Hours(1), absl::UnixEpoch(),
-        absl::UnixEpoch() - absl::Hours(1), absl::InfinitePast()}) {
+  for (const absl::Time past : {absl::Now() - absl::Hours(1), absl::UnixEpoch(),
+                                absl::UnixEpoch() - absl::Hours(1), absl::InfinitePast()}) {
     ASSERT_TRUE(node().Set("k", "old").ok());
     const auto set = node().Set("k", "v", {.expires_at = past});
     ASSERT_TRUE(set.ok()) << set.status();
@@ -101,8 +96,7 @@ TEST_F(NodeSet, AnExpiredKeyIsGoneForEveryReadAndWrite) {
   EXPECT_EQ(node().Increment("k")->value, 1);
   EXPECT_EQ(Ttl("k"), absl::InfiniteDuration());
   ASSERT_TRUE(node().Set("k", "5", {.ttl = absl::Milliseconds(1)}).ok());
-  EXPECT_TRUE(Eventually([] { return node().KeyCount().value() == 0; }))
-      << "the master deletes it";
+  EXPECT_TRUE(Eventually([] { return node().KeyCount().value() == 0; })) << "the master deletes it";
 }
 
 TEST_F(NodeSet, WhatIsOutOfRangeChangesNothing) {
@@ -173,8 +167,7 @@ TEST_F(NodeSet, WaitReachesMore) {
   EXPECT_EQ(StatusName(node().Wait(foreign, Ack::kQuorum)), "UNAVAILABLE");
   Receipt future = set->receipt;
   future.index += 1000;
-  EXPECT_EQ(StatusName(node().Wait(future, Ack::kQuorum, absl::Seconds(-1))),
-            "DEADLINE_EXCEEDED");
+  EXPECT_EQ(StatusName(node().Wait(future, Ack::kQuorum, absl::Seconds(-1))), "DEADLINE_EXCEEDED");
   const auto never = node().Wait(future, Ack::kDisk, absl::Milliseconds(10));
   EXPECT_EQ(StatusName(never), "DEADLINE_EXCEEDED");
   EXPECT_EQ(ReceiptOf(never.status())->index, future.index);

@@ -11,11 +11,9 @@
 namespace vigil::test {
 namespace {
 
-const OperationStatus* Find(const NodeStatus& status,
-                            const std::string& operation) {
-  const auto it = std::find_if(
-      status.operations.begin(), status.operations.end(),
-      [&](const OperationStatus& each) { return each.name == operation; });
+const OperationStatus* Find(const NodeStatus& status, const std::string& operation) {
+  const auto it = std::find_if(status.operations.begin(), status.operations.end(),
+                               [&](const OperationStatus& each) { return each.name == operation; });
   return it == status.operations.end() ? nullptr : &*it;
 }
 

@@ -33,8 +33,7 @@ TEST(NodeSteering, APrivateStoreBecomesACache) {
                                             {"labels", "zone=west"}})
                                   .value())
                   .ok());
-  EXPECT_TRUE(
-      Eventually([&] { return node->status().memory.used_bytes <= 2 << 20; }));
+  EXPECT_TRUE(Eventually([&] { return node->status().memory.used_bytes <= 2 << 20; }));
   ASSERT_TRUE(node->Set("timed", "v").ok());
   const NodeStatus status = node->status();
   EXPECT_GT(status.keys, 500u);
@@ -56,11 +55,9 @@ TEST(NodeSteering, TheNextWriteObeysNewLimits) {
   ASSERT_TRUE(master.admin().SetOptions({.min_replicas_to_write = 1}).ok());
   EXPECT_TRUE(absl::IsUnavailable(master.Set("k", "v").status()));
   ASSERT_TRUE(
-      master.admin()
-          .SetOptions({.min_replicas_to_write = 0, .max_unreplicated_bytes = 1})
-          .ok());
-  EXPECT_TRUE(absl::IsResourceExhausted(
-      master.Set("k", "v", {.timeout = absl::ZeroDuration()}).status()));
+      master.admin().SetOptions({.min_replicas_to_write = 0, .max_unreplicated_bytes = 1}).ok());
+  EXPECT_TRUE(
+      absl::IsResourceExhausted(master.Set("k", "v", {.timeout = absl::ZeroDuration()}).status()));
   ASSERT_TRUE(master.admin().SetOptions({.max_unreplicated_bytes = 0}).ok());
   EXPECT_TRUE(master.Set("k", "v").ok());
 }
@@ -68,10 +65,7 @@ TEST(NodeSteering, TheNextWriteObeysNewLimits) {
 TEST(NodeSteering, EveryNodeSeesLabelsPrioritiesAndTheLastFailover) {
   Group group(3, OnDisk([](Options& o) { o.labels = {{"host", o.node_id}}; }));
   ASSERT_TRUE(
-      group[0]
-          .admin()
-          .SetOptions({.priority = 7, .labels = Labels{{"zone", "west"}}})
-          .ok());
+      group[0].admin().SetOptions({.priority = 7, .labels = Labels{{"zone", "west"}}}).ok());
   for (int i = 0; i < 3; ++i) {
     Node& node = group[i];
     EXPECT_TRUE(Eventually([&] {
@@ -82,27 +76,22 @@ TEST(NodeSteering, EveryNodeSeesLabelsPrioritiesAndTheLastFailover) {
              !status.last_failover->cause.empty();
     }));
     EXPECT_EQ(MemberSeenBy(node, "b").version, node.status().server.version);
-    EXPECT_LT(absl::Now() - node.status().last_failover.value().ended,
-              absl::Minutes(5));
+    EXPECT_LT(absl::Now() - node.status().last_failover.value().ended, absl::Minutes(5));
   }
 }
 
 TEST(NodeSteering, AMemberMovesWhileItIsDownAndCountsAgain) {
-  LiveGroup group(3,
-                  [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
+  LiveGroup group(3, [](Options& o) { o.sentinel.down_after = absl::Seconds(5); });
   Node& master = group.master();
   const size_t mover = (group.master_index() + 1) % 3;
   Options& options = group.options(mover);
   const std::string name = options.node_id;
   ASSERT_TRUE(master.Set("before", "v", {.ack = Ack::Replicas(2)}).ok());
-  const std::string address =
-      absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);
+  const std::string address = absl::StrCat("127.0.0.1:", process::FreePorts(1).value()[0]);
   group.Close(mover);
 
-  EXPECT_TRUE(
-      absl::IsInvalidArgument(master.admin().MoveMember(name, "no port")));
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      master.admin().MoveMember(master.role().master, address)));
+  EXPECT_TRUE(absl::IsInvalidArgument(master.admin().MoveMember(name, "no port")));
+  EXPECT_TRUE(absl::IsInvalidArgument(master.admin().MoveMember(master.role().master, address)));
   ASSERT_EQ(master.admin().MoveMember(name, address), absl::OkStatus());
 
   // Whatever still runs at the former address acknowledges nothing.
@@ -110,14 +99,12 @@ TEST(NodeSteering, AMemberMovesWhileItIsDownAndCountsAgain) {
   EXPECT_TRUE(group.live(mover).AwaitLog("open it there"));
   group.Close(mover);
 
-  const std::string former =
-      std::exchange(options.members[mover].address, address);
+  const std::string former = std::exchange(options.members[mover].address, address);
   EXPECT_TRUE(absl::IsFailedPrecondition(Node::Open(options).status()));
   options.moved_from = former;
   group.Open(mover);
   group.Close((mover + 1) % 3);
-  EXPECT_TRUE(Eventually(
-      [&] { return master.Set("after", "v", {.ack = Ack::kQuorum}).ok(); }));
+  EXPECT_TRUE(Eventually([&] { return master.Set("after", "v", {.ack = Ack::kQuorum}).ok(); }));
   EXPECT_EQ(group.live(mover)->status().full_syncs, 0u);
   EXPECT_TRUE(Eventually([&] {
     const NodeStatus status = master.status();
@@ -132,8 +119,7 @@ TEST(NodePrometheus, PromtoolAcceptsTheMetrics) {
   const auto check = [&](const std::string& command, const std::string& text) {
     std::ofstream(folder.path() + "/input") << text;
     return std::system(
-        absl::StrCat("promtool check ", command, " ", folder.path(), "/input")
-            .c_str());
+        absl::StrCat("promtool check ", command, " ", folder.path(), "/input").c_str());
   };
   Group group(2, OnDisk());
   ASSERT_TRUE(Master(group).Set("k", "v", {.ack = Ack::kQuorum}).ok());

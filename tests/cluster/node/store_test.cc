@@ -55,20 +55,18 @@ class Stores : public ::testing::Test {
 
   LiveGroup group_;
   const std::unique_ptr<Client> client_ =
-      Client::Connect({.addresses = {group_.options(0).members[0].address},
-                       .timeout = kPatience},
+      Client::Connect({.addresses = {group_.options(0).members[0].address}, .timeout = kPatience},
                       kPatience)
           .value();
 };
 
-class AnyStore : public Stores,
-                 public ::testing::WithParamInterface<std::string> {
+class AnyStore : public Stores, public ::testing::WithParamInterface<std::string> {
  protected:
   AnyStore() : Stores(3) {}
   // So that plain reads see that write.
   void CatchUp(const Receipt& receipt) {
-    EXPECT_TRUE(absl::IsNotFound(
-        store_.Get("", Freshness::AtLeast(receipt), {}, kPatience).status()));
+    EXPECT_TRUE(
+        absl::IsNotFound(store_.Get("", Freshness::AtLeast(receipt), {}, kPatience).status()));
   }
 
   Store& store_ = GetParam() == "Client"   ? static_cast<Store&>(*client_)
@@ -76,16 +74,14 @@ class AnyStore : public Stores,
                                            : *group_.replicas()[0];
 };
 
-INSTANTIATE_TEST_SUITE_P(On, AnyStore,
-                         ::testing::Values("Master", "Replica", "Client"),
+INSTANTIATE_TEST_SUITE_P(On, AnyStore, ::testing::Values("Master", "Replica", "Client"),
                          [](const auto& each) { return each.param; });
 
 TEST_P(AnyStore, TakesContainersAndPrefixes) {
   ASSERT_TRUE(SetKeys(master(), "a*", 1500).ok());
   ASSERT_TRUE(store_.Hash("ah").SetMany(Flags{{"f", "1"}, {"g", "2"}}).ok());
   CatchUp(store_.Set("ab", "v").value().receipt);
-  EXPECT_THAT(store_.Hash("ah").GetMany(Strings{"g"}).value(),
-              ElementsAre("2"));
+  EXPECT_THAT(store_.Hash("ah").GetMany(Strings{"g"}).value(), ElementsAre("2"));
   EXPECT_EQ(store_.GetMany(std::set<std::string>{"ab"}).value()[0]->data, "v");
 
   const DeleteManyResult gone = store_.DeletePrefix("a*").value();
@@ -98,11 +94,9 @@ TEST_P(AnyStore, TakesContainersAndPrefixes) {
 }
 
 TEST_P(AnyStore, AnUpdateSeesItsWritesAndIsWholeOrAbsent) {
-  CatchUp(
-      store_.UnorderedSet("s").AddMany({"a", "b", "c", "d"}).value().receipt);
-  const auto drawn = store_.Update(
-      Strings{"s", "l", "n"},
-      [](Transaction& t) -> absl::StatusOr<std::string> {
+  CatchUp(store_.UnorderedSet("s").AddMany({"a", "b", "c", "d"}).value().receipt);
+  const auto drawn =
+      store_.Update(Strings{"s", "l", "n"}, [](Transaction& t) -> absl::StatusOr<std::string> {
         const absl::Time now = t.now();
         const std::string any = t.UnorderedSet("s").Pop().value().value;
         EXPECT_FALSE(t.UnorderedSet("s").Contains(any).value());
@@ -120,8 +114,7 @@ TEST_P(AnyStore, AnUpdateSeesItsWritesAndIsWholeOrAbsent) {
   EXPECT_FALSE(master().UnorderedSet("s").Contains(drawn->value).value());
   EXPECT_EQ(master().List("l").PopFront().value().value, drawn->value);
 
-  const auto after_a_write = [&](Transaction::Body then,
-                                 const TransactOptions& options = {}) {
+  const auto after_a_write = [&](Transaction::Body then, const TransactOptions& options = {}) {
     const auto body = [&](Transaction& t) {
       const absl::Status set = t.Set("n", "lost").status();
       return set.ok() ? then(t) : set;
@@ -130,8 +123,7 @@ TEST_P(AnyStore, AnUpdateSeesItsWritesAndIsWholeOrAbsent) {
   };
   const auto gives_up = [](Transaction&) { return absl::AbortedError("no"); };
   EXPECT_EQ(after_a_write(gives_up), absl::AbortedError("no"));
-  EXPECT_EQ(ReasonOf(after_a_write(gives_up, {.read_only = true})),
-            Reason::kReadOnly);
+  EXPECT_EQ(ReasonOf(after_a_write(gives_up, {.read_only = true})), Reason::kReadOnly);
   EXPECT_TRUE(absl::IsInvalidArgument(after_a_write([](Transaction& t) {
     t.Get("undeclared");
     return absl::OkStatus();
@@ -149,32 +141,29 @@ TEST_P(AnyStore, WatchesAndSubscriptionsOutlastTheMaster) {
   ASSERT_TRUE(store_.Set("f:old", "0", {.ack = Ack::kQuorum}).ok());
   Collected<Strings> changes, messages;
   Collected<Flags> flags;
-  const Subscription watch =
+  const Subscription watch = store_
+                                 .Watch({.prefix = "f:", .initial = true, .timeout = kPatience},
+                                        [&](const ChangeBatch& batch) {
+                                          flags.Change([&](Flags& copy) { batch.ApplyTo(copy); });
+                                          changes.Change([&](Strings& all) {
+                                            if (batch.initial) all.push_back("initial");
+                                            for (const Change& each : batch.changes)
+                                              all.push_back(each.value);
+                                          });
+                                        })
+                                 .value();
+  const Subscription news =
       store_
-          .Watch({.prefix = "f:", .initial = true, .timeout = kPatience},
-                 [&](const ChangeBatch& batch) {
-                   flags.Change([&](Flags& copy) { batch.ApplyTo(copy); });
-                   changes.Change([&](Strings& all) {
-                     if (batch.initial) all.push_back("initial");
-                     for (const Change& each : batch.changes)
-                       all.push_back(each.value);
-                   });
-                 })
+          .Subscribe("news",
+                     [&](std::string_view message) {
+                       messages.Change([&](Strings& all) { all.emplace_back(message); });
+                     })
           .value();
-  const Subscription news = store_
-                                .Subscribe("news",
-                                           [&](std::string_view message) {
-                                             messages.Change([&](Strings& all) {
-                                               all.emplace_back(message);
-                                             });
-                                           })
-                                .value();
   changes.Expect({"initial", "0"});
 
   const auto write = [&](const std::string& n) {
     return store_
-        .Write(Batch().Set("f:n", n).Set("g", n).Publish("news", n).Publish(
-                   "newsy", n),
+        .Write(Batch().Set("f:n", n).Set("g", n).Publish("news", n).Publish("newsy", n),
                {.ack = Ack::kQuorum, .timeout = kPatience})
         .ok();
   };
@@ -192,8 +181,7 @@ TEST_P(AnyStore, WatchesAndSubscriptionsOutlastTheMaster) {
   ASSERT_TRUE(store_.SwapDatabases(0, 1).ok() && write("4"));
   flags.Expect({{"f:n", "4"}, {"f:swapped", "in"}});
   messages.Expect({"1", "2", "3", "4"});
-  EXPECT_TRUE(
-      absl::IsInvalidArgument(store_.Watch({.database = 99}, {}).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(store_.Watch({.database = 99}, {}).status()));
 }
 
 class ClientStore : public Stores {
@@ -203,9 +191,7 @@ class ClientStore : public Stores {
 
 TEST_F(ClientStore, AnUpdateThatLosesRunsAgainAndNeverSeesTwoMoments) {
   const auto pay = [&] {
-    std::jthread([&] {
-      EXPECT_TRUE(master().Write(Batch().Increment("a").Increment("b")).ok());
-    });
+    std::jthread([&] { EXPECT_TRUE(master().Write(Batch().Increment("a").Increment("b")).ok()); });
   };
   pay();
   int runs = 0;
@@ -217,8 +203,7 @@ TEST_F(ClientStore, AnUpdateThatLosesRunsAgainAndNeverSeesTwoMoments) {
     if (runs == 2) pay();  // before the commit
     return absl::OkStatus();
   };
-  ASSERT_TRUE(
-      client_->Update({"a", "b", "log"}, body, {.timeout = kPatience}).ok());
+  ASSERT_TRUE(client_->Update({"a", "b", "log"}, body, {.timeout = kPatience}).ok());
   EXPECT_EQ(master().Get("log").value().data, "3");
 }
 
@@ -226,14 +211,12 @@ TEST_F(ClientStore, AnUpdateRefusesWhatTheNetworkCannotCarry) {
   const auto update = [&](Transaction::Body body) {
     return client_->Update({}, body, {.all_keys = true}).status();
   };
+  EXPECT_TRUE(
+      absl::IsFailedPrecondition(update([](Transaction& t) { return t.FlushAll().status(); })));
   EXPECT_TRUE(absl::IsFailedPrecondition(
-      update([](Transaction& t) { return t.FlushAll().status(); })));
-  EXPECT_TRUE(absl::IsFailedPrecondition(update([](Transaction& t) {
-    return t.Set("keys", absl::StrCat(t.KeyCount())).status();
-  })));
-  EXPECT_EQ(ReasonOf(update([](Transaction& t) {
-              return t.Set("k", std::string(2 << 20, 'x')).status();
-            })),
+      update([](Transaction& t) { return t.Set("keys", absl::StrCat(t.KeyCount())).status(); })));
+  EXPECT_EQ(ReasonOf(update(
+                [](Transaction& t) { return t.Set("k", std::string(2 << 20, 'x')).status(); })),
             Reason::kTooLarge);
   EXPECT_EQ(master().KeyCount().value(), 0u);
 }
@@ -241,15 +224,13 @@ TEST_F(ClientStore, AnUpdateRefusesWhatTheNetworkCannotCarry) {
 TEST_F(ClientStore, AnInitialCollectionIsNamedAndItsElementsFollow) {
   ASSERT_TRUE(client_->Stream("s").Add({{"a", "1"}}).ok());
   Collected<Strings> seen;
-  const auto watch =
-      client_->Watch({.initial = true}, [&](const ChangeBatch& batch) {
-        const ElementChange& element = batch.changes.at(0).element;
-        EXPECT_EQ(element.type, ValueType::kStream);
-        const bool whole = element.kind == ElementChange::Kind::kReplaced;
-        seen.Change([&](Strings& all) {
-          all.push_back(whole ? "whole" : element.fields.at(0).second);
-        });
-      });
+  const auto watch = client_->Watch({.initial = true}, [&](const ChangeBatch& batch) {
+    const ElementChange& element = batch.changes.at(0).element;
+    EXPECT_EQ(element.type, ValueType::kStream);
+    const bool whole = element.kind == ElementChange::Kind::kReplaced;
+    seen.Change(
+        [&](Strings& all) { all.push_back(whole ? "whole" : element.fields.at(0).second); });
+  });
   seen.Expect({"whole"});
   ASSERT_TRUE(client_->Stream("s").Add({{"b", "\xff"}}).ok());
   seen.Expect({"whole", "\xff"});
@@ -258,20 +239,16 @@ TEST_F(ClientStore, AnInitialCollectionIsNamedAndItsElementsFollow) {
 TEST_F(ClientStore, WatchesAreBoundedAndKeepNobodyOut) {
   ASSERT_TRUE(SetKeys(master(), "large", 17, std::string(1 << 20, 'x')).ok());
   Collected<absl::StatusCode> end;
-  const auto large =
-      client_->Watch({.initial = true}, [&](const ChangeBatch& batch) {
-        end.Change([&](auto& code) { code = batch.status.code(); });
-      });
+  const auto large = client_->Watch({.initial = true}, [&](const ChangeBatch& batch) {
+    end.Change([&](auto& code) { code = batch.status.code(); });
+  });
   end.Expect(absl::StatusCode::kResourceExhausted);
 
   Collected<int> heard;
-  const auto hear = [&](std::string_view) {
-    heard.Change([](int& n) { ++n; });
-  };
+  const auto hear = [&](std::string_view) { heard.Change([](int& n) { ++n; }); };
   std::vector<Subscription> all;
   while (all.size() < 256) all.push_back(client_->Subscribe("c", hear).value());
-  EXPECT_TRUE(
-      absl::IsResourceExhausted(client_->Subscribe("c", hear).status()));
+  EXPECT_TRUE(absl::IsResourceExhausted(client_->Subscribe("c", hear).status()));
   EXPECT_TRUE(client_->status().ok());
   ASSERT_TRUE(client_->Publish("c", "").ok());
   heard.Expect(256);

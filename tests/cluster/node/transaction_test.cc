@@ -35,16 +35,12 @@ absl::Status AddOne(Transaction& t) {
 TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
   const auto node = *Node::Open({});
   const auto set = node->Set("", "v", {.ttl = absl::Hours(1)});
-  const auto moved =
-      node->Transact({"", {"", {.database = 3}}}, [](Transaction& t) {
-        const ValueView value = t.Get("").value();
-        EXPECT_TRUE(t.Delete("")->existed);
-        EXPECT_FALSE(t.Increment("", 1, {.database = 16}).ok());
-        return t
-            .Set("", value.data,
-                 {.expires_at = value.expires_at, .database = 3})
-            .status();
-      });
+  const auto moved = node->Transact({"", {"", {.database = 3}}}, [](Transaction& t) {
+    const ValueView value = t.Get("").value();
+    EXPECT_TRUE(t.Delete("")->existed);
+    EXPECT_FALSE(t.Increment("", 1, {.database = 16}).ok());
+    return t.Set("", value.data, {.expires_at = value.expires_at, .database = 3}).status();
+  });
   ASSERT_TRUE(moved.ok()) << moved.status();
   EXPECT_TRUE(moved->changed);
   EXPECT_FALSE(moved->pending);
@@ -53,8 +49,8 @@ TEST(NodeTransaction, MovesAKeyBetweenDatabasesInOneRecord) {
   EXPECT_EQ(node->Get("", {3})->version, moved->receipt.index);
   EXPECT_GT(*node->TimeToLive("", {3}), absl::Minutes(50));
   EXPECT_FALSE(node->Transact({"k"}, DoNothing)->changed);
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      node->Transact({{"k", {.database = 16}}}, DoNothing).status()));
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(node->Transact({{"k", {.database = 16}}}, DoNothing).status()));
 }
 
 TEST(NodeTransaction, TheErrorOfABodyIsReturnedAsItIs) {
@@ -86,9 +82,7 @@ TEST(NodeTransaction, ABodyThatCallsItsNodeFailsWhateverItReturns) {
       [&] { EXPECT_FALSE(node->Set("n", "1").ok()); },
       [&] { EXPECT_FALSE(node->Update({"n"}, DoNothing).ok()); },
       [&] { EXPECT_FALSE(node->admin().SetOptions({}).ok()); },
-      [&] {
-        EXPECT_FALSE(node->async().Set("n", "1").Then(nullptr).accepted());
-      },
+      [&] { EXPECT_FALSE(node->async().Set("n", "1").Then(nullptr).accepted()); },
       [&] {
         EXPECT_FALSE(node->async()
                          .Read(
@@ -103,8 +97,7 @@ TEST(NodeTransaction, ABodyThatCallsItsNodeFailsWhateverItReturns) {
       return AddOne(t);
     };
     for (const absl::Status& failed :
-         {node->Update({"n"}, body).status(),
-          node->Transact({"n"}, body).status(),
+         {node->Update({"n"}, body).status(), node->Transact({"n"}, body).status(),
           node->Transact({"n"}, body, {.read_only = true}).status()}) {
       EXPECT_TRUE(absl::IsFailedPrecondition(failed)) << failed;
       EXPECT_THAT(failed.ToString(), testing::HasSubstr("from the body"));
@@ -121,8 +114,7 @@ TEST(NodeTransaction, ABodyThatCallsItsNodeFailsWhateverItReturns) {
 
 TEST(NodeTransaction, AnOptionThatItCannotObeyFailsIt) {
   const auto node = *Node::Open({});
-  const auto update = [&](const SetOptions& set,
-                          const TransactOptions& options = {}) {
+  const auto update = [&](const SetOptions& set, const TransactOptions& options = {}) {
     const auto body = [&](Transaction& t) {
       t.Set("k", "v", set).IgnoreError();
       return AddOne(t);
@@ -134,21 +126,16 @@ TEST(NodeTransaction, AnOptionThatItCannotObeyFailsIt) {
   EXPECT_THAT(update({.ack = Ack::Replicas(1)}), HasSubstr("has 0 replicas"));
   EXPECT_THAT(update({.ack = Ack::Replicas(1)}, {.ack = Ack::kQuorum}),
               HasSubstr("has 0 replicas"));
-  EXPECT_THAT(update({.timeout = absl::Seconds(1)}),
-              HasSubstr("TransactOptions::timeout"));
+  EXPECT_THAT(update({.timeout = absl::Seconds(1)}), HasSubstr("TransactOptions::timeout"));
   EXPECT_THAT(update({}, {.read_only = true, .ack = Ack::kQuorum}),
               HasSubstr("in a read_only transaction"));
   EXPECT_TRUE(absl::IsNotFound(node->Get("n").status()));
-  EXPECT_EQ(
-      update({.timeout = absl::Seconds(1)}, {.timeout = absl::Seconds(1)}),
-      "OK");
+  EXPECT_EQ(update({.timeout = absl::Seconds(1)}, {.timeout = absl::Seconds(1)}), "OK");
 }
 
 TEST(NodeTransaction, AQuorumWriteOfItsBodyIsNotOkWithoutReplicas) {
   Group group(3);
-  const auto body = [](Transaction& t) {
-    return t.Set("k", "v", {.ack = Ack::kQuorum}).status();
-  };
+  const auto body = [](Transaction& t) { return t.Set("k", "v", {.ack = Ack::kQuorum}).status(); };
   for (const int each : group.replicas()) group.Stop(each);
   const TransactOptions brief{.timeout = absl::Milliseconds(20)};
   // Until the master notices, the outcome is unknown.
@@ -159,8 +146,7 @@ TEST(NodeTransaction, AQuorumWriteOfItsBodyIsNotOkWithoutReplicas) {
   }));
   EXPECT_EQ(ReasonOf(updated), Reason::kNoQuorum) << updated;
   const uint64_t last = Master(group).status().last_index;
-  EXPECT_EQ(ReasonOf(Master(group).Transact({"k"}, body).status()),
-            Reason::kNoQuorum);
+  EXPECT_EQ(ReasonOf(Master(group).Transact({"k"}, body).status()), Reason::kNoQuorum);
   EXPECT_EQ(Master(group).status().last_index, last);
 }
 
@@ -174,26 +160,19 @@ TEST(NodeTransaction, AWatchNoticesAKeyThatCameAndWentAndOutlivesTheNode) {
   const auto exec = [&](Transaction& t) {
     return t.Changed(watched) ? absl::AbortedError("") : absl::OkStatus();
   };
-  ASSERT_TRUE(
-      node->Transact({{"k", {.database = 2}}}, watch, {.read_only = true})
-          .ok());
+  ASSERT_TRUE(node->Transact({{"k", {.database = 2}}}, watch, {.read_only = true}).ok());
   EXPECT_TRUE(node->Transact({watched.key()}, exec).ok());
-  ASSERT_TRUE(node->Write(Batch()
-                              .Set("k", "v", {.database = 2})
-                              .Delete("k", {.database = 2}))
-                  .ok());
+  ASSERT_TRUE(
+      node->Write(Batch().Set("k", "v", {.database = 2}).Delete("k", {.database = 2})).ok());
   EXPECT_TRUE(absl::IsAborted(node->Transact({watched.key()}, exec).status()));
 }
 
 TEST(NodeTransaction, DiskAndQuorumTogetherAreQuorumDurable) {
   Group group(1, OnDisk());
   const auto reached = [&](Ack of_write, Ack of_transaction) {
-    const auto body = [&](Transaction& t) {
-      return t.Set("k", "v", {.ack = of_write}).status();
-    };
+    const auto body = [&](Transaction& t) { return t.Set("k", "v", {.ack = of_write}).status(); };
     return Master(group)
-        .Update({"k"}, body,
-                {.ack = of_transaction, .timeout = absl::Seconds(60)})
+        .Update({"k"}, body, {.ack = of_transaction, .timeout = absl::Seconds(60)})
         .value()
         .reached;
   };
@@ -211,15 +190,12 @@ TEST(NodeTransaction, WithFsyncAlwaysTheDiskIsWaitedForAfterwards) {
   const auto node = *Node::Open(options);
   const auto added = node->Transact({"n"}, AddOne);
   ASSERT_TRUE(added.value().pending);
-  EXPECT_EQ(
-      node->Wait(added->receipt, Ack::kMemory, absl::Seconds(60))->reached,
-      Ack::kDisk);
+  EXPECT_EQ(node->Wait(added->receipt, Ack::kMemory, absl::Seconds(60))->reached, Ack::kDisk);
   EXPECT_TRUE(node->admin().SyncLog().ok());
   EXPECT_EQ(node->status().checkpoint_index, 0u);
   EXPECT_TRUE(node->admin().Checkpoint().ok());
   EXPECT_GE(node->status().checkpoint_index, added->receipt.index);
-  EXPECT_TRUE(
-      absl::IsFailedPrecondition((*Node::Open({}))->admin().Checkpoint()));
+  EXPECT_TRUE(absl::IsFailedPrecondition((*Node::Open({}))->admin().Checkpoint()));
 }
 
 TEST(NodeTransaction, InspectTellsWhatTheEvictionPolicyKnows) {
@@ -228,11 +204,9 @@ TEST(NodeTransaction, InspectTellsWhatTheEvictionPolicyKnows) {
   const auto node = *Node::Open(options);
   ASSERT_TRUE(node->Set("k", "v").ok());
   EXPECT_FALSE(node->Inspect("k")->frequency);
-  ASSERT_TRUE(Eventually(
-      [&] { return node->Inspect("k")->idle.value() > absl::ZeroDuration(); }));
+  ASSERT_TRUE(Eventually([&] { return node->Inspect("k")->idle.value() > absl::ZeroDuration(); }));
   EXPECT_LT(node->Inspect("k")->idle.value(), absl::Minutes(2));
-  ASSERT_TRUE(
-      node->admin().SetOptions({.eviction = Eviction::kAllkeysLfu}).ok());
+  ASSERT_TRUE(node->admin().SetOptions({.eviction = Eviction::kAllkeysLfu}).ok());
   EXPECT_FALSE(node->Inspect("k")->idle);
   EXPECT_GE(node->Inspect("k")->frequency.value(), 4);
 }
@@ -241,10 +215,8 @@ class NodeTransactionGroup : public testing::Test {
  protected:
   // A slow machine must not cause a failover.
   static void SetUpTestSuite() {
-    group_ = std::make_unique<Group>(3, InMemory([](Options& options) {
-                                       options.sentinel.down_after =
-                                           absl::Seconds(5);
-                                     }));
+    group_ = std::make_unique<Group>(
+        3, InMemory([](Options& options) { options.sentinel.down_after = absl::Seconds(5); }));
   }
   static void TearDownTestSuite() { group_.reset(); }
   void SetUp() override {
@@ -283,8 +255,7 @@ TEST_F(NodeTransactionGroup, UpdatesOnAllNodesLoseNothingAndPublishInOrder) {
     const std::lock_guard lock(mu);
     return heard.size() >= 3 * kEach;
   }));
-  for (size_t i = 0; i < heard.size(); ++i)
-    ASSERT_EQ(heard[i], static_cast<int>(i) + 1);
+  for (size_t i = 0; i < heard.size(); ++i) ASSERT_EQ(heard[i], static_cast<int>(i) + 1);
 }
 
 TEST_F(NodeTransactionGroup, OnAReplicaAnErrorFromStaleDataIsNotReturned) {
@@ -292,33 +263,23 @@ TEST_F(NodeTransactionGroup, OnAReplicaAnErrorFromStaleDataIsNotReturned) {
   const auto body = [&](Transaction& t) {
     if (t.Exists("ready")) return t.Set("done", "yes").status();
     // The replica cannot apply this while the body holds the key.
-    if (++runs == 1)
-      std::jthread([] { EXPECT_TRUE(master().Set("ready", "").ok()); }).join();
+    if (++runs == 1) std::jthread([] { EXPECT_TRUE(master().Set("ready", "").ok()); }).join();
     return absl::NotFoundError("not ready");
   };
-  const auto updated =
-      replica().Update({"ready", "done"}, body, kPatientUpdate);
+  const auto updated = replica().Update({"ready", "done"}, body, kPatientUpdate);
   EXPECT_TRUE(updated.ok()) << updated.status();
   EXPECT_EQ(replica().Get("done").value().data, "yes");
-  const auto throws = [](Transaction&) -> absl::Status {
-    throw std::runtime_error("mine");
-  };
-  EXPECT_THROW(replica().Update({"k"}, throws).IgnoreError(),
-               std::runtime_error);
+  const auto throws = [](Transaction&) -> absl::Status { throw std::runtime_error("mine"); };
+  EXPECT_THROW(replica().Update({"k"}, throws).IgnoreError(), std::runtime_error);
 }
 
 TEST_F(NodeTransactionGroup, OnAReplicaASwapDoesNotPassForTheSameVersion) {
   const WriteOptions everywhere{Ack::Replicas(2), absl::Seconds(60)};
-  ASSERT_TRUE(replica()
-                  .Write(Batch().Set("n", "10").Set("n", "20", {.database = 1}),
-                         everywhere)
-                  .ok());
+  ASSERT_TRUE(
+      replica().Write(Batch().Set("n", "10").Set("n", "20", {.database = 1}), everywhere).ok());
   int runs = 0;
   const auto body = [&](Transaction& t) {
-    if (++runs == 1)
-      std::jthread([] {
-        EXPECT_TRUE(master().SwapDatabases(0, 1).ok());
-      }).join();
+    if (++runs == 1) std::jthread([] { EXPECT_TRUE(master().SwapDatabases(0, 1).ok()); }).join();
     return AddOne(t);
   };
   ASSERT_TRUE(replica().Update({"n"}, body, kPatientUpdate).ok());
@@ -340,14 +301,8 @@ TEST_F(NodeTransactionGroup, AnUpdateThatKeepsLosingMakesNoOtherWriteFail) {
 
   runs = 0;
   std::promise<absl::Status> ended;
-  const auto done = [&](const auto& result) {
-    ended.set_value(result.status());
-  };
-  ASSERT_TRUE(replica()
-                  .async()
-                  .Update({"n"}, body, kPatientUpdate)
-                  .Then(done)
-                  .accepted());
+  const auto done = [&](const auto& result) { ended.set_value(result.status()); };
+  ASSERT_TRUE(replica().async().Update({"n"}, body, kPatientUpdate).Then(done).accepted());
   EXPECT_EQ(ended.get_future().get(), absl::OkStatus());
   EXPECT_EQ(master().Get("n").value().data, "22");
 }
@@ -358,8 +313,7 @@ TEST_F(NodeTransactionGroup, TheStrongestAckOfTheBodyHoldsOnEveryNode) {
     return t.Publish("c", "m", {.ack = Ack::Replicas(1)}).status();
   };
   for (Node* node : {&master(), &replica()}) {
-    EXPECT_EQ(node->Update({"k"}, body, kPatientUpdate).value().reached,
-              Ack::Replicas(2));
+    EXPECT_EQ(node->Update({"k"}, body, kPatientUpdate).value().reached, Ack::Replicas(2));
   }
   const TransactResult applied = master().Transact({"k"}, body).value();
   EXPECT_TRUE(applied.pending);
@@ -377,14 +331,11 @@ TEST_F(NodeTransactionGroup, OnAReplicaABodyThatCallsANodeFailsToo) {
 }
 
 TEST_F(NodeTransactionGroup, TransactIsNotForwardedAndItsAckIsAwaitedLater) {
-  EXPECT_EQ(ReasonOf(replica().Transact({"n"}, AddOne).status()),
-            Reason::kNotMaster);
-  EXPECT_EQ(
-      ReasonOf(replica().Transact({"n"}, AddOne, {.read_only = true}).status()),
-      Reason::kReadOnly);
+  EXPECT_EQ(ReasonOf(replica().Transact({"n"}, AddOne).status()), Reason::kNotMaster);
+  EXPECT_EQ(ReasonOf(replica().Transact({"n"}, AddOne, {.read_only = true}).status()),
+            Reason::kReadOnly);
   const auto flush = [](Transaction& t) { return t.FlushAll().status(); };
-  EXPECT_EQ(ReasonOf(replica().Update({}, flush, {.all_keys = true}).status()),
-            Reason::kNotMaster);
+  EXPECT_EQ(ReasonOf(replica().Update({}, flush, {.all_keys = true}).status()), Reason::kNotMaster);
 
   const auto added = master().Transact({"n"}, AddOne, {.ack = Ack::kQuorum});
   ASSERT_TRUE(added.value().pending);
@@ -405,14 +356,10 @@ TEST_F(NodeTransactionGroup, AnErrorHasItsReasonAlsoIfTheWriteWasForwarded) {
   for (Node* node : {&master(), &replica()}) {
     for (const Ack ack : {Ack::kMemory, Ack::kQuorum}) {
       const WriteOptions how{.ack = ack, .timeout = absl::Seconds(60)};
-      EXPECT_EQ(ReasonOf(node->Increment("text", 1, how).status()),
-                Reason::kNotAnInteger);
-      EXPECT_EQ(
-          ReasonOf(
-              node->Write(Batch().IncrementFloat("text", 1), how).status()),
-          Reason::kNotAFloat);
-      EXPECT_EQ(ReasonOf(node->SetRange("text", 1 << 30, "v", how).status()),
-                Reason::kTooLarge);
+      EXPECT_EQ(ReasonOf(node->Increment("text", 1, how).status()), Reason::kNotAnInteger);
+      EXPECT_EQ(ReasonOf(node->Write(Batch().IncrementFloat("text", 1), how).status()),
+                Reason::kNotAFloat);
+      EXPECT_EQ(ReasonOf(node->SetRange("text", 1 << 30, "v", how).status()), Reason::kTooLarge);
     }
   }
 }

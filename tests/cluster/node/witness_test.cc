@@ -16,8 +16,8 @@ TEST(Witness, LetsOneOfTwoMembersGoOn) {
   const Options& options = group.options(0);
   const std::vector<std::string> addresses = {options.members[0].address,
                                               options.members[1].address};
-  const auto witness = Witness::Start(
-      {.group = options.group, .addresses = addresses, .secret = secret});
+  const auto witness =
+      Witness::Start({.group = options.group, .addresses = addresses, .secret = secret});
   ASSERT_TRUE(witness.ok()) << witness.status();
   ASSERT_TRUE(Eventually([&] { return (*witness)->health().ok(); }));
   ASSERT_TRUE(group.master().Set("before", "v", {.ack = Ack::kQuorum}).ok());
@@ -28,20 +28,15 @@ TEST(Witness, LetsOneOfTwoMembersGoOn) {
   EXPECT_TRUE(survivor.Get("before").ok());
   EXPECT_TRUE(survivor.Set("alone", "v").ok());
   EXPECT_FALSE(
-      survivor
-          .Set("k", "v",
-               {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(100)})
-          .ok());
-  const auto client =
-      Client::Connect({.addresses = addresses, .secret = secret});
+      survivor.Set("k", "v", {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(100)}).ok());
+  const auto client = Client::Connect({.addresses = addresses, .secret = secret});
   ASSERT_TRUE(client.ok()) << client.status();
   EXPECT_EQ((*client)->Set("forwarded", "v").status(), absl::OkStatus());
   EXPECT_EQ((*client)->Get("alone").status(), absl::OkStatus());
 
   group.Open(group.master_index());
-  EXPECT_TRUE(Eventually([&] {
-    return group.master().Get("alone", Freshness::Linearizable()).ok();
-  }));
+  EXPECT_TRUE(
+      Eventually([&] { return group.master().Get("alone", Freshness::Linearizable()).ok(); }));
 }
 
 TEST(Takeovers, AGroupThatAllowsThemRefusesQuorumWrites) {
@@ -50,8 +45,7 @@ TEST(Takeovers, AGroupThatAllowsThemRefusesQuorumWrites) {
     o.sentinel.takeover_after = absl::Seconds(5);
   });
   for (Node* node : {&group.master(), group.replicas()[0]}) {
-    const absl::Status refused =
-        node->Set("k", "v", {.ack = Ack::kQuorum}).status();
+    const absl::Status refused = node->Set("k", "v", {.ack = Ack::kQuorum}).status();
     EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
     EXPECT_THAT(refused.ToString(), testing::HasSubstr("takeover_after"));
   }
@@ -61,12 +55,10 @@ TEST(Takeovers, AGroupThatAllowsThemRefusesQuorumWrites) {
 
 TEST(Witness, RefusesOptionsOutOfRange) {
   for (const WitnessOptions& options :
-       {WitnessOptions{.addresses = {"localhost:1"}},
-        WitnessOptions{.group = "g"},
+       {WitnessOptions{.addresses = {"localhost:1"}}, WitnessOptions{.group = "g"},
         WitnessOptions{.group = "g", .addresses = {"localhost:1"}, .quorum = 0},
-        WitnessOptions{.group = "g",
-        .addresses = {"localhost:1"},
-        .down_after = absl::ZeroDuration()}}) {
+        WitnessOptions{
+            .group = "g", .addresses = {"localhost:1"}, .down_after = absl::ZeroDuration()}}) {
     EXPECT_TRUE(absl::IsInvalidArgument(Witness::Start(options).status()));
   }
 }

@@ -57,8 +57,7 @@ void Consume(const vigil::Queue& queue, std::stop_token stop) {
     Print("handled ", job.data);
     return absl::OkStatus();
   };
-  if (const absl::Status ended = queue.Work(handle, stop);
-      !stop.stop_requested())
+  if (const absl::Status ended = queue.Work(handle, stop); !stop.stop_requested())
     Print("error ", ended.ToString());
 }
 
@@ -86,15 +85,14 @@ std::string Render(const std::string& key) { return "the page " + key; }
 // not reach the log until the upgrade is finished. Until then the invalidations return an error.
 absl::StatusOr<std::string> GetPage(vigil::Node& node, const std::string& key,
                                     bool once_per_group) {
-  const vigil::Cache<std::string> pages(
-      node, "pages", {.ttl = 1s, .once_per_group = once_per_group});
+  const vigil::Cache<std::string> pages(node, "pages",
+                                        {.ttl = 1s, .once_per_group = once_per_group});
   const vigil::Cache<int> others(node, "others");
   others.Set("key", 1, {.tags = {"tag"}}).IgnoreError();
   others.Invalidate("key").IgnoreError();
   others.InvalidateTag("tag").IgnoreError();
   others.Clear().IgnoreError();
-  if (const uint64_t stored = node.status().cache_entries; stored > 0)
-    Print("stored ", stored);
+  if (const uint64_t stored = node.status().cache_entries; stored > 0) Print("stored ", stored);
   return pages.Get(key, [&] { return Render(key); });
 }
 #else
@@ -122,19 +120,15 @@ void Browse(vigil::Node& node, std::stop_token stop) {
 
 // The hash, the set, the sorted set and the places grow to many pages. The other keys are new, and
 // most of them would show a write that is applied twice.
-bool WriteEveryType(vigil::Node& node, const vigil::RateLimiter& limiter,
-                    const std::string& id) {
-  return node.Set("string:" + id, id).ok() &&
-         node.Increment("number:" + id).ok() &&
-         node.Hash("hash").Set(id, id).ok() &&
-         node.UnorderedSet("set").Add(id).ok() &&
+bool WriteEveryType(vigil::Node& node, const vigil::RateLimiter& limiter, const std::string& id) {
+  return node.Set("string:" + id, id).ok() && node.Increment("number:" + id).ok() &&
+         node.Hash("hash").Set(id, id).ok() && node.UnorderedSet("set").Add(id).ok() &&
          node.SortedSet("ranks").Add(id, 1.5).ok() &&
          node.Geo("places").Add(id, {13.4, 52.5}).ok() &&
          node.List("list:" + id).PushBack(id).ok() &&
          node.Stream("stream:" + id).Add({{"id", id}}).ok() &&
          node.Bitmap("bits:" + id).Set(100, true).ok() &&
-         node.HyperLogLog("distinct:" + id).Add(id).ok() &&
-         limiter.Take(id).ok();
+         node.HyperLogLog("distinct:" + id).Add(id).ok() && limiter.Take(id).ok();
 }
 
 bool HasEveryType(vigil::Node& node, const std::string& id) {
@@ -157,23 +151,20 @@ void Verify(vigil::Node& node, std::stop_token stop) {
   for (std::string id; written >> id;) ids.push_back(id);
   const auto read = [&] {
     wrong = ids;
-    std::erase_if(wrong,
-                  [&](const auto& id) { return HasEveryType(node, id); });
+    std::erase_if(wrong, [&](const auto& id) { return HasEveryType(node, id); });
   };
   while (!node.Read(vigil::Freshness::Linearizable(), read).ok()) {
     if (stop.stop_requested()) return;
     std::this_thread::sleep_for(10ms);
   }
-  for (const std::string& id : wrong)
-    Print("error lost or applied twice: ", id);
+  for (const std::string& id : wrong) Print("error lost or applied twice: ", id);
   Print("verified ", ids.size());
 }
 
 void VerifyAndWrite(vigil::Node& node, std::stop_token stop) {
   Verify(node, stop);
   // So the next version finds a snapshot of this one, and a log after it.
-  if (const absl::Status s = node.admin().Checkpoint(); !s.ok())
-    Print("error ", s.ToString());
+  if (const absl::Status s = node.admin().Checkpoint(); !s.ok()) Print("error ", s.ToString());
   const vigil::RateLimiter limiter(node, "limit", {});
   std::ofstream written("written", std::ios::app);
   for (int i = 0; !stop.stop_requested(); ++i) {
@@ -199,8 +190,7 @@ int main(int argc, char** argv) {
   options.group = "shop";
   options.node_id = absl::StrCat("n", argv[1]);
   for (int i = 0; i < 3; ++i) {
-    options.members.push_back(
-        {absl::StrCat("n", i), absl::StrCat("127.0.0.1:", argv[2 + i])});
+    options.members.push_back({absl::StrCat("n", i), absl::StrCat("127.0.0.1:", argv[2 + i])});
   }
   options.data_dir = "data";
   options.default_ack = vigil::Ack::kQuorum;
@@ -210,18 +200,12 @@ int main(int argc, char** argv) {
     return 1;
   }
   // The lease, the number of attempts and the back-off, by their order.
-  const vigil::Queue queue(**node, "jobs",
-                           {absl::Seconds(2), 100, absl::Milliseconds(50)});
-  const std::jthread producer(
-      [&](std::stop_token stop) { Produce(queue, stop); });
-  const std::jthread consumer(
-      [&](std::stop_token stop) { Consume(queue, stop); });
-  const std::jthread counter(
-      [&](std::stop_token stop) { Count(**node, stop); });
-  const std::jthread writer(
-      [&](std::stop_token stop) { VerifyAndWrite(**node, stop); });
-  const std::jthread browser(
-      [&](std::stop_token stop) { Browse(**node, stop); });
+  const vigil::Queue queue(**node, "jobs", {absl::Seconds(2), 100, absl::Milliseconds(50)});
+  const std::jthread producer([&](std::stop_token stop) { Produce(queue, stop); });
+  const std::jthread consumer([&](std::stop_token stop) { Consume(queue, stop); });
+  const std::jthread counter([&](std::stop_token stop) { Count(**node, stop); });
+  const std::jthread writer([&](std::stop_token stop) { VerifyAndWrite(**node, stop); });
+  const std::jthread browser([&](std::stop_token stop) { Browse(**node, stop); });
   int signal = 0;
   sigwait(&end, &signal);
 }

@@ -71,9 +71,8 @@ T SentAndRead(const T& value) {
 }
 
 TEST(Tuple, ComesBackAsItWas) {
-  const std::tuple all(INT64_MIN, UINT64_MAX, -0.1, std::string(1, '\0'),
-                       std::optional<int>(), std::optional(0),
-                       std::vector<std::string>{"", "b"}, absl::InfinitePast(),
+  const std::tuple all(INT64_MIN, UINT64_MAX, -0.1, std::string(1, '\0'), std::optional<int>(),
+                       std::optional(0), std::vector<std::string>{"", "b"}, absl::InfinitePast(),
                        absl::InfiniteFuture(), absl::InfiniteDuration());
   EXPECT_TRUE(SentAndRead(all) == all);
 }
@@ -101,17 +100,14 @@ struct OldPoint {
 };
 // Two versions later. Point has grown after Shape.
 struct NewPoint {
-  static auto Members(auto& s) {
-    return std::tuple(std::tie(s.x), Added{8, s.label});
-  }
+  static auto Members(auto& s) { return std::tuple(std::tie(s.x), Added{8, s.label}); }
   double x = 0;
   std::string label = {};
 };
 template <typename Point>
 struct Shape {
   static auto Members(auto& s) {
-    return std::tuple(std::tie(s.corners, s.center), Added{7, s.colour},
-                      std::tie(s.area));
+    return std::tuple(std::tie(s.corners, s.center), Added{7, s.colour}, std::tie(s.area));
   }
   std::vector<Point> corners;
   Point center;
@@ -126,8 +122,7 @@ std::string Written(const auto&... values) {
 }
 
 TEST(Tuple, AnAddedFieldWithItsDefaultChangesNoByte) {
-  EXPECT_EQ(Written(Shape<NewPoint>{{{1}}, {2}, 0, 3}),
-            Written(std::vector{1.0}, 2.0, 3.0));
+  EXPECT_EQ(Written(Shape<NewPoint>{{{1}}, {2}, 0, 3}), Written(std::vector{1.0}, 2.0, 3.0));
   const std::string old = Written(std::vector{1.0}, 2.0, 3.0);
   TupleReader in(old);
   EXPECT_EQ(in.Read<Shape<NewPoint>>().area, 3);
@@ -135,8 +130,7 @@ TEST(Tuple, AnAddedFieldWithItsDefaultChangesNoByte) {
 }
 
 TEST(Tuple, AStructWithinAListOrAnotherStructCanGrow) {
-  const std::string bytes =
-      Written(Shape<NewPoint>{{{1, "a"}, {2}}, {3, "c"}, 4, 5}, "next");
+  const std::string bytes = Written(Shape<NewPoint>{{{1, "a"}, {2}}, {3, "c"}, 4, 5}, "next");
   TupleReader in(bytes);
   const auto shape = in.Read<Shape<NewPoint>>();
   EXPECT_EQ(Written(shape, in.String()), bytes);
@@ -153,8 +147,7 @@ TEST(Tuple, AStructWithinAListOrAnotherStructCanGrow) {
 
 TEST(Tuple, AnAddedFieldKeepsItsBytes) {
   const int added = 3;
-  EXPECT_EQ(Written(1, Added{7, added}),
-            "\x02" + std::string(10, '\xff') + "\x07\x01\x06");
+  EXPECT_EQ(Written(1, Added{7, added}), "\x02" + std::string(10, '\xff') + "\x07\x01\x06");
 }
 
 TEST(Tuple, AnAddedFieldIsSkippedBeforeADouble) {

@@ -70,8 +70,7 @@ TEST_F(UnixSocket, WhatIsNoSocketIsKept) {
   std::ofstream(path_) << "precious";
   EXPECT_THAT(Why(path_), HasSubstr("not a socket"));
   std::ofstream{path_}.flush();
-  EXPECT_THAT(Why(path_), testing::Not(HasSubstr("not a socket")))
-      << "an empty file is replaced";
+  EXPECT_THAT(Why(path_), testing::Not(HasSubstr("not a socket"))) << "an empty file is replaced";
 }
 
 TEST_F(UnixSocket, AFolderThatIsNotThereIsNamed) {
@@ -87,8 +86,7 @@ TEST_F(UnixSocket, AFolderThatMayNotBeWrittenIsNamed) {
   EXPECT_EXIT(
       {
         if (geteuid() == 0 && setuid(65534) != 0) std::exit(2);
-        const bool named =
-            Why(path_).find("Permission denied") != std::string::npos;
+        const bool named = Why(path_).find("Permission denied") != std::string::npos;
         std::exit(named ? 0 : 1);
       },
       testing::ExitedWithCode(0), "");

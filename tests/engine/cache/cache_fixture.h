@@ -27,8 +27,7 @@ class EngineCache : public EngineTest {
   // Returns the result of a fill or a claim.
   bool Do(const CacheWrite& write) {
     internal::Outcome outcome;
-    EXPECT_EQ(engine_->Execute(write.command(), outcome).status(),
-              absl::OkStatus());
+    EXPECT_EQ(engine_->Execute(write.command(), outcome).status(), absl::OkStatus());
     return outcome.As<bool>();
   }
   // Returns the index of the record.
@@ -40,22 +39,18 @@ class EngineCache : public EngineTest {
   bool Fill(std::string_view key, const std::string& value,
             const std::vector<std::string>& tags = {}) {
     CacheEntry entry{.position = engine_->last_index(), .value = value};
-    for (const std::string& tag : tags)
-      entry.tags.push_back(MarkId::Of(TagKey(tag)).hash);
+    for (const std::string& tag : tags) entry.tags.push_back(MarkId::Of(TagKey(tag)).hash);
     return Do(CacheWrite::Fill(key, entry));
   }
 
   std::optional<CacheEntry> Find(std::string_view key) const {
-    return engine_->caches().Find(EntryKey(key), MarkId::Of(ClearKey()).hash,
-                                  clock_.Wall());
+    return engine_->caches().Find(EntryKey(key), MarkId::Of(ClearKey()).hash, clock_.Wall());
   }
   std::string Cached(std::string_view key) const {
     const std::optional<CacheEntry> entry = Find(key);
     return entry ? entry->value : kNoEntry;
   }
-  uint64_t MarkOf(std::string_view key) const {
-    return engine_->caches().Mark(MarkId::Of(key));
-  }
+  uint64_t MarkOf(std::string_view key) const { return engine_->caches().Mark(MarkId::Of(key)); }
 };
 
 }  // namespace vigil::engine

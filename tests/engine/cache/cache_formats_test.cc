@@ -18,9 +18,7 @@ TEST(CacheEntry, ComesBackAsItWasEncoded) {
   const std::string bytes = entry.Encode();
   EXPECT_EQ(bytes.size(), entry.encoded_bytes());
   CacheEntry read{.tags = {9}};
-  EXPECT_EQ(
-      read.DecodeHeader({.value = bytes, .version = 8, .expires_at = {5}}),
-      "why");
+  EXPECT_EQ(read.DecodeHeader({.value = bytes, .version = 8, .expires_at = {5}}), "why");
   EXPECT_EQ(read.kind, entry.kind);
   EXPECT_EQ(read.position, 3u);
   EXPECT_EQ(read.fresh_until, entry.fresh_until);
@@ -40,8 +38,7 @@ TEST(CacheEntry, TakesItsOwnIndexAndItsExpiryFromTheCell) {
 TEST(CacheEntry, OfAnotherKindOrCutShortIsNotDecoded) {
   std::string bytes = CacheEntry{.tags = {1, 2}}.Encode();
   for (size_t size = 0; size < bytes.size(); ++size)
-    EXPECT_FALSE(CacheEntry().DecodeHeader({.value = bytes.substr(0, size)}))
-        << size;
+    EXPECT_FALSE(CacheEntry().DecodeHeader({.value = bytes.substr(0, size)})) << size;
   for (const int kind : {0, 4, 255}) {
     bytes[0] = static_cast<char>(kind);
     EXPECT_FALSE(CacheEntry().DecodeHeader({.value = bytes})) << kind;
@@ -50,16 +47,15 @@ TEST(CacheEntry, OfAnotherKindOrCutShortIsNotDecoded) {
 
 TEST(CacheKey, HasTheScopeAfterTheNameWhateverFollows) {
   const std::string rest("\1\2\0", 3);
-  for (const CacheScope scope : {CacheScope::kEntry, CacheScope::kTag,
-                                 CacheScope::kCache, CacheScope::kClaim}) {
+  for (const CacheScope scope :
+       {CacheScope::kEntry, CacheScope::kTag, CacheScope::kCache, CacheScope::kClaim}) {
     const std::string key = CacheKeyOf("caf\xc3\xa9", scope, rest);
     EXPECT_EQ(CacheNameIn(key), "caf\xc3\xa9");
     const MarkId mark = MarkId::Of(key);
     EXPECT_EQ(mark.scope, scope);
-    EXPECT_EQ(ClearBucketOf(BucketKey(mark)),
-              scope == CacheScope::kCache
-                  ? std::optional(mark.hash % kClearBuckets)
-                  : std::nullopt);
+    EXPECT_EQ(ClearBucketOf(BucketKey(mark)), scope == CacheScope::kCache
+                                                  ? std::optional(mark.hash % kClearBuckets)
+                                                  : std::nullopt);
   }
 }
 
@@ -94,13 +90,11 @@ TEST_F(CacheMarks, AMarkIsTheIndexOfTheLastInvalidation) {
 }
 
 TEST_F(CacheMarks, AFullBucketFoldsItsOldestMarkIntoTheFloor) {
-  for (const auto& [scope, room] : {std::pair(CacheScope::kEntry, 4u),
-                                    {CacheScope::kTag, 16u},
-                                    {CacheScope::kCache, 16u}}) {
+  for (const auto& [scope, room] :
+       {std::pair(CacheScope::kEntry, 4u), {CacheScope::kTag, 16u}, {CacheScope::kCache, 16u}}) {
     bytes_.clear();
     version_ = 0;
-    for (uint64_t hash = 1; hash <= room; ++hash)
-      Write(10 * hash, {hash}, scope);
+    for (uint64_t hash = 1; hash <= room; ++hash) Write(10 * hash, {hash}, scope);
     EXPECT_EQ(Find(99), 0u);
     const size_t full = bytes_.size();
     Write(500, {1}, scope);  // now 2 is the oldest

@@ -42,9 +42,8 @@ TEST_F(EngineCache, AClearHidesOnlyEarlierLoadsOfThatCache) {
   Fill("k", "v");
   // This cache's mark is in the same bucket.
   std::string other;
-  for (int i = 0;
-       other.empty() || MarkId::Of(other).hash % kClearBuckets !=
-                            MarkId::Of(ClearKey()).hash % kClearBuckets;
+  for (int i = 0; other.empty() || MarkId::Of(other).hash % kClearBuckets !=
+                                       MarkId::Of(ClearKey()).hash % kClearBuckets;
        ++i)
     other = CacheKeyOf(std::to_string(i), CacheScope::kCache);
   Invalidate({other});
@@ -76,8 +75,7 @@ class EngineCacheAfterAClear : public EngineCache {
   void StageSnapshotOf(const Engine& master) {
     const auto snapshot = master.NewSnapshotIterator();
     ASSERT_TRUE(engine_->BeginStaging(snapshot->begin_index()).ok());
-    while (!snapshot->done())
-      ASSERT_TRUE(engine_->StageEntries(snapshot->Next(1 << 20)).ok());
+    while (!snapshot->done()) ASSERT_TRUE(engine_->StageEntries(snapshot->Next(1 << 20)).ok());
   }
   void RewindTo(const Engine& master, uint64_t common) {
     engine_->CloseGate();
@@ -86,11 +84,9 @@ class EngineCacheAfterAClear : public EngineCache {
     const auto stage = [&](const std::string& records) {
       return engine_->StageEntries(records).ok();
     };
-    for (const std::string& piece : *keys)
-      ASSERT_TRUE(master.LookUp(piece, 1000, stage).ok());
+    for (const std::string& piece : *keys) ASSERT_TRUE(master.LookUp(piece, 1000, stage).ok());
     if (master.last_index() > common) {
-      ASSERT_TRUE(
-          engine_->StageLog(master.ReadLog(common + 1, 1 << 20)->records).ok());
+      ASSERT_TRUE(engine_->StageLog(master.ReadLog(common + 1, 1 << 20)->records).ok());
     }
     ASSERT_TRUE(engine_->CommitStaging({}).ok());
   }

@@ -36,8 +36,7 @@ TEST_F(EngineCache, OneInvalidationMarksAllItsKeys) {
 
 TEST_F(EngineCache, AFillIsRefusedAfterALaterMark) {
   const uint64_t mark = Invalidate({EntryKey("k")});
-  EXPECT_FALSE(
-      Do(CacheWrite::Fill("k", {.position = mark - 1, .value = "old"})));
+  EXPECT_FALSE(Do(CacheWrite::Fill("k", {.position = mark - 1, .value = "old"})));
   EXPECT_EQ(engine_->last_index(), mark);
   EXPECT_TRUE(Do(CacheWrite::Fill("other", {.position = mark - 1})));
   EXPECT_TRUE(Do(CacheWrite::Fill("k", {.position = mark, .value = "new"})));
@@ -55,8 +54,7 @@ TEST_F(EngineCache, AFillDoesNotReplaceTheEntryOfALaterOrOverlappingLoad) {
 }
 
 TEST_F(EngineCache, ASetRefusesEarlierLoadsEvenAfterItHasExpired) {
-  Do(CacheWrite::Set("k",
-                     {.expires_at = {clock_.Wall().ms + 10}, .value = "v"}));
+  Do(CacheWrite::Set("k", {.expires_at = {clock_.Wall().ms + 10}, .value = "v"}));
   ASSERT_EQ(Cached("k"), "v");
   EXPECT_EQ(Find("k")->position, 1u);
   clock_.Advance(absl::Milliseconds(11));
@@ -66,8 +64,7 @@ TEST_F(EngineCache, ASetRefusesEarlierLoadsEvenAfterItHasExpired) {
 }
 
 TEST_F(EngineCache, AValueThatIsNoEntryIsRefused) {
-  for (CacheWrite write :
-       {CacheWrite::Set("k", {}), CacheWrite::Fill("k", {})}) {
+  for (CacheWrite write : {CacheWrite::Set("k", {}), CacheWrite::Fill("k", {})}) {
     write.value = "rubbish";
     EXPECT_TRUE(absl::IsInvalidArgument(Try(write.command())));
   }
@@ -79,10 +76,8 @@ TEST_F(EngineCache, AnInvalidationSucceedsAtTheMemoryLimit) {
   options_.max_memory = 1;
   options_.eviction = Eviction::kNoEviction;
   engine_->SetOptions(options_);
-  EXPECT_TRUE(
-      absl::IsResourceExhausted(Try(CacheWrite::Fill("new", {}).command())));
-  for (const std::string& key :
-       {EntryKey("missing"), TagKey("t"), EntryKey("k"), ClearKey()}) {
+  EXPECT_TRUE(absl::IsResourceExhausted(Try(CacheWrite::Fill("new", {}).command())));
+  for (const std::string& key : {EntryKey("missing"), TagKey("t"), EntryKey("k"), ClearKey()}) {
     const uint64_t before = engine_->last_index();
     Invalidate({key});
     EXPECT_EQ(MarkOf(key), before + 1);
@@ -96,8 +91,7 @@ TEST_F(EngineCache, NoPolicyEvictsAMark) {
     options_.eviction = policy;
     OpenMasterInMemory();
     Invalidate({EntryKey("k"), TagKey("t"), ClearKey()});
-    for (int i = 0; i < 1000; ++i)
-      ASSERT_TRUE(Fill(std::to_string(i), std::string(1000, 'v')));
+    for (int i = 0; i < 1000; ++i) ASSERT_TRUE(Fill(std::to_string(i), std::string(1000, 'v')));
     EXPECT_LT(engine_->status().cache_entries, 200u);
     for (const std::string& key : {EntryKey("k"), TagKey("t"), ClearKey()})
       EXPECT_EQ(MarkOf(key), 1u);
@@ -110,16 +104,14 @@ TEST_F(EngineCache, AClaimHasOneOwnerUntilItIsReleased) {
   EXPECT_TRUE(Do(CacheWrite::Claim("k", 1, 0, kClaimMs)));
   EXPECT_FALSE(Do(CacheWrite::Claim("k", 2, 1, kClaimMs)));
   EXPECT_FALSE(Do(CacheWrite::Claim("k", 2, 1, 0)));
-  EXPECT_FALSE(Do(CacheWrite::Claim("k", 2, 1, kClaimMs)))
-      << "only its owner releases it";
+  EXPECT_FALSE(Do(CacheWrite::Claim("k", 2, 1, kClaimMs))) << "only its owner releases it";
   EXPECT_TRUE(Do(CacheWrite::Claim("other", 2, 1, kClaimMs)));
   EXPECT_FALSE(Do(CacheWrite::Claim("k", 1, 0, 0)));
   EXPECT_TRUE(Do(CacheWrite::Claim("k", 2, 1, kClaimMs)));
 }
 
 TEST_F(EngineCache, AClaimExpiresUnlessItIsRenewed) {
-  const CacheWrite renewal =
-      CacheWrite::Claim("k", 1, 0, kClaimMs, /*renews=*/true);
+  const CacheWrite renewal = CacheWrite::Claim("k", 1, 0, kClaimMs, /*renews=*/true);
   EXPECT_FALSE(Do(renewal)) << "a renewal makes no claim";
   ASSERT_TRUE(Do(CacheWrite::Claim("k", 1, 0, kClaimMs)));
   clock_.Advance(absl::Milliseconds(kClaimMs - 1));
@@ -144,28 +136,24 @@ TEST_F(EngineCache, AnInvalidationOrAFillEndsAClaim) {
   ASSERT_TRUE(Do(CacheWrite::Claim("k", 1, 0, kClaimMs)));
   const uint64_t mark = Invalidate({EntryKey("k")});
   ASSERT_TRUE(Do(CacheWrite::Claim("k", 2, mark, kClaimMs)));
-  ASSERT_TRUE(
-      Do(CacheWrite::Fill("k", {.position = mark}, /*ends_claim=*/true)));
+  ASSERT_TRUE(Do(CacheWrite::Fill("k", {.position = mark}, /*ends_claim=*/true)));
   EXPECT_TRUE(Do(CacheWrite::Claim("k", 3, engine_->last_index(), kClaimMs)));
 }
 
 // --- Who may write
 
 std::vector<CacheWrite> OneWriteOfEachCacheRule() {
-  return {CacheWrite::Claim("k", 1, 0, kClaimMs),
-          CacheWrite::Fill("k", {}, /*ends_claim=*/true),
+  return {CacheWrite::Claim("k", 1, 0, kClaimMs), CacheWrite::Fill("k", {}, /*ends_claim=*/true),
           CacheWrite::Invalidate({EntryKey("k"), TagKey("t"), ClearKey()}),
           CacheWrite::Set("k", {})};
 }
 
 TEST_F(EngineCache, NothingIsWrittenUntilTheGroupsProtocolHasCaches) {
-  for (const uint32_t protocol :
-       {0u, kProtocolWithCaches - 1, kProtocolWithCaches}) {
+  for (const uint32_t protocol : {0u, kProtocolWithCaches - 1, kProtocolWithCaches}) {
     engine_->SetLimits(16, 100, 100, {protocol});
     for (const CacheWrite& write : OneWriteOfEachCacheRule()) {
-      EXPECT_EQ(Try(write.command()), protocol == kProtocolWithCaches
-                                          ? absl::OkStatus()
-                                          : CachesNotAllowedError());
+      EXPECT_EQ(Try(write.command()),
+                protocol == kProtocolWithCaches ? absl::OkStatus() : CachesNotAllowedError());
     }
   }
   EXPECT_EQ(engine_->last_index(), 4u);
@@ -184,19 +172,16 @@ TEST_F(EngineCache, OtherRulesCannotNameTheDatabaseOfCaches) {
   for (const Rule& rule : AllRules()) {
     if (rule.has(Rule::kOfCaches)) continue;
     const auto id = internal::RuleId::Of(rule.name);
-    EXPECT_TRUE(absl::IsInvalidArgument(
-        Try({.rule = id, .key = {key, {kCacheDatabase}}})))
+    EXPECT_TRUE(absl::IsInvalidArgument(Try({.rule = id, .key = {key, {kCacheDatabase}}})))
         << rule.name;
     if (rule.has(Rule::kKeyless)) continue;
-    EXPECT_TRUE(absl::IsInvalidArgument(
-        Try({.rule = id, .key = {"k"}, .more_keys = more_keys})))
+    EXPECT_TRUE(absl::IsInvalidArgument(Try({.rule = id, .key = {"k"}, .more_keys = more_keys})))
         << rule.name;
   }
   const Mutation in_batch{.database = kCacheDatabase, .key = key};
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      MutateMany(*engine_, {in_batch}, kForever).status()));
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      SwapDatabases(*engine_, 0, kCacheDatabase, kForever).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(MutateMany(*engine_, {in_batch}, kForever).status()));
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(SwapDatabases(*engine_, 0, kCacheDatabase, kForever).status()));
   EXPECT_EQ(engine_->last_index(), 1u);
 }
 
@@ -214,8 +199,7 @@ TEST_F(EngineCache, ItsRulesCannotNameOtherDatabases) {
 
 // --- Transactions
 
-absl::Status InvalidateIn(Transaction& t,
-                          const std::vector<std::string>& keys) {
+absl::Status InvalidateIn(Transaction& t, const std::vector<std::string>& keys) {
   internal::Outcome outcome;
   return t.Execute(CacheWrite::Invalidate(keys).command(), outcome);
 }
@@ -235,8 +219,7 @@ TEST_F(EngineCache, AnInvalidationSharesTheRecordOfItsTransaction) {
 }
 
 TEST_F(EngineCache, ASwapOfDatabasesDoesNotDisturbAnInvalidation) {
-  for (const char* key : {"before", "after", "stays"})
-    ASSERT_TRUE(Fill(key, "v"));
+  for (const char* key : {"before", "after", "stays"}) ASSERT_TRUE(Fill(key, "v"));
   const auto body = [&](Transaction* t) {
     EXPECT_TRUE(InvalidateIn(*t, {EntryKey("before")}).ok());
     EXPECT_TRUE(SwapDatabases(*t, 0, 1).ok());
@@ -269,8 +252,7 @@ TEST_F(EngineCache, ATransactionThatIsGivenUpLeavesNoMark) {
     EXPECT_TRUE(InvalidateIn(*t, {EntryKey("k"), ClearKey()}).ok());
     return absl::AbortedError("given up");
   };
-  EXPECT_TRUE(
-      absl::IsAborted(engine_->Transact({.all_keys = true}, body).status()));
+  EXPECT_TRUE(absl::IsAborted(engine_->Transact({.all_keys = true}, body).status()));
   EXPECT_EQ(Cached("k"), "v");
   EXPECT_EQ(MarkOf(EntryKey("k")), 0u);
   EXPECT_EQ(MarkOf(ClearKey()), 0u);

@@ -32,19 +32,16 @@ class CacheWorkload {
       return CacheWrite::Claim(name, /*owner=*/1, UINT64_MAX,
                                kClaimMs + static_cast<int64_t>(index));
     if (kind < 7) {
-      const std::string target = kind < 3   ? ClearKey()
-                                 : kind < 5 ? TagKey("t")
-                                            : key;
+      const std::string target = kind < 3 ? ClearKey() : kind < 5 ? TagKey("t") : key;
       marks_[target] = index;
       entries_.erase(target);
       return CacheWrite::Invalidate({target});
     }
-    CacheEntry entry{
-        .position = index - 1 - random.Uniform(std::min<uint64_t>(index, 30)),
-        .value = std::to_string(index)};
+    CacheEntry entry{.position = index - 1 - random.Uniform(std::min<uint64_t>(index, 30)),
+                     .value = std::to_string(index)};
     if (random.Uniform(2) == 0) entry.tags = {MarkId::Of(TagKey("t")).hash};
-    const bool fills = kind < 17 && MarkOf(key) <= entry.position &&
-                       entries_[key].position < entry.position;
+    const bool fills =
+        kind < 17 && MarkOf(key) <= entry.position && entries_[key].position < entry.position;
     if (!fills) entry.position = marks_[key] = index;
     entries_[key] = entry;
     return fills ? CacheWrite::Fill(name, entry, /*ends_claim=*/true)
@@ -56,11 +53,9 @@ class CacheWorkload {
     Content content;
     for (const auto& [key, entry] : entries_) {
       const uint64_t tag = entry.tags.empty() ? 0 : MarkOf(TagKey("t"));
-      if (std::max(tag, MarkOf(ClearKey())) <= entry.position)
-        content[key] = TextOf(entry);
+      if (std::max(tag, MarkOf(ClearKey())) <= entry.position) content[key] = TextOf(entry);
     }
-    for (const auto& [key, index] : marks_)
-      content["mark of " + key] = std::to_string(index);
+    for (const auto& [key, index] : marks_) content["mark of " + key] = std::to_string(index);
     return content;
   }
   static Content ContentIn(const Engine& engine) {
@@ -78,8 +73,7 @@ class CacheWorkload {
   static std::string FindInvalidEntry(const Engine& engine) {
     for (const std::string& key : AllKeys()) {
       const auto entry = Find(engine, key);
-      if (entry &&
-          entry->position < engine.caches().Mark(MarkId::Of(ClearKey())))
+      if (entry && entry->position < engine.caches().Mark(MarkId::Of(ClearKey())))
         return "the entry " + TextOf(*entry) + " has survived a Clear";
     }
     return "";
@@ -90,17 +84,14 @@ class CacheWorkload {
   static constexpr int64_t kClaimMs = 3'600'000;
 
   // Only updates make fresh entries. To them, the others count as missing.
-  CacheWrite NextUpdate(const std::string& name, uint64_t index,
-                        uint64_t choice) {
+  CacheWrite NextUpdate(const std::string& name, uint64_t index, uint64_t choice) {
     using enum CacheUpdateKind;
     constexpr int64_t kCenturyMs = 3'000'000'000'000;
     const std::string key = EntryKey(name);
     marks_[key] = index;
     CacheEntry& entry = entries_[key];
-    if (entry.fresh_until == WallTime{} ||
-        entry.position < MarkOf(ClearKey())) {
-      entry = {
-          .position = index, .fresh_until = CacheEntry::kNever, .value = "1"};
+    if (entry.fresh_until == WallTime{} || entry.position < MarkOf(ClearKey())) {
+      entry = {.position = index, .fresh_until = CacheEntry::kNever, .value = "1"};
       return CacheWrite::Update(name, kAdd, kCenturyMs, entry.value);
     }
     entry.position = index;
@@ -115,8 +106,7 @@ class CacheWorkload {
     for (int i = 0; i < kKeys; ++i) keys.push_back(EntryKey(std::to_string(i)));
     return keys;
   }
-  static std::optional<CacheEntry> Find(const Engine& engine,
-                                        const std::string& key) {
+  static std::optional<CacheEntry> Find(const Engine& engine, const std::string& key) {
     return engine.caches().Find(key, MarkId::Of(ClearKey()).hash, {});
   }
   static std::string TextOf(const CacheEntry& entry) {

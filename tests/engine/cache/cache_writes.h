@@ -28,9 +28,7 @@ inline std::string ClaimKey(std::string_view key) {
 inline std::string TagKey(std::string_view tag) {
   return CacheKeyOf(kCacheName, CacheScope::kTag, tag);
 }
-inline std::string ClearKey() {
-  return CacheKeyOf(kCacheName, CacheScope::kCache);
-}
+inline std::string ClearKey() { return CacheKeyOf(kCacheName, CacheScope::kCache); }
 
 struct CacheWrite {
   // `keys` are in kCacheDatabase. The other functions take the application's key.
@@ -41,27 +39,23 @@ struct CacheWrite {
   }
   static CacheWrite Set(std::string_view key, CacheEntry entry) {
     entry.position = kOwnIndex;
-    return {"cache.set", EntryKey(key), TupleOf(entry.cell_expiry().ms),
-            entry.Encode()};
+    return {"cache.set", EntryKey(key), TupleOf(entry.cell_expiry().ms), entry.Encode()};
   }
-  static CacheWrite Fill(std::string_view key, const CacheEntry& entry,
-                         bool ends_claim = false) {
-    CacheWrite write{"cache.fill", EntryKey(key),
-                     TupleOf(entry.cell_expiry().ms), entry.Encode()};
+  static CacheWrite Fill(std::string_view key, const CacheEntry& entry, bool ends_claim = false) {
+    CacheWrite write{"cache.fill", EntryKey(key), TupleOf(entry.cell_expiry().ms), entry.Encode()};
     if (ends_claim) write.AddKey(ClaimKey(key));
     return write;
   }
-  static CacheWrite Update(std::string_view key, CacheUpdateKind kind,
-                           int64_t number = 0, const std::string& value = "") {
-    CacheWrite write{"cache.update", EntryKey(key),
-                     TupleOf(static_cast<int64_t>(kind), number), value};
+  static CacheWrite Update(std::string_view key, CacheUpdateKind kind, int64_t number = 0,
+                           const std::string& value = "") {
+    CacheWrite write{"cache.update", EntryKey(key), TupleOf(static_cast<int64_t>(kind), number),
+                     value};
     write.AddKey(ClearKey());
     return write;
   }
-  static CacheWrite Claim(std::string_view key, uint64_t owner, uint64_t seen,
-                          int64_t length_ms, bool renews = false) {
-    CacheWrite write{"cache.claim", ClaimKey(key),
-                     TupleOf(owner, seen, length_ms, renews)};
+  static CacheWrite Claim(std::string_view key, uint64_t owner, uint64_t seen, int64_t length_ms,
+                          bool renews = false) {
+    CacheWrite write{"cache.claim", ClaimKey(key), TupleOf(owner, seen, length_ms, renews)};
     write.AddKey(EntryKey(key));
     return write;
   }

@@ -26,13 +26,11 @@ void LockInBothOrdersAndExit() {
 }
 
 TEST(LockOrderDeathTest, AnInversionOfMutexesIsReported) {
-  EXPECT_DEATH((LockInBothOrdersAndExit<Mutex, MutexLock>()),
-               "lock-order-inversion");
+  EXPECT_DEATH((LockInBothOrdersAndExit<Mutex, MutexLock>()), "lock-order-inversion");
 }
 
 TEST(LockOrderDeathTest, AnInversionOfFairMutexesIsReported) {
-  EXPECT_DEATH((LockInBothOrdersAndExit<FairMutex, FairLock>()),
-               "lock-order-inversion");
+  EXPECT_DEATH((LockInBothOrdersAndExit<FairMutex, FairLock>()), "lock-order-inversion");
 }
 
 }  // namespace

@@ -12,8 +12,7 @@ using absl::StatusCode;
 class PendingCallsTest : public testing::Test {
  protected:
   uint64_t Add(MonoTime deadline = MonoTime::InfiniteFuture()) {
-    return calls_.Add([this](absl::Status s) { answers_.push_back(s.code()); },
-                      deadline);
+    return calls_.Add([this](absl::Status s) { answers_.push_back(s.code()); }, deadline);
   }
 
   std::vector<StatusCode> answers_;
@@ -27,12 +26,10 @@ TEST_F(PendingCallsTest, EachIsAnsweredOnce) {
   calls_.Answer(answered, absl::OkStatus());
   EXPECT_TRUE(calls_.Expire({10}, absl::DeadlineExceededError("")));
   calls_.Close(absl::CancelledError());
-  for (const uint64_t call : {answered, late, left})
-    calls_.Answer(call, absl::OkStatus());
+  for (const uint64_t call : {answered, late, left}) calls_.Answer(call, absl::OkStatus());
   EXPECT_EQ(Add(), 0u);
-  EXPECT_EQ(answers_,
-            (std::vector{StatusCode::kOk, StatusCode::kDeadlineExceeded,
-                         StatusCode::kCancelled, StatusCode::kCancelled}));
+  EXPECT_EQ(answers_, (std::vector{StatusCode::kOk, StatusCode::kDeadlineExceeded,
+                                   StatusCode::kCancelled, StatusCode::kCancelled}));
 }
 
 TEST_F(PendingCallsTest, AreBounded) {

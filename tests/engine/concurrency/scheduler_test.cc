@@ -19,8 +19,7 @@ TEST(Scheduler, AStepRunsAtItsTimeAndAfterAWakeThatCameDuringIt) {
   int steps = 0;
   MonoTime time;
   Scheduler::Job job(scheduler, [&] {
-    if (++steps == 1)
-      return time = SystemClock().Mono() + absl::Milliseconds(5);
+    if (++steps == 1) return time = SystemClock().Mono() + absl::Milliseconds(5);
     EXPECT_GE(SystemClock().Mono(), time);
     if (steps == 2) {
       job.Wake();
@@ -63,8 +62,7 @@ TEST(Scheduler, SlowJobsLeaveAThreadToTheOthers) {
     return Scheduler::kIdle;
   });
   EXPECT_TRUE(quick.Start().ok());
-  EXPECT_EQ(ran.get_future().wait_for(std::chrono::seconds(30)),
-            std::future_status::ready);
+  EXPECT_EQ(ran.get_future().wait_for(std::chrono::seconds(30)), std::future_status::ready);
   released.release(2);
   hanging.acquire();  // the other slow job gets its turn, too
 }

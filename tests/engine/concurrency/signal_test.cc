@@ -63,8 +63,7 @@ TEST(IndexSignal, EverybodyIsWokenByTheStepThatReachesThem) {
     waiters.emplace_back([&, w] {
       for (uint64_t i = 0; i < kEach; ++i) {
         const uint64_t want = 1 + w + i * kWaiters;
-        for (uint64_t seen = signal.Seen(); reached < want;
-             seen = signal.Seen()) {
+        for (uint64_t seen = signal.Seen(); reached < want; seen = signal.Seen()) {
           signal.WaitPast(seen, MonoTime::InfiniteFuture(), want);
         }
       }

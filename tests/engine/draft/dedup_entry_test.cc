@@ -45,20 +45,16 @@ class DedupEntryTest : public EngineTest {
     const auto records = DecodeRecords(slice->records);
     for (const EncodedRecord& each : *records) {
       ForEachEffect(each.record, [&](const RecordView& effect) {
-        effects.push_back(
-            {effect.index, std::string(effect.key), effect.database});
+        effects.push_back({effect.index, std::string(effect.key), effect.database});
       });
     }
     return effects;
   }
-  static LogEffect DedupEntryAt(uint64_t index) {
-    return {index, "once/1", kOwnDatabase};
-  }
+  static LogEffect DedupEntryAt(uint64_t index) { return {index, "once/1", kOwnDatabase}; }
 
   absl::StatusOr<MutationResult> Increment(DedupEntry& dedup) {
-    return Mutate(*engine_,
-                  {.kind = Mutation::Kind::kIncrement, .key = "n", .delta = 1},
-                  kAtOnce, &dedup);
+    return Mutate(*engine_, {.kind = Mutation::Kind::kIncrement, .key = "n", .delta = 1}, kAtOnce,
+                  &dedup);
   }
 };
 
@@ -70,8 +66,7 @@ TEST_F(DedupEntryTest, IsInTheRecordOfItsWrite) {
   EXPECT_EQ(done->integer, 1);
   EXPECT_EQ(done->index, dedup.index);
   EXPECT_EQ(LogAfter(before),
-            (std::vector<LogEffect>{{dedup.index, "n", 0},
-                                    DedupEntryAt(dedup.index)}));
+            (std::vector<LogEffect>{{dedup.index, "n", 0}, DedupEntryAt(dedup.index)}));
 }
 
 TEST_F(DedupEntryTest, ItsCheckEndsTheWriteAndSeesWhichRecordHasIt) {
@@ -79,14 +74,12 @@ TEST_F(DedupEntryTest, ItsCheckEndsTheWriteAndSeesWhichRecordHasIt) {
   ASSERT_TRUE(Increment(first).ok());
   DedupEntry again = Once("a");
   const auto refused = Increment(again);
-  EXPECT_EQ(refused.status(),
-            absl::AlreadyExistsError(absl::StrCat(first.index)));
+  EXPECT_EQ(refused.status(), absl::AlreadyExistsError(absl::StrCat(first.index)));
   EXPECT_EQ(again.index, 0u);
   EXPECT_EQ(Get("n"), "1");
 }
 
-TEST_F(DedupEntryTest,
-       AtWhateverRecordAPowerCutEndsTheLogNeitherIsThereWithoutTheOther) {
+TEST_F(DedupEntryTest, AtWhateverRecordAPowerCutEndsTheLogNeitherIsThereWithoutTheOther) {
   for (int synced = 0; synced < 2; ++synced) {
     const std::string text = absl::StrCat("t", synced);
     const std::string before = Get("n");
@@ -137,14 +130,12 @@ TEST_F(DedupEntryTest, SoHasAnErrorOfTheMutationItself) {
   EXPECT_TRUE(absl::IsInvalidArgument(Increment(always).status()));
   EXPECT_TRUE(absl::IsInvalidArgument(reported)) << reported;
   EXPECT_EQ(always.index, engine_->last_index());
-  const Mutation batch[] = {{.key = "k", .value = "v"},
-                            {.kind = Mutation::Kind::kCheck,
-                             .key = "k2",
-                             .existence = Mutation::Existence::kPresent}};
+  const Mutation batch[] = {
+      {.key = "k", .value = "v"},
+      {.kind = Mutation::Kind::kCheck, .key = "k2", .existence = Mutation::Existence::kPresent}};
   DedupEntry aborted = Once("b", /*always=*/true);
   const uint64_t before = engine_->last_index();
-  EXPECT_TRUE(
-      absl::IsAborted(MutateMany(*engine_, batch, kAtOnce, &aborted).status()));
+  EXPECT_TRUE(absl::IsAborted(MutateMany(*engine_, batch, kAtOnce, &aborted).status()));
   EXPECT_EQ(LogAfter(before), std::vector<LogEffect>{DedupEntryAt(before + 1)});
   EXPECT_EQ(Get("k"), "(none)");
 }
@@ -153,15 +144,12 @@ TEST_F(DedupEntryTest, IsRefusedInAnotherGenerationOfTheGate) {
   const uint64_t gate = engine_->gate();
   engine_->CloseGate();
   engine_->OpenGate({});
-  for (internal::Request request : {internal::IncrementRequest("n", 1, {}),
-                                    internal::FlushRequest(false, {})}) {
+  for (internal::Request request :
+       {internal::IncrementRequest("n", 1, {}), internal::FlushRequest(false, {})}) {
     DedupEntry dedup = Once("a");
     internal::Outcome outcome;
     EXPECT_TRUE(absl::IsFailedPrecondition(
-        engine_
-            ->Execute(request.command(), outcome, {.gate = gate}, kAtOnce,
-                      &dedup)
-            .status()));
+        engine_->Execute(request.command(), outcome, {.gate = gate}, kAtOnce, &dedup).status()));
   }
   DedupEntry now = Once("a");
   EXPECT_TRUE(Increment(now).ok());
@@ -178,8 +166,7 @@ TEST_F(DedupEntryTest, GoesWithFlushAndSwapToo) {
   ASSERT_TRUE(swapped.ok());
   EXPECT_EQ(*swapped, swap.index);
   DedupEntry again = Once("s");
-  EXPECT_TRUE(absl::IsAlreadyExists(
-      SwapDatabases(*engine_, 0, 1, kAtOnce, &again).status()));
+  EXPECT_TRUE(absl::IsAlreadyExists(SwapDatabases(*engine_, 0, 1, kAtOnce, &again).status()));
 }
 
 TEST_F(DedupEntryTest, IsRewoundWithItsWrite) {
@@ -193,10 +180,7 @@ TEST_F(DedupEntryTest, IsRewoundWithItsWrite) {
   ASSERT_TRUE(keys.ok()) << keys.status();
   // This is the answer of a master that has neither the key nor the dedup
   // entry.
-  EXPECT_TRUE(
-      engine_
-          ->LookUp((*keys)[0], 1 << 20, [](const std::string&) { return true; })
-          .ok());
+  EXPECT_TRUE(engine_->LookUp((*keys)[0], 1 << 20, [](const std::string&) { return true; }).ok());
   std::string other;
   EncodeRecord({.index = common + 1, .key = "x", .value = "y"}, other);
   ASSERT_TRUE(engine_->StageLog(other).ok());
@@ -227,8 +211,8 @@ TEST_F(DedupEntryTest, TakesNoPartInMaxMemory) {
   int keys = 0;
   while (SetKey(*engine_, absl::StrCat(keys), value, {}, kAtOnce).ok()) ++keys;
   DedupEntry dedup = Once("a");
-  const auto deleted = Mutate(
-      *engine_, {.kind = Mutation::Kind::kDelete, .key = "0"}, kAtOnce, &dedup);
+  const auto deleted =
+      Mutate(*engine_, {.kind = Mutation::Kind::kDelete, .key = "0"}, kAtOnce, &dedup);
   EXPECT_TRUE(deleted.ok()) << deleted.status();
 }
 

@@ -25,8 +25,7 @@ class DraftTest : public testing::Test, private Clock {
     return std::to_string(n) + std::string(n % 10 == 9 ? 5000 : 0, 'k');
   }
   std::string Bytes(uint64_t most) {
-    return std::string(random_.Uniform(most),
-                       static_cast<char>('a' + random_.Uniform(26)));
+    return std::string(random_.Uniform(most), static_cast<char>('a' + random_.Uniform(26)));
   }
   void ChangeAKey(Workspace& workspace, Values& values) {
     const std::string name = Key(random_.Uniform(kKeys));
@@ -81,15 +80,13 @@ TEST_F(DraftTest, DoesWhatAMapDoesAlsoOverSavepoints) {
   Values values;
   for (int round = 0; round < 100 && !HasFailure(); ++round) {
     bench_.With([&](Workspace& workspace) {
-      EXPECT_TRUE(Read(workspace) == values)
-          << "as applied, in round " << round;
+      EXPECT_TRUE(Read(workspace) == values) << "as applied, in round " << round;
       Draft& draft = workspace.draft();
       for (int part = 0; part < 6; ++part) {
         const Values before = values;
         const size_t bytes = draft.held_bytes();
         draft.SetSavepoint();
-        for (uint64_t n = random_.Uniform(14); n > 0; --n)
-          ChangeAKey(workspace, values);
+        for (uint64_t n = random_.Uniform(14); n > 0; --n) ChangeAKey(workspace, values);
         if (random_.Uniform(2) == 0) {
           draft.ReleaseSavepoint();
         } else {
@@ -111,8 +108,7 @@ TEST_F(DraftTest, AFlushDropsWhatCameBeforeItInItsDatabaseOnly) {
   for (const uint64_t keys : {uint64_t{2}, kKeys}) {
     bench_.With([&](Workspace& workspace) {
       Draft& draft = workspace.draft();
-      for (uint64_t n = 0; n < keys; ++n)
-        draft.Put(workspace.Locate({Key(n)}), "before");
+      for (uint64_t n = 0; n < keys; ++n) draft.Put(workspace.Locate({Key(n)}), "before");
       draft.Put(workspace.Locate({"other", {.database = 1}}), "stays");
       workspace.Flush(0);
       EXPECT_EQ(Read(workspace), Values());
@@ -121,9 +117,7 @@ TEST_F(DraftTest, AFlushDropsWhatCameBeforeItInItsDatabaseOnly) {
     });
     bench_.With([&](Workspace& workspace) {
       EXPECT_EQ(Read(workspace), (Values{{"0", "after"}}));
-      EXPECT_EQ(
-          workspace.Read(workspace.Locate({"other", {.database = 1}})).value,
-          "stays");
+      EXPECT_EQ(workspace.Read(workspace.Locate({"other", {.database = 1}})).value, "stays");
       return false;
     });
   }
@@ -149,10 +143,8 @@ TEST_F(DraftTest, ARuleThatFailsHalfwayLeavesNothingAndTheTransactionGoesOn) {
   TupleWriter out(push);
   out.Add("list.push", false, true, false);
   for (int i = 0; i < 100; ++i) out.Item("an element");
-  const Mutation pushes{
-      .kind = Mutation::Kind::kRule, .key = "l", .value = push};
-  const Mutation append{
-      .kind = Mutation::Kind::kAppend, .key = "0", .value = "x"};
+  const Mutation pushes{.kind = Mutation::Kind::kRule, .key = "l", .value = push};
+  const Mutation append{.kind = Mutation::Kind::kAppend, .key = "0", .value = "x"};
   const Mutation fails{.kind = Mutation::Kind::kIncrement, .key = "l"};
   const std::string commands = CommandsOf({append, pushes, fails});
   bench_.With([&](Workspace& workspace) {
@@ -161,8 +153,7 @@ TEST_F(DraftTest, ARuleThatFailsHalfwayLeavesNothingAndTheTransactionGoesOn) {
     EXPECT_TRUE(Execute(workspace, RequestOf(pushes)).ok());
     const size_t bytes = draft.held_bytes();
     const std::string head(draft.Read(workspace.Locate({"l"})).value);
-    const internal::Request batch(
-        {.rule = internal::kBatchRule, .value = commands});
+    const internal::Request batch({.rule = internal::kBatchRule, .value = commands});
     EXPECT_EQ(ReasonIn(Execute(workspace, batch)), Reason::kWrongType);
     EXPECT_EQ(draft.held_bytes(), bytes);
     EXPECT_EQ(draft.Read(workspace.Locate({"l"})).value, head);

@@ -16,11 +16,9 @@ namespace vigil::engine {
 
 class Cache {
  public:
-  explicit Cache(Eviction policy)
-      : shard_({.hash_seed = 7, .eviction = policy}, pool_) {}
+  explicit Cache(Eviction policy) : shard_({.hash_seed = 7, .eviction = policy}, pool_) {}
 
-  void Set(std::string_view key, WallTime expires_at = {},
-           uint8_t database = 0) {
+  void Set(std::string_view key, WallTime expires_at = {}, uint8_t database = 0) {
     Apply({.type = RecordType::kSet,
            .expires_at = expires_at,
            .key = key,
@@ -31,12 +29,9 @@ class Cache {
   void Load(std::string_view key) {
     shard_.Load(HashKey(0, key, 7), {.index = ++index_, .key = key});
   }
-  void Delete(std::string_view key) {
-    Apply({.type = RecordType::kDelete, .key = key});
-  }
+  void Delete(std::string_view key) { Apply({.type = RecordType::kDelete, .key = key}); }
   bool Read(std::string_view key, uint8_t database = 0) {
-    Cell* const cell =
-        shard_.FindStored(HashKey(database, key, 7), database, key);
+    Cell* const cell = shard_.FindStored(HashKey(database, key, 7), database, key);
     if (cell != nullptr) shard_.Touch(*cell);
     return cell != nullptr;
   }

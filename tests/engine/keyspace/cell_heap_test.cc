@@ -30,8 +30,7 @@ TEST_F(CellHeapTest, EveryByteIsAccountedForAndGivenBack) {
     cells.push_back(Make(bytes));
     expected += CellHeap::BytesOf(*cells.back());
     EXPECT_EQ(heap_.used_bytes(), expected);
-    EXPECT_EQ(IsLarge(*cells.back()),
-              bytes + 1 + 15 > Slab<CellSizes>::kBytesMax);
+    EXPECT_EQ(IsLarge(*cells.back()), bytes + 1 + 15 > Slab<CellSizes>::kBytesMax);
   }
   EXPECT_TRUE(heap_.has_large());
   for (Cell* cell : cells) heap_.Free(cell);
@@ -45,8 +44,7 @@ TEST(CellHeap, CellsOfManySizesDoNotTakeAPageForEach) {
   std::vector<Cell*> cells;
   size_t expected = 0;
   for (size_t bytes = 2000; bytes > 0; bytes -= 20) {
-    Cell* const first =
-        heap.Make({.key = "k", .value = std::string(bytes, 'v')});
+    Cell* const first = heap.Make({.key = "k", .value = std::string(bytes, 'v')});
     cells.push_back(heap.Copy(*first));
     heap.Free(first);
     EXPECT_EQ(cells.back()->value(), std::string(bytes, 'v'));

@@ -42,8 +42,7 @@ TEST_F(CellTest, HoldsAllOfItsContent) {
 
 TEST_F(CellTest, AShortKeyAndValueCostFifteenBytesBesideThem) {
   EXPECT_EQ(Cell::BytesFor({.key = "k", .value = "v"}), 2u + 15);
-  EXPECT_EQ(Cell::BytesFor({.key = "k", .value = "v", .expires_at = {1}}),
-            2u + 15 + 8);
+  EXPECT_EQ(Cell::BytesFor({.key = "k", .value = "v", .expires_at = {1}}), 2u + 15 + 8);
 }
 
 TEST_F(CellTest, WhatIsReplacedInPlaceKeepsWhatIsKnownOfTheKey) {
@@ -62,8 +61,7 @@ TEST_F(CellTest, WhatIsReplacedInPlaceKeepsWhatIsKnownOfTheKey) {
 
 TEST_F(CellTest, ItsOwnValueMayReplaceIt) {
   Cell& cell = Make({.key = "k", .value = "v", .expires_at = {1}});
-  cell.Replace(
-      {.key = "k", .value = cell.value(), .version = 2, .expires_at = {9}});
+  cell.Replace({.key = "k", .value = cell.value(), .version = 2, .expires_at = {9}});
   EXPECT_EQ(cell.value(), "v");
   EXPECT_EQ(cell.expires_at(), WallTime{9});
 }

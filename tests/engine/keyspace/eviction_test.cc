@@ -22,10 +22,10 @@ using Policy = Eviction;
 
 std::string Key(uint64_t i) { return "k" + std::to_string(i); }
 
-constexpr Policy kAllkeys[] = {Policy::kAllkeysLru, Policy::kAllkeysLfu,
-                               Policy::kAllkeysRandom, Policy::kS3Fifo};
-constexpr Policy kVolatile[] = {Policy::kVolatileLru, Policy::kVolatileLfu,
-                                Policy::kVolatileRandom, Policy::kVolatileTtl};
+constexpr Policy kAllkeys[] = {Policy::kAllkeysLru, Policy::kAllkeysLfu, Policy::kAllkeysRandom,
+                               Policy::kS3Fifo};
+constexpr Policy kVolatile[] = {Policy::kVolatileLru, Policy::kVolatileLfu, Policy::kVolatileRandom,
+                                Policy::kVolatileTtl};
 
 TEST(Eviction, NoEvictionEvictsNothing) {
   Cache cache(Policy::kNoEviction);
@@ -129,8 +129,7 @@ TEST(Eviction, CacheEntriesEvictsUnreadEntriesFirstAndNoKey) {
   Cache cache(Policy::kCacheEntries);
   for (int i = 0; i < 100; ++i) cache.Set(Key(i), {1000});
   EXPECT_EQ(cache.shard().evictable_bytes(), 0u);
-  for (const char* entry : {"read", "unread"})
-    cache.Set(entry, {}, kCacheDatabase);
+  for (const char* entry : {"read", "unread"}) cache.Set(entry, {}, kCacheDatabase);
   cache.Read("read", kCacheDatabase);
   cache.Read(Key(0));
   cache.Delete(Key(1));
@@ -216,8 +215,7 @@ TEST(Eviction, TtlTakesTheKeyThatExpiresFirst) {
 
 TEST(Eviction, RandomTakesEachKeySoonerOrLater) {
   std::set<std::string> first;
-  for (const Policy policy :
-       {Policy::kAllkeysRandom, Policy::kVolatileRandom}) {
+  for (const Policy policy : {Policy::kAllkeysRandom, Policy::kVolatileRandom}) {
     Cache cache(policy);
     for (int i = 0; i < 4; ++i) cache.Set(Key(i), {1000});
     for (int i = 0; i < 200; ++i) {

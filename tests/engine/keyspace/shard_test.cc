@@ -29,14 +29,9 @@ RecordView Delete(uint64_t index, std::string_view key) {
 // A single shard, so that tests need no hashes.
 class ShardTest : public ::testing::Test {
  protected:
-  bool Apply(const RecordView& r) {
-    return shard_.Apply(HashKey(r.database, r.key, 0), r);
-  }
-  void Load(const RecordView& r) {
-    shard_.Load(HashKey(r.database, r.key, 0), r);
-  }
-  const Cell* Find(std::string_view key, WallTime now = kReadAt,
-                   uint8_t database = 0) const {
+  bool Apply(const RecordView& r) { return shard_.Apply(HashKey(r.database, r.key, 0), r); }
+  void Load(const RecordView& r) { shard_.Load(HashKey(r.database, r.key, 0), r); }
+  const Cell* Find(std::string_view key, WallTime now = kReadAt, uint8_t database = 0) const {
     return shard_.Find(HashKey(database, key, 0), database, key, now);
   }
   const Cell* FindStored(std::string_view key) const {
@@ -57,9 +52,7 @@ class ShardTest : public ::testing::Test {
     }
     return keys;
   }
-  size_t keys(uint8_t database = 0) const {
-    return shard_.databases().at(database).keys;
-  }
+  size_t keys(uint8_t database = 0) const { return shard_.databases().at(database).keys; }
 
   PagePool pool_;
   Shard shard_{{}, pool_};
@@ -105,8 +98,7 @@ TEST_F(ShardTest, WhatIsDeletedLeavesNoBytes) {
   const size_t empty = shard_.bytes().cells;
   for (uint64_t i = 1; i <= 100; ++i)
     Apply(Set(i, "k" + std::to_string(i), std::string(i * 100, 'v')));
-  for (uint64_t i = 1; i <= 100; ++i)
-    Apply(Delete(1000 + i, "k" + std::to_string(i)));
+  for (uint64_t i = 1; i <= 100; ++i) Apply(Delete(1000 + i, "k" + std::to_string(i)));
   EXPECT_EQ(shard_.bytes().cells, empty);
   EXPECT_EQ(keys(), 0u);
 }
@@ -234,8 +226,7 @@ TEST_F(ShardTest, AnEntryOlderThanTheFlushIsGoneInWhicheverOrderTheyLoad) {
 // --- Many keys
 
 TEST_F(ShardTest, AScanSeesEveryKeyThatExistsThroughout) {
-  for (uint64_t i = 1; i <= 5000; ++i)
-    Apply(Set(i, "stays" + std::to_string(i), "v"));
+  for (uint64_t i = 1; i <= 5000; ++i) Apply(Set(i, "stays" + std::to_string(i), "v"));
   std::set<std::string> seen;
   uint64_t index = 5000;
   for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
@@ -254,8 +245,7 @@ TEST_F(ShardTest, AScanSeesEveryKeyThatExistsThroughout) {
 TEST_F(ShardTest, CompactionGivesPagesBackAndLosesNothing) {
   // Use cells of one size, because each size keeps a page that is not full.
   const auto key = [](uint64_t i) { return std::to_string(100'000 + i); };
-  for (uint64_t i = 1; i <= 20'000; ++i)
-    Apply(Set(i, key(i), std::string(100, 'v')));
+  for (uint64_t i = 1; i <= 20'000; ++i) Apply(Set(i, key(i), std::string(100, 'v')));
   for (uint64_t i = 1; i <= 20'000; ++i)
     if (i % 20 != 0) Apply(Delete(50'000 + i, key(i)));
   const ShardBytes before = shard_.bytes();

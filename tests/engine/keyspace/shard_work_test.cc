@@ -34,10 +34,9 @@ class ShardWork : public ::testing::Test {
 
   bool Delete(const Cell& cell, Cause cause) {
     const std::string key(cell.key());
-    return shard_.Apply(HashKey(0, key, 0), {.type = RecordType::kDelete,
-                                             .index = ++index_,
-                                             .key = key,
-                                             .cause = cause});
+    return shard_.Apply(
+        HashKey(0, key, 0),
+        {.type = RecordType::kDelete, .index = ++index_, .key = key, .cause = cause});
   }
 
   // The most that one step(position, count) counts in a round through the shard.
@@ -102,8 +101,7 @@ TEST_F(ShardWork, AKeyMoreGrowsTheTableByLittle) {
   for (size_t i = 0; i < kKeys; ++i) {
     const size_t before = shard_.bytes().table;
     const std::string key = "key" + std::to_string(i);
-    shard_.Apply(HashKey(0, key, 0),
-                 {.type = RecordType::kSet, .index = ++index_, .key = key});
+    shard_.Apply(HashKey(0, key, 0), {.type = RecordType::kSet, .index = ++index_, .key = key});
     // The table may also shrink when a segment is split.
     const size_t after = std::max(shard_.bytes().table, before);
     most = std::max(most, after - before);

@@ -46,14 +46,12 @@ TEST(HashTable, HoldsTheSameAsAMapUnderRandomChanges) {
         }
         heap.Free(cell);
       }
-      if (random.Uniform(1000) == 0)
-        table.Compact(random.Uniform(HashTable::kPositionEnd));
+      if (random.Uniform(1000) == 0) table.Compact(random.Uniform(HashTable::kPositionEnd));
     }
     EXPECT_EQ(table.size(), model.size());
     std::map<std::string, std::string> visited;
     for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
-      table.Step(at).ForEach(
-          [&](const Cell& cell) { visited.emplace(cell.key(), cell.value()); });
+      table.Step(at).ForEach([&](const Cell& cell) { visited.emplace(cell.key(), cell.value()); });
     }
     EXPECT_EQ(visited, model);
   }
@@ -111,8 +109,7 @@ TEST(HashTable, GrowsInFewerStepsIfItKnowsWhatToExpect) {
 TEST(HashTable, WhatAWrongExpectationCostsIsBoundedByTheKeysThatCome) {
   constexpr size_t kSegmentBytes = 4096;
   for (size_t expected = 1; expected != 0; expected *= 2) {
-    EXPECT_LE(GrowthOf(5000, expected).bytes_per_key, kSegmentBytes / 12)
-        << expected;
+    EXPECT_LE(GrowthOf(5000, expected).bytes_per_key, kSegmentBytes / 12) << expected;
   }
 }
 
@@ -123,8 +120,7 @@ TEST(HashTable, KnowsTheEarliestExpiryOfASegment) {
   int64_t earliest = INT64_MAX;
   for (int64_t i = 1; i <= 1000; ++i) {
     const std::string key = "key" + std::to_string(i);
-    table.Insert(HashKey(0, key, kSeed),
-                 heap.Make({.key = key, .expires_at = {10'000 - i}}));
+    table.Insert(HashKey(0, key, kSeed), heap.Make({.key = key, .expires_at = {10'000 - i}}));
   }
   for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
     HashTable::Group group = table.Step(at);

@@ -11,8 +11,7 @@ namespace {
 class WaitQueue : public testing::Test {
  protected:
   WaitQueues::Ticket Join(char name, absl::Span<const KeyName> keys,
-                          std::string_view queue = "list",
-                          MonoTime since = {1}) {
+                          std::string_view queue = "list", MonoTime since = {1}) {
     return queues_.Join(keys, queue, since, [this, name] { woken_ += name; });
   }
   void Leave(const WaitQueues::Ticket& ticket) {
@@ -25,8 +24,7 @@ class WaitQueue : public testing::Test {
 };
 
 TEST_F(WaitQueue, OnlyTheFirstIsWokenAndPassesItsTurnOn) {
-  const auto a = Join('a', {{"k"}}), b = Join('b', {{"k"}, {"k"}}),
-             c = Join('c', {{"k"}});
+  const auto a = Join('a', {{"k"}}), b = Join('b', {{"k"}, {"k"}}), c = Join('c', {{"k"}});
   EXPECT_EQ(Woken(), "a");
   queues_.OnChange("k");
   queues_.OnChange("other");

@@ -40,10 +40,7 @@ LogSlice OneOfEach() {
       {.expires_at = {77}, .key = "user:1", .value = "one"},
       {.type = RecordType::kBatch, .value = batch},
       {.type = RecordType::kDelete, .key = "item", .cause = Cause::kExpired},
-      {.type = RecordType::kDelete,
-       .key = "user:2",
-       .database = 1,
-       .cause = Cause::kEvicted},
+      {.type = RecordType::kDelete, .key = "user:2", .database = 1, .cause = Cause::kEvicted},
       {.key = flush_3, .database = 255},
       {.key = flush_255, .value = "no such database", .database = 255},
       {.key = "flush/", .value = "no number", .database = 255},
@@ -53,8 +50,7 @@ LogSlice OneOfEach() {
   return LogOf(records, /*first=*/10);
 }
 
-std::vector<std::string> Filtered(const ChangeFilter& filter,
-                                  uint64_t upto = UINT64_MAX) {
+std::vector<std::string> Filtered(const ChangeFilter& filter, uint64_t upto = UINT64_MAX) {
   const LogSlice slice = OneOfEach();
   DatabaseNumbers numbers;
   const auto changes = FilterChanges(slice, upto, filter, numbers);
@@ -65,10 +61,9 @@ std::vector<std::string> Filtered(const ChangeFilter& filter,
       {ChangeKind::kFlushed, "flushed"}, {ChangeKind::kSwapped, "swapped"}};
   std::vector<std::string> lines;
   for (const ChangeView& change : *changes) {
-    lines.push_back(
-        absl::StrCat(change.index, " db", change.database, " ",
-                     kinds.at(change.kind), " ", std::string(change.key), "=",
-                     std::string(change.value), " @", change.expires_at.ms));
+    lines.push_back(absl::StrCat(change.index, " db", change.database, " ", kinds.at(change.kind),
+                                 " ", std::string(change.key), "=", std::string(change.value), " @",
+                                 change.expires_at.ms));
   }
   return lines;
 }
@@ -76,23 +71,21 @@ std::vector<std::string> Filtered(const ChangeFilter& filter,
 using Lines = std::vector<std::string>;
 
 TEST(ChangeFilter, NamesEveryChangeAndLeavesOutWhatIsTheEnginesOwn) {
-  EXPECT_EQ(Filtered({}),
-            (Lines{"11 db0 set user:1=one @77", "12 db1 set user:2=two @0",
-                   "12 db0 deleted user:1= @0", "13 db0 expired item= @0",
-                   "14 db1 evicted user:2= @0", "15 db3 flushed = @0",
-                   "19 db0 set flush/3=an application's key @0"}));
+  EXPECT_EQ(Filtered({}), (Lines{"11 db0 set user:1=one @77", "12 db1 set user:2=two @0",
+                                 "12 db0 deleted user:1= @0", "13 db0 expired item= @0",
+                                 "14 db1 evicted user:2= @0", "15 db3 flushed = @0",
+                                 "19 db0 set flush/3=an application's key @0"}));
 }
 
 TEST(ChangeFilter, PrefixConcernsKeysAndAFlushConcernsAllKeys) {
-  EXPECT_EQ(Filtered({.key_prefix = "user:1"}),
-            (Lines{"11 db0 set user:1=one @77", "12 db0 deleted user:1= @0",
-                   "15 db3 flushed = @0"}));
+  EXPECT_EQ(
+      Filtered({.key_prefix = "user:1"}),
+      (Lines{"11 db0 set user:1=one @77", "12 db0 deleted user:1= @0", "15 db3 flushed = @0"}));
 }
 
 TEST(ChangeFilter, KindsAreAMask) {
   const auto bit = [](ChangeKind kind) { return static_cast<uint32_t>(kind); };
-  EXPECT_EQ(Filtered({.kinds = bit(ChangeKind::kExpired) |
-                               bit(ChangeKind::kFlushed)}),
+  EXPECT_EQ(Filtered({.kinds = bit(ChangeKind::kExpired) | bit(ChangeKind::kFlushed)}),
             (Lines{"13 db0 expired item= @0", "15 db3 flushed = @0"}));
   EXPECT_EQ(Filtered({.kinds = 0}), Lines{});
 }
@@ -141,11 +134,9 @@ TEST(ChangeFilter, ReportsTheApplicationsNumbersAcrossASwap) {
 
 TEST(ChangeFilter, DamagedBytesAreReportedNotSkipped) {
   LogSlice slice = OneOfEach();
-  slice.records =
-      std::string(slice.records.view().substr(0, slice.records.size() - 1));
+  slice.records = std::string(slice.records.view().substr(0, slice.records.size() - 1));
   DatabaseNumbers numbers;
-  EXPECT_TRUE(
-      absl::IsDataLoss(FilterChanges(slice, 100, {}, numbers).status()));
+  EXPECT_TRUE(absl::IsDataLoss(FilterChanges(slice, 100, {}, numbers).status()));
 }
 
 }  // namespace

@@ -23,9 +23,7 @@ LogRing Filled(uint64_t first, uint64_t last, size_t value_bytes = 10) {
 }
 
 // The bytes of the records, and four more for each: its offset.
-size_t Held(const LogSlice& all) {
-  return all.records.size() + 4 * (all.last - all.first + 1);
-}
+size_t Held(const LogSlice& all) { return all.records.size() + 4 * (all.last - all.first + 1); }
 
 TEST(LogRing, EmptyBeginsAfterItsLastIndex) {
   const LogRing ring(41);
@@ -50,9 +48,8 @@ TEST(LogRing, ReadsFromAnywhere) {
   const LogRing ring = Filled(1, 1000, 1000);
   const size_t record = ring.bytes() / 1000;
   for (uint64_t from = 1; from <= 1000; from += 7) {
-    for (const size_t limit :
-         {size_t{0}, size_t{1}, record + 5, 10 * (record + 5),
-          300 * (record + 5), size_t{1} << 30}) {
+    for (const size_t limit : {size_t{0}, size_t{1}, record + 5, 10 * (record + 5),
+                               300 * (record + 5), size_t{1} << 30}) {
       const LogSlice slice = ring.Read(from, limit).Slice();
       ASSERT_EQ(slice.first, from);
       ASSERT_LE(slice.last, 1000u);
@@ -196,8 +193,7 @@ TEST(LogRing, TakesEncodedRecordsAsTheyAre) {
 
 TEST(LogRing, UpToIsWhatIsLeftAndGoesOnByItself) {
   LogRing ring(0);
-  for (int i = 1; i <= 5000; ++i)
-    ring.Append({.key = "k", .value = std::string(100, 'v')});
+  for (int i = 1; i <= 5000; ++i) ring.Append({.key = "k", .value = std::string(100, 'v')});
   const LogRing::View dropped = ring.Read(4000, 1 << 20);
   for (const uint64_t last : {0, 1, 1700, 3999, 4999, 5000, 6000}) {
     LogRing prefix = ring.UpTo(last);
@@ -214,8 +210,7 @@ TEST(LogRing, UpToIsWhatIsLeftAndGoesOnByItself) {
     EXPECT_EQ(prefix.last_index(), end + 1);
   }
   ring = ring.UpTo(3999);
-  EXPECT_TRUE(DecodeRun(dropped.Slice().records, 4000).ok())
-      << "who was reading goes on";
+  EXPECT_TRUE(DecodeRun(dropped.Slice().records, 4000).ok()) << "who was reading goes on";
 }
 
 }  // namespace

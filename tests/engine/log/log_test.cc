@@ -28,8 +28,7 @@ TEST(Log, WhoWaitsForWhatAReplicaAppendsIsNeverLeftBehind) {
     log.AppendPersisted(*run, /*durable=*/false);
   }
   appended = true;
-  EXPECT_EQ(waiter.wait_for(std::chrono::seconds(20)),
-            std::future_status::ready);
+  EXPECT_EQ(waiter.wait_for(std::chrono::seconds(20)), std::future_status::ready);
   log.Fail(absl::InternalError("end"));  // wakes the waiting thread
 }
 

@@ -26,9 +26,8 @@ TEST(BlockHeap, BlocksKeepTheirBytesWhileFreeMemoryIsReturned) {
     std::swap(blocks[random.Uniform(blocks.size())], blocks.back());
     const Block block = blocks.back();
     blocks.pop_back();
-    EXPECT_EQ(
-        std::string_view(block.at, block.bytes).find_first_not_of(block.fill),
-        std::string_view::npos);
+    EXPECT_EQ(std::string_view(block.at, block.bytes).find_first_not_of(block.fill),
+              std::string_view::npos);
     heap.Free(block.at, block.bytes);
   };
   for (int step = 0; step < 4000; ++step) {
@@ -37,8 +36,7 @@ TEST(BlockHeap, BlocksKeepTheirBytesWhileFreeMemoryIsReturned) {
       free_one();
       continue;
     }
-    const size_t bytes =
-        1 + random.Uniform(size_t{1} << (10 + random.Uniform(8)));
+    const size_t bytes = 1 + random.Uniform(size_t{1} << (10 + random.Uniform(8)));
     const auto fill = static_cast<char>(random.Next() | 1);
     blocks.push_back({static_cast<char*>(heap.Allocate(bytes)), bytes, fill});
     std::memset(blocks.back().at, fill, bytes);

@@ -42,16 +42,13 @@ TEST(Reclaimer, WhoeverWantsMoreWaitsWhileTooMuchIsToBeFreed) {
   Signal wakeup;
   Reclaimer reclaimer(wakeup);
   EXPECT_TRUE(reclaimer.AwaitCapacity(kPast).ok());
-  reclaimer.Give(reclaimer.Allocate(Reclaimer::kWaitingMax - 1),
-                 Reclaimer::kWaitingMax - 1);
+  reclaimer.Give(reclaimer.Allocate(Reclaimer::kWaitingMax - 1), Reclaimer::kWaitingMax - 1);
   EXPECT_TRUE(reclaimer.AwaitCapacity(kPast).ok());
   reclaimer.Give(reclaimer.Allocate(kBytes), kBytes);
-  EXPECT_EQ(reclaimer.AwaitCapacity(kPast).code(),
-            absl::StatusCode::kResourceExhausted);
+  EXPECT_EQ(reclaimer.AwaitCapacity(kPast).code(), absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(reclaimer.counts().refused, 1u);
   EXPECT_EQ(reclaimer.counts().delays.ended, 0u) << "it has not waited";
-  std::thread waits(
-      [&] { EXPECT_TRUE(reclaimer.AwaitCapacity(kForever).ok()); });
+  std::thread waits([&] { EXPECT_TRUE(reclaimer.AwaitCapacity(kForever).ok()); });
   while (reclaimer.counts().delays.now == 0) std::this_thread::yield();
   reclaimer.Drain();
   waits.join();
@@ -81,8 +78,7 @@ class CellReclaim : public testing::Test {
   uint64_t waiting() const { return reclaimer_->counts().waiting; }
 
   PagePool pool_;
-  std::shared_ptr<Reclaimer> reclaimer_ =
-      std::make_shared<Reclaimer>(pool_.wakeup());
+  std::shared_ptr<Reclaimer> reclaimer_ = std::make_shared<Reclaimer>(pool_.wakeup());
   CellHeap heap_{pool_, reclaimer_};
 };
 
@@ -101,8 +97,7 @@ TEST_F(CellReclaim, ADraftBecomesTheCellUnlessOnlyOneOfThemExpires) {
   const std::string value(100'000, 'v');
   const Cell::Content drafted{.key = "k", .value = value, .expires_at = {5000}};
   uint64_t given = 0;
-  for (const WallTime expires_at :
-       {WallTime{5000}, WallTime{6000}, WallTime{}}) {
+  for (const WallTime expires_at : {WallTime{5000}, WallTime{6000}, WallTime{}}) {
     const bool used = expires_at != WallTime{};
     CellDraft draft(drafted, reclaimer_);
     Cell::Content content = drafted;
@@ -157,8 +152,7 @@ class EngineReclaim : public EngineTest {
   void AwaitFreed(uint64_t values) {
     EXPECT_TRUE(Soon([&] {
       const EngineStatus status = engine_->status();
-      return status.memory.freed_values >= values &&
-             status.memory.unfreed_bytes == 0;
+      return status.memory.freed_values >= values && status.memory.unfreed_bytes == 0;
     }));
   }
 };

@@ -68,8 +68,7 @@ TEST(Slab, SlotsDoNotOverlapAndComeBack) {
         std::swap(pieces[random.Uniform(pieces.size())], pieces.back());
         const Piece piece = pieces.back();
         pieces.pop_back();
-        for (size_t i = 0; i < piece.bytes; ++i)
-          ASSERT_EQ(piece.at[i], piece.fill);
+        for (size_t i = 0; i < piece.bytes; ++i) ASSERT_EQ(piece.at[i], piece.fill);
         slab.Free(piece.at);
       }
     }
@@ -111,8 +110,7 @@ TEST(Slab, ReturningAPageToTheSystemSparesItsNeighbors) {
 TEST(SlabAllocator, ADequeTakesItsBlocksFromThePoolAndGivesThemBack) {
   PagePool pool;
   DequeBlocks blocks(pool);
-  std::deque<uint64_t, SlabAllocator<uint64_t>> deque{
-      SlabAllocator<uint64_t>(blocks)};
+  std::deque<uint64_t, SlabAllocator<uint64_t>> deque{SlabAllocator<uint64_t>(blocks)};
   for (uint64_t i = 0; i < 100'000; ++i) deque.push_back(i);
   EXPECT_GT(pool.used_bytes(), 100'000 * sizeof(uint64_t));
   for (uint64_t i = 0; i < 99'990; ++i) {

@@ -24,8 +24,7 @@ EngineOptions TinyPageOptions(Random& random) {
 }
 
 absl::StatusOr<uint64_t> WriteCache(Engine& engine, Random& random) {
-  const CacheWrite write =
-      CacheWorkload().Next(random, engine.last_index() + 1);
+  const CacheWrite write = CacheWorkload().Next(random, engine.last_index() + 1);
   internal::Outcome outcome;
   return engine.Execute(write.command(), outcome, kPlainWrite, kAtOnce);
 }
@@ -33,8 +32,7 @@ absl::StatusOr<uint64_t> WriteCache(Engine& engine, Random& random) {
 // Trailing zeros of a tuple need not be written.
 std::string AnswerText(const ReferenceStore::Answer& answer) {
   if (!answer.ok()) return absl::StatusCodeToString(answer.status().code());
-  return absl::CHexEscape(
-      answer->substr(0, answer->find_last_not_of('\0') + 1));
+  return absl::CHexEscape(answer->substr(0, answer->find_last_not_of('\0') + 1));
 }
 
 }  // namespace
@@ -43,8 +41,7 @@ CollectionRun::CollectionRun(uint64_t seed, Tally& tally)
     : random_(seed),
       disk_(std::make_shared<MemoryDisk>(random_.Next())),
       options_(TinyPageOptions(random_)),
-      replica_(TinyPageOptions(random_), /*on_disk=*/true, clock_, random_,
-               *this),
+      replica_(TinyPageOptions(random_), /*on_disk=*/true, clock_, random_, *this),
       tally_(tally) {
   if (random_.Uniform(4) != 0) maker_.FavourAType();
   Open();
@@ -52,9 +49,7 @@ CollectionRun::CollectionRun(uint64_t seed, Tally& tally)
 
 void CollectionRun::Open() {
   engine_.reset();
-  engine_ = Engine::Open(options_, std::make_unique<MemoryStorage>(disk_),
-                         clock_, nullptr)
-                .value();
+  engine_ = Engine::Open(options_, std::make_unique<MemoryStorage>(disk_), clock_, nullptr).value();
   engine_->OpenGate({});
 }
 
@@ -77,15 +72,13 @@ void CollectionRun::Step() {
   } else if (kind < 120) {
     Propose();
   } else if (kind < 135) {
-    clock_.Advance(
-        random_.Between(absl::Milliseconds(-100), absl::Milliseconds(300)));
+    clock_.Advance(random_.Between(absl::Milliseconds(-100), absl::Milliseconds(300)));
   } else if (kind < 188) {
     Check("replica", replica_.Step(*engine_));
   } else if (kind < 191) {
     KeepHouse();
   } else if (kind < 199) {
-    const absl::Status s =
-        kind < 194 ? engine_->Checkpoint() : engine_->Persist();
+    const absl::Status s = kind < 194 ? engine_->Checkpoint() : engine_->Persist();
     Check("disk", s.ok() ? "" : s.ToString());
   } else if (kind < 200) {
     Crash();
@@ -105,8 +98,7 @@ void CollectionRun::Check(const std::string& what, const std::string& wrong) {
 void CollectionRun::CallOne() {
   Act act{Act::kCall, maker_.Next(clock_.Wall())};
   act.result = Mutate(*engine_, act.call.mutation(), kAtOnce);
-  if (absl::IsResourceExhausted(act.result.status()))
-    return Judge({}, {}, act.result.status());
+  if (absl::IsResourceExhausted(act.result.status())) return Judge({}, {}, act.result.status());
   Judge({act}, clock_.Wall(), act.result.ok() ? act.result->index : 0);
 }
 
@@ -115,9 +107,7 @@ CollectionRun::Acts CollectionRun::MakeActs(bool whole_databases) {
   for (const size_t count = 1 + random_.Uniform(6); acts.size() < count;) {
     MadeCall call = maker_.Next(clock_.Wall());
     // Mostly keys of one type, so that a transaction meets its own writes.
-    if (!acts.empty() && call.key[0] != acts[0].call.key[0] &&
-        random_.Uniform(20) != 0)
-      continue;
+    if (!acts.empty() && call.key[0] != acts[0].call.key[0] && random_.Uniform(20) != 0) continue;
     const uint64_t kind = whole_databases ? random_.Uniform(40) : 2;
     acts.push_back({kind == 0   ? Act::kFlush
                     : kind == 1 ? Act::kSwap
@@ -127,8 +117,7 @@ CollectionRun::Acts CollectionRun::MakeActs(bool whole_databases) {
   return acts;
 }
 
-absl::StatusOr<uint64_t> CollectionRun::Perform(Acts& acts, Engine& engine,
-                                                TransactionScope scope,
+absl::StatusOr<uint64_t> CollectionRun::Perform(Acts& acts, Engine& engine, TransactionScope scope,
                                                 TransactionBody then) {
   std::vector<KeyName> keys;
   for (const Act& act : acts) {
@@ -139,8 +128,7 @@ absl::StatusOr<uint64_t> CollectionRun::Perform(Acts& acts, Engine& engine,
   const auto body = [&](Transaction* t) {
     for (Act& act : acts) {
       if (act.kind == Act::kCall) act.result = Mutate(*t, act.call.mutation());
-      if (act.kind == Act::kFlush)
-        Flush(*t, {int{act.call.database}}).IgnoreError();
+      if (act.kind == Act::kFlush) Flush(*t, {int{act.call.database}}).IgnoreError();
       if (act.kind == Act::kSwap) SwapDatabases(*t, 0, 1).IgnoreError();
     }
     return then(t);
@@ -150,12 +138,11 @@ absl::StatusOr<uint64_t> CollectionRun::Perform(Acts& acts, Engine& engine,
 
 void CollectionRun::Transact() {
   const bool all_keys = random_.Uniform(4) == 0;
-  const absl::Status verdict = random_.Uniform(5) == 0
-                                   ? absl::AbortedError("given up")
-                                   : absl::OkStatus();
+  const absl::Status verdict =
+      random_.Uniform(5) == 0 ? absl::AbortedError("given up") : absl::OkStatus();
   Acts acts = MakeActs(all_keys);
-  const auto index = Perform(acts, *engine_, {.all_keys = all_keys},
-                             [&](Transaction*) { return verdict; });
+  const auto index =
+      Perform(acts, *engine_, {.all_keys = all_keys}, [&](Transaction*) { return verdict; });
   Judge(acts, clock_.Wall(), index);
 }
 
@@ -169,17 +156,15 @@ void CollectionRun::Propose() {
     proposal = t->EncodeProposal();
     return absl::OkStatus();
   };
-  const auto ran = Perform(acts, *replica,
-                           {.mode = TransactionScope::Mode::kPropose}, collect);
+  const auto ran = Perform(acts, *replica, {.mode = TransactionScope::Mode::kPropose}, collect);
   if (!ran.ok()) return Check("proposal", ran.status().ToString());
   const WallTime ran_at = clock_.Wall();
-  clock_.Advance(
-      random_.Between(absl::Milliseconds(-50), absl::Milliseconds(50)));
+  clock_.Advance(random_.Between(absl::Milliseconds(-50), absl::Milliseconds(50)));
   internal::Request replay({.rule = internal::kBatchRule, .value = proposal},
                            std::optional(ran_at.ms));
   internal::Outcome outcome;
-  const auto index = engine_->Execute(replay.command(), outcome,
-                                      {.read_at = replica->last_index()});
+  const auto index =
+      engine_->Execute(replay.command(), outcome, {.read_at = replica->last_index()});
   if (!index.ok()) return Judge({}, {}, index.status());
   ++tally_["proposals"];
   Judge(acts, ran_at, index);
@@ -206,34 +191,28 @@ void CollectionRun::Judge(const Acts& acts, WallTime ran_at,
   for (const auto& [kind, call, result] : acts) {
     if (kind == Act::kFlush) reference.Flush(call.database);
     if (kind == Act::kSwap) reference.SwapFirstTwoDatabases();
-    absl::StrAppend(&story, "\n  ",
-                    kind == Act::kCall ? call.Text() : "flush or swap");
+    absl::StrAppend(&story, "\n  ", kind == Act::kCall ? call.Text() : "flush or swap");
     if (kind != Act::kCall) continue;
     using Answer = ReferenceStore::Answer;
-    const Answer actual =
-        result.ok() ? Answer(result->tuple) : Answer(result.status());
+    const Answer actual = result.ok() ? Answer(result->tuple) : Answer(result.status());
     const auto expected = reference.Do(call, ran_at, actual.value_or(""));
     if (expected && AnswerText(actual) != AnswerText(*expected))
       Check(story, AnswerText(actual) + "; expected " + AnswerText(*expected));
-    if (absl::IsDataLoss(actual.status()))
-      Check(story, actual.status().ToString());
+    if (absl::IsDataLoss(actual.status())) Check(story, actual.status().ToString());
     tally_[std::string(call.rule())] += result.ok() && result->applied;
   }
   FollowLog(engine_->last_index(), story);
-  Check(story,
-        reference.Compare(forest_.values, std::max(ran_at, clock_.Wall())));
+  Check(story, reference.Compare(forest_.values, std::max(ran_at, clock_.Wall())));
 }
 
 void CollectionRun::KeepHouse() {
   const WallTime now = clock_.Wall();
   PlainValues expected;
   for (auto [key, value] : forest_.values) {
-    const size_t fields = std::erase_if(value.elements, [&](auto& each) {
-      return IsOver(each.expires_at, now);
-    });
+    const size_t fields =
+        std::erase_if(value.elements, [&](auto& each) { return IsOver(each.expires_at, now); });
     tally_["expired_fields"] += fields;
-    if (!IsOver(value.expires_at, now) &&
-        (fields == 0 || !value.elements.empty()))
+    if (!IsOver(value.expires_at, now) && (fields == 0 || !value.elements.empty()))
       expected[key] = value;
   }
   tally_["orphans"] += forest_.orphans;
@@ -274,8 +253,7 @@ void CollectionRun::Crash() {
   ++tally_["crashes"];
   replica_.MasterStops();
   const bool kill = random_.Uniform(2) == 0;
-  const uint64_t kept =
-      kill ? engine_->persisted_index() : engine_->durable_index();
+  const uint64_t kept = kill ? engine_->persisted_index() : engine_->durable_index();
   if (kill) {
     disk_->Kill();
   } else {
@@ -298,8 +276,7 @@ std::string CollectionRun::Compare(const Engine& replica) const {
 
 // Under its seed, pages are rarely in the shard of their head.
 void CollectionRun::WriteAnything(Engine& replica) {
-  const absl::Status s =
-      Mutate(replica, maker_.Next(clock_.Wall()).mutation(), kAtOnce).status();
+  const absl::Status s = Mutate(replica, maker_.Next(clock_.Wall()).mutation(), kAtOnce).status();
   if (absl::IsDataLoss(s)) Check("replica", s.ToString());
   if (random_.Uniform(4) == 0) WriteCache(replica, random_).IgnoreError();
   if (random_.Uniform(20) == 0) replica.DeleteExpired();

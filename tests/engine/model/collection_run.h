@@ -44,15 +44,13 @@ class CollectionRun final : private ModelReplica::Model {
   void Check(const std::string& what, const std::string& wrong);
   Acts MakeActs(bool whole_databases);
   // As one transaction, which `then` ends. It adds their keys to the scope.
-  static absl::StatusOr<uint64_t> Perform(Acts& acts, Engine& engine,
-                                          TransactionScope scope,
+  static absl::StatusOr<uint64_t> Perform(Acts& acts, Engine& engine, TransactionScope scope,
                                           TransactionBody then);
   void CallOne();
   void Transact();
   void Propose();
   // Follows a write whose record, if it has one, is `index`.
-  void Judge(const Acts& acts, WallTime ran_at,
-             const absl::StatusOr<uint64_t>& index);
+  void Judge(const Acts& acts, WallTime ran_at, const absl::StatusOr<uint64_t>& index);
   void FollowLog(uint64_t last, const std::string& what = "the log");
   LogMirror MirrorAt(uint64_t index) const;
   void KeepHouse();

@@ -31,21 +31,15 @@ class ExternalReplicaRun final : private ModelReplica::Model {
  private:
   static std::string Check(Engine& engine) {
     const auto [offset, defect] = SourceStream::Inspect(engine);
-    return offset == engine.last_index() ? defect
-                                         : "the records are not the commands";
+    return offset == engine.last_index() ? defect : "the records are not the commands";
   }
-  std::string Compare(const Engine&) const override {
-    return Check(*replica_.follower());
-  }
-  void WriteAnything(Engine& replica) override {
-    SourceStream::Advance(replica).IgnoreError();
-  }
+  std::string Compare(const Engine&) const override { return Check(*replica_.follower()); }
+  void WriteAnything(Engine& replica) override { SourceStream::Advance(replica).IgnoreError(); }
 
   void Open() {
     engine_.reset();
-    engine_ = Engine::Open(options_, std::make_unique<MemoryStorage>(disk_),
-                           clock_, nullptr)
-                  .value();
+    engine_ =
+        Engine::Open(options_, std::make_unique<MemoryStorage>(disk_), clock_, nullptr).value();
     engine_->OpenGate({});
   }
 
@@ -54,17 +48,15 @@ class ExternalReplicaRun final : private ModelReplica::Model {
     if (kind < 45) return replica_.Step(*engine_);
     if (kind < 50) return Intrude();
     if (kind < 51) return Crash();
-    const absl::Status done = kind < 53 ? engine_->Checkpoint()
-                              : kind < 58
-                                  ? engine_->Persist()
-                                  : SourceStream::Advance(*engine_).status();
+    const absl::Status done = kind < 53   ? engine_->Checkpoint()
+                              : kind < 58 ? engine_->Persist()
+                                          : SourceStream::Advance(*engine_).status();
     return done.ok() ? "" : done.ToString();
   }
 
   // Neither a client, nor expiry, nor eviction may change an external replica.
   std::string Intrude() {
-    if (engine_->external_replica_phase() == ExternalReplicaPhase::kOff)
-      return "";
+    if (engine_->external_replica_phase() == ExternalReplicaPhase::kOff) return "";
     EngineOptions full = options_;
     full.max_memory = 1;
     full.eviction = Eviction::kS3Fifo;
@@ -80,8 +72,7 @@ class ExternalReplicaRun final : private ModelReplica::Model {
   std::string Crash() {
     replica_.MasterStops();
     const bool kill = random_.Uniform(2) == 0;
-    const uint64_t kept =
-        kill ? engine_->persisted_index() : engine_->durable_index();
+    const uint64_t kept = kill ? engine_->persisted_index() : engine_->durable_index();
     if (kill) {
       disk_->Kill();
     } else {
@@ -95,8 +86,7 @@ class ExternalReplicaRun final : private ModelReplica::Model {
   Random random_;
   ManualClock clock_;
   const EngineOptions options_{.shards = 4, .background = false};
-  const std::shared_ptr<MemoryDisk> disk_ =
-      std::make_shared<MemoryDisk>(random_.Next());
+  const std::shared_ptr<MemoryDisk> disk_ = std::make_shared<MemoryDisk>(random_.Next());
   std::unique_ptr<Engine> engine_;
   ModelReplica replica_{options_, /*on_disk=*/true, clock_, random_, *this};
 };

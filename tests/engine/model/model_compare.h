@@ -17,13 +17,10 @@ namespace vigil::engine {
 
 // Compares every key, value, version and expiry of every database, through
 // ForEach, KeyCount and a snapshot.
-std::string CompareWhole(const Engine& engine, const ModelState& expected,
-                         int64_t now_ms);
-std::string CompareEntry(const std::optional<Entry>& actual,
-                         const ModelEntry* expected);
-std::string CompareAnswer(
-    const absl::StatusOr<std::vector<MutationResult>>& actual,
-    const ModelStore::Answer& expected);
+std::string CompareWhole(const Engine& engine, const ModelState& expected, int64_t now_ms);
+std::string CompareEntry(const std::optional<Entry>& actual, const ModelEntry* expected);
+std::string CompareAnswer(const absl::StatusOr<std::vector<MutationResult>>& actual,
+                          const ModelStore::Answer& expected);
 
 }  // namespace vigil::engine
 

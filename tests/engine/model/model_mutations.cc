@@ -11,8 +11,7 @@ Mutation WithoutWhatItsRuleLacks(Mutation m) {
   const auto is = [&](auto... kinds) { return ((m.kind == kinds) || ...); };
   if (!is(kSet, kAppend, kSetRange, kRename)) m.value = {};
   if (!is(kSet, kCheck, kDelete, kExpire)) m.version = {};
-  if (!is(kSet, kCheck) &&
-      !(is(kRename) && m.existence == Mutation::Existence::kAbsent))
+  if (!is(kSet, kCheck) && !(is(kRename) && m.existence == Mutation::Existence::kAbsent))
     m.existence = {};
   if (!is(kSet)) m.want_previous = false;
   if (is(kSet) && m.keep_expiry) m.expires_at = {};
@@ -67,12 +66,10 @@ std::string MutationMaker::Value() {
       if (!OneIn(4)) return "five";
       // Around the size from which a cell stores the size in four bytes, and
       // above.
-      return std::string(OneIn(2) ? 65'530 + random_.Uniform(10)
-                                  : random_.Uniform(kLimits.value_bytes + 2),
-                         'l');
+      return std::string(
+          OneIn(2) ? 65'530 + random_.Uniform(10) : random_.Uniform(kLimits.value_bytes + 2), 'l');
     default:
-      return std::string(random_.Uniform(60),
-                         static_cast<char>('a' + random_.Uniform(26)));
+      return std::string(random_.Uniform(60), static_cast<char>('a' + random_.Uniform(26)));
   }
 }
 
@@ -106,22 +103,18 @@ Mutation MutationMaker::Next(int64_t now_ms) {
   if (OneIn(4)) mutation.existence = Mutation::Existence::kPresent;
   if (OneIn(8)) mutation.existence = Mutation::Existence::kAbsent;
   if (OneIn(5)) {
-    const ModelEntry* entry =
-        model_.Find(mutation.database, mutation.key, now_ms);
+    const ModelEntry* entry = model_.Find(mutation.database, mutation.key, now_ms);
     mutation.version = entry == nullptr ? 0 : entry->version;
     if (OneIn(3)) *mutation.version += random_.Uniform(3);
   }
   mutation.expires_at = WallTime{Expiry(now_ms)};
   mutation.keep_expiry = OneIn(4);
-  mutation.expire_if =
-      static_cast<Mutation::ExpireIf>(OneIn(2) ? 0 : random_.Uniform(5));
+  mutation.expire_if = static_cast<Mutation::ExpireIf>(OneIn(2) ? 0 : random_.Uniform(5));
   mutation.delta = OneIn(6) ? static_cast<int64_t>(random_.Next())
                             : static_cast<int64_t>(random_.Uniform(9)) - 4;
   if (mutation.keep_expiry) mutation.max = 2;  // one in four
-  mutation.delta_float =
-      OneIn(8) ? 1e308 : (static_cast<double>(random_.Uniform(99)) - 44) / 10;
-  mutation.offset =
-      OneIn(12) ? random_.Next() >> random_.Uniform(64) : random_.Uniform(80);
+  mutation.delta_float = OneIn(8) ? 1e308 : (static_cast<double>(random_.Uniform(99)) - 44) / 10;
+  mutation.offset = OneIn(12) ? random_.Next() >> random_.Uniform(64) : random_.Uniform(80);
   mutation.want_previous = OneIn(2);
   return WithoutWhatItsRuleLacks(mutation);
 }

@@ -17,9 +17,8 @@ std::string Wrong(const char* what, const absl::Status& s) {
 
 }  // namespace
 
-ModelReplica::ModelReplica(const EngineOptions& options, bool on_disk,
-                           const ManualClock& clock, Random& random,
-                           Model& model)
+ModelReplica::ModelReplica(const EngineOptions& options, bool on_disk, const ManualClock& clock,
+                           Random& random, Model& model)
     : options_(options),
       clock_(clock),
       random_(random),
@@ -29,9 +28,8 @@ ModelReplica::ModelReplica(const EngineOptions& options, bool on_disk,
 }
 
 std::string ModelReplica::Open() {
-  auto engine = Engine::Open(
-      options_, disk_ ? std::make_unique<MemoryStorage>(disk_) : nullptr,
-      clock_, nullptr);
+  auto engine = Engine::Open(options_, disk_ ? std::make_unique<MemoryStorage>(disk_) : nullptr,
+                             clock_, nullptr);
   if (!engine.ok()) return Wrong("open", engine.status());
   engine_ = *std::move(engine);
   return "";
@@ -41,9 +39,8 @@ std::string ModelReplica::Step(const Engine& master) {
   switch (random_.Uniform(30)) {
     case 0:
       if (rewinding_ || iterator_ != nullptr)
-        return absl::IsUnavailable(engine_->Checkpoint()) || !disk_
-                   ? ""
-                   : "a checkpoint during a sync";
+        return absl::IsUnavailable(engine_->Checkpoint()) || !disk_ ? ""
+                                                                    : "a checkpoint during a sync";
       return Wrong("checkpoint", engine_->Checkpoint());
     case 1:
       return Wrong("sync", engine_->Sync());
@@ -104,8 +101,8 @@ std::string ModelReplica::Crash() {
   if (std::string wrong = Open(); !wrong.empty()) return wrong;
   const uint64_t now = engine_->last_index();
   if (now < kept || now > last) {
-    return absl::StrCat("replica: after a crash its log ends at ", now,
-                        "; it had ", last, ", and was to keep ", kept);
+    return absl::StrCat("replica: after a crash its log ends at ", now, "; it had ", last,
+                        ", and was to keep ", kept);
   }
   if (common_ && now <= *common_) common_.reset();  // the tail was lost
   return Compare();
@@ -115,8 +112,7 @@ std::string ModelReplica::Crash() {
 
 std::string ModelReplica::Follow(const Engine& master) {
   if (common_) return Resync(master);
-  const auto slice =
-      master.ReadLog(engine_->last_index() + 1, 1 + random_.Uniform(20'000));
+  const auto slice = master.ReadLog(engine_->last_index() + 1, 1 + random_.Uniform(20'000));
   if (absl::IsOutOfRange(slice.status())) return BeginSync(master);
   if (!slice.ok()) return Wrong("ReadLog", slice.status());
   if (slice->first == 0) return "";
@@ -140,11 +136,9 @@ void ModelReplica::Diverge() {
   DropSync();
   const uint64_t before = engine_->last_index();
   engine_->OpenGate({});
-  for (uint64_t left = random_.Uniform(30); left > 0; --left)
-    model_.WriteAnything(*engine_);
+  for (uint64_t left = random_.Uniform(30); left > 0; --left) model_.WriteAnything(*engine_);
   if (random_.Uniform(8) == 0)
-    Flush(*engine_,
-          {static_cast<int>(random_.Uniform(MutationMaker::kDatabases))},
+    Flush(*engine_, {static_cast<int>(random_.Uniform(MutationMaker::kDatabases))},
           MonoTime::InfiniteFuture())
         .IgnoreError();
   engine_->CloseGate();
@@ -169,8 +163,8 @@ std::string ModelReplica::BeginRewind(const Engine& master) {
 std::string ModelReplica::StepOfRewind(const Engine& master) {
   if (!keys_.empty()) {
     absl::Status staged;
-    const absl::Status found = master.LookUp(
-        keys_.back(), 1 + random_.Uniform(2000), [&](const std::string& some) {
+    const absl::Status found =
+        master.LookUp(keys_.back(), 1 + random_.Uniform(2000), [&](const std::string& some) {
           staged = engine_->StageEntries(some);
           return staged.ok();
         });
@@ -180,8 +174,7 @@ std::string ModelReplica::StepOfRewind(const Engine& master) {
   }
   // Stage the whole log: the entries may be as new as its end.
   while (rewinding_ && staged_ < master.last_index()) {
-    if (std::string wrong = StageLog(master, 100'000); !wrong.empty())
-      return wrong;
+    if (std::string wrong = StageLog(master, 100'000); !wrong.empty()) return wrong;
   }
   if (!rewinding_) return "";  // the log was cut, and a full sync has begun
   rewinding_ = false;
@@ -221,8 +214,7 @@ std::string ModelReplica::StepOfSync(const Engine& master) {
     case 2: {
       std::string some = iterator_->Next(1 + random_.Uniform(2000));
       snapshot_done_ = iterator_->done();
-      if (!some.empty())
-        held_back_.emplace_back(std::move(some), iterator_->floor());
+      if (!some.empty()) held_back_.emplace_back(std::move(some), iterator_->floor());
       return "";
     }
     default: {
@@ -248,18 +240,15 @@ std::string ModelReplica::StageLog(const Engine& master, size_t bytes_max) {
 }
 
 std::string ModelReplica::FinishSync(const Engine& master) {
-  while (iterator_ != nullptr && snapshot_done_ &&
-         staged_ < master.last_index()) {
-    if (std::string wrong = StageLog(master, 100'000); !wrong.empty())
-      return wrong;
+  while (iterator_ != nullptr && snapshot_done_ && staged_ < master.last_index()) {
+    if (std::string wrong = StageLog(master, 100'000); !wrong.empty()) return wrong;
   }
   if (!snapshot_done_) return "";  // the full sync began again
   iterator_.reset();
   snapshot_done_ = false;
   ++full_syncs_;
   common_.reset();
-  return Wrong("CommitStaging",
-               engine_->CommitStaging({{"lineage", absl::StrCat(staged_)}}));
+  return Wrong("CommitStaging", engine_->CommitStaging({{"lineage", absl::StrCat(staged_)}}));
 }
 
 }  // namespace vigil::engine

@@ -32,8 +32,8 @@ class ModelReplica {
     ~Model() = default;
   };
 
-  ModelReplica(const EngineOptions& options, bool on_disk,
-               const ManualClock& clock, Random& random, Model& model);
+  ModelReplica(const EngineOptions& options, bool on_disk, const ManualClock& clock, Random& random,
+               Model& model);
 
   // Does a random step. Returns a description of the first error, or an empty
   // string.
@@ -41,9 +41,7 @@ class ModelReplica {
   // Applies all of the master's log.
   std::string CatchUp(const Engine& master);
   // Null unless it has a part of the master's log, and nothing else.
-  Engine* follower() const {
-    return common_ || engine_->loading() ? nullptr : engine_.get();
-  }
+  Engine* follower() const { return common_ || engine_->loading() ? nullptr : engine_.get(); }
 
   // The master is about to stop; after its return its log ends at record
   // `last`.
@@ -86,9 +84,8 @@ class ModelReplica {
   // The state of the current full sync.
   std::unique_ptr<SnapshotIterator> iterator_;
   bool snapshot_done_ = false;
-  std::deque<std::pair<std::string, uint64_t>>
-      held_back_;        // entries, and floor
-  uint64_t staged_ = 0;  // index of the last staged record
+  std::deque<std::pair<std::string, uint64_t>> held_back_;  // entries, and floor
+  uint64_t staged_ = 0;                                     // index of the last staged record
   uint64_t full_syncs_ = 0;
   uint64_t rewinds_ = 0;
 };

@@ -28,15 +28,14 @@ EngineOptions SmallOptions(Random& random, ModelRun::Disk disk) {
   options.log_memory_bytes = disk == ModelRun::Disk::kNone ? 400'000 : 20'000;
   options.log_disk_bytes = 40'000;
   if (random.Uniform(4) != 0) options.patch_above_bytes = 0;
-  if (disk == ModelRun::Disk::kBusy)
-    options.checkpoint_period = absl::Microseconds(100);
+  if (disk == ModelRun::Disk::kBusy) options.checkpoint_period = absl::Microseconds(100);
   return options;
 }
 
 std::string Describe(const Mutation& mutation) {
   return absl::StrCat("kind ", static_cast<int>(mutation.kind), " of \"",
-                      absl::CHexEscape(std::string(mutation.key.substr(0, 20))),
-                      "\" in database ", mutation.database);
+                      absl::CHexEscape(std::string(mutation.key.substr(0, 20))), "\" in database ",
+                      mutation.database);
 }
 
 class EngineSubject final : public ModelTransaction::Subject {
@@ -51,12 +50,8 @@ class EngineSubject final : public ModelTransaction::Subject {
       const std::vector<Mutation>& mutations) override {
     return engine::MutateMany(t_, mutations);
   }
-  absl::Status Flush(int database) override {
-    return engine::Flush(t_, {database});
-  }
-  absl::Status Swap(int a, int b) override {
-    return engine::SwapDatabases(t_, a, b);
-  }
+  absl::Status Flush(int database) override { return engine::Flush(t_, {database}); }
+  absl::Status Swap(int a, int b) override { return engine::SwapDatabases(t_, a, b); }
   std::optional<Entry> Get(std::string_view key, int database) override {
     const auto view = t_.Get(key, database);
     if (!view) return std::nullopt;
@@ -77,9 +72,7 @@ class EngineSubject final : public ModelTransaction::Subject {
     } while (request.cursor != 0);
     return keys;
   }
-  std::optional<std::string> RandomKey(int database) override {
-    return t_.RandomKey(database);
-  }
+  std::optional<std::string> RandomKey(int database) override { return t_.RandomKey(database); }
   uint64_t KeyCount(int database) override { return t_.KeyCount(database); }
 
  private:
@@ -91,21 +84,18 @@ class EngineSubject final : public ModelTransaction::Subject {
 ModelRun::ModelRun(uint64_t seed, Disk disk, Tally& tally)
     : random_(seed),
       options_(SmallOptions(random_, disk)),
-      disk_(disk == Disk::kNone ? nullptr
-                                : std::make_shared<MemoryDisk>(random_.Next())),
+      disk_(disk == Disk::kNone ? nullptr : std::make_shared<MemoryDisk>(random_.Next())),
       model_(kDatabasesMax, MutationMaker::kLimits),
       maker_(random_, model_),
-      replica_(std::make_unique<ModelReplica>(SmallOptions(random_, disk),
-                                              disk_ != nullptr, clock_, random_,
-                                              *this)),
+      replica_(std::make_unique<ModelReplica>(SmallOptions(random_, disk), disk_ != nullptr, clock_,
+                                              random_, *this)),
       tally_(tally) {
   Open();
 }
 
 bool ModelRun::Open() {
-  auto engine = Engine::Open(
-      options_, disk_ ? std::make_unique<MemoryStorage>(disk_) : nullptr,
-      clock_, nullptr);
+  auto engine = Engine::Open(options_, disk_ ? std::make_unique<MemoryStorage>(disk_) : nullptr,
+                             clock_, nullptr);
   if (!engine.ok()) {
     Check("open", engine.status().ToString());
     return false;
@@ -218,8 +208,7 @@ void ModelRun::MutateMany() {
   std::string wrong = CompareAnswer(actual, expected);
   if (wrong.empty()) return;
   wrong += "; of a batch:";
-  for (const Mutation& each : mutations)
-    absl::StrAppend(&wrong, "\n  ", Describe(each));
+  for (const Mutation& each : mutations) absl::StrAppend(&wrong, "\n  ", Describe(each));
   Check("batch", std::move(wrong));
 }
 
@@ -254,12 +243,11 @@ void ModelRun::Transact() {
 void ModelRun::Watch() {
   const auto now_of = [&](std::string_view key, int database) {
     const ModelEntry* const entry = Find(database, key);
-    return Watching{
-        .key = std::string(key),
-        .database = database,
-        .index = model_.last_index(),
-        .version = entry == nullptr ? 0 : entry->version,
-        .physical = model_.state().physical[static_cast<size_t>(database)]};
+    return Watching{.key = std::string(key),
+                    .database = database,
+                    .index = model_.last_index(),
+                    .version = entry == nullptr ? 0 : entry->version,
+                    .physical = model_.state().physical[static_cast<size_t>(database)]};
   };
   const int database = maker_.Database();
   Watching next = now_of(maker_.Key(), database);
@@ -268,8 +256,7 @@ void ModelRun::Watch() {
     if (!watching_) return absl::OkStatus();
     const Watching& then = *watching_;
     const Watching now = now_of(then.key, then.database);
-    const bool differs =
-        now.version != then.version || now.physical != then.physical;
+    const bool differs = now.version != then.version || now.physical != then.physical;
     if (t->Changed(then.key, then.database, then.watch)
             ? !differs && !model_.ChangedAfter(then.index, then.key)
             : differs) {
@@ -277,9 +264,8 @@ void ModelRun::Watch() {
     }
     return absl::OkStatus();
   };
-  const auto ran = engine_->Transact(
-      {.all_keys = true, .mode = TransactionScope::Mode::kRead}, body,
-      kForever);
+  const auto ran =
+      engine_->Transact({.all_keys = true, .mode = TransactionScope::Mode::kRead}, body, kForever);
   if (!ran.ok()) Check("Watch", ran.status().ToString());
   watching_ = std::move(next);
 }
@@ -291,12 +277,10 @@ void ModelRun::CompareMessages(uint64_t index) {
   if (!slice.ok()) return Check("messages", slice.status().ToString());
   DatabaseNumbers numbers;
   const auto changes = FilterChanges(
-      *slice, index, {.kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
-      numbers);
+      *slice, index, {.kinds = static_cast<uint32_t>(ChangeKind::kPublished)}, numbers);
   if (!changes.ok()) return Check("messages", changes.status().ToString());
   ModelStore::Messages actual;
-  for (const ChangeView& change : *changes)
-    actual.emplace_back(change.key, change.value);
+  for (const ChangeView& change : *changes) actual.emplace_back(change.key, change.value);
   if (actual != model_.MessagesOf(index)) Check("messages", "others");
   tally_.messages += actual.size();
 }
@@ -327,16 +311,14 @@ void ModelRun::MoveGate() {
   if (engine_->CloseGate() != model_.last_index()) Check("gate", "wrong end");
   const auto refused = Done(maker_.Next(now_ms()));
   const auto flushed = engine::Flush(*engine_, {0}, kForever);
-  if (refused.ok() || !absl::IsFailedPrecondition(flushed.status()))
-    Check("gate", "a write");
+  if (refused.ok() || !absl::IsFailedPrecondition(flushed.status())) Check("gate", "a write");
   std::vector<Engine::Marker> markers(random_.Uniform(3));
   for (Engine::Marker& marker : markers) {
     marker = {RecordType::kEpoch, "a marker"};
     model_.AppendMarker();
   }
   engine_->OpenGate(markers);
-  if (engine_->last_index() != model_.last_index())
-    Check("gate", "wrong index");
+  if (engine_->last_index() != model_.last_index()) Check("gate", "wrong index");
 }
 
 // The engine may delete expired keys in any order, so the test takes the order
@@ -344,13 +326,11 @@ void ModelRun::MoveGate() {
 void ModelRun::DeleteExpired() {
   // Wait until the log is on disk: the housekeeper stops if the log has no
   // room.
-  Await(engine_->persisted(),
-        [&] { return engine_->persisted_index() == engine_->last_index(); });
+  Await(engine_->persisted(), [&] { return engine_->persisted_index() == engine_->last_index(); });
   const size_t due = model_.CountExpired(now_ms());
   const size_t deleted = engine_->DeleteExpired();
   tally_.expired += deleted;
-  if (deleted != due)
-    Check("expiry", absl::StrCat(deleted, " deleted; expected ", due));
+  if (deleted != due) Check("expiry", absl::StrCat(deleted, " deleted; expected ", due));
   FollowDeletions();
 }
 
@@ -358,8 +338,8 @@ void ModelRun::DeleteExpired() {
 void ModelRun::Evict() {
   EngineOptions full = options_;
   full.max_memory = 1;
-  full.eviction = static_cast<Eviction>(
-      1 + random_.Uniform(static_cast<uint64_t>(Eviction::kS3Fifo)));
+  full.eviction =
+      static_cast<Eviction>(1 + random_.Uniform(static_cast<uint64_t>(Eviction::kS3Fifo)));
   engine_->SetOptions(full);
   engine_->DeleteExpired();
   engine_->SetOptions(options_);
@@ -375,16 +355,14 @@ void ModelRun::FollowDeletions(bool evicts) {
     for (const auto& [record, bytes] : *run) {
       const auto& physical = model_.state().physical;
       const auto logical =
-          std::find(physical.begin(), physical.end(), record.database) -
-          physical.begin();
+          std::find(physical.begin(), physical.end(), record.database) - physical.begin();
       const int database = static_cast<int>(logical);
       const bool evicted = evicts && record.cause == Cause::kEvicted;
       tally_.evicted += evicted;
       if (record.type != RecordType::kDelete ||
-          !(evicted
-                ? model_.Evict(database, record.key)
-                : record.cause == Cause::kExpired &&
-                      model_.DeleteExpired(database, record.key, now_ms()))) {
+          !(evicted ? model_.Evict(database, record.key)
+                    : record.cause == Cause::kExpired &&
+                          model_.DeleteExpired(database, record.key, now_ms()))) {
         return Check("expiry", "a record that should not be there");
       }
     }
@@ -400,8 +378,7 @@ void ModelRun::ReadOne() {
   Check("Get", CompareEntry(engine_->Get(key, database), expected));
   if (const auto pinned = engine_->GetPinned(key, database)) {
     Check("GetPinned",
-          CompareEntry(Entry{std::string(pinned->value()), pinned->version(),
-                             pinned->expires_at()},
+          CompareEntry(Entry{std::string(pinned->value()), pinned->version(), pinned->expires_at()},
                        expected));
   } else if (expected != nullptr) {
     Check("GetPinned", "not found");
@@ -413,10 +390,8 @@ void ModelRun::ReadOne() {
   const auto info = engine_->Inspect(key, database);
   if (info.has_value() != (expected != nullptr)) Check("Look", "wrong");
   if (info.has_value() && expected != nullptr &&
-      (info->version != expected->version ||
-       info->expires_at != ToTime({expected->expires_ms}) ||
-       info->size != expected->value.size() ||
-       info->memory_bytes < key.size() + info->size)) {
+      (info->version != expected->version || info->expires_at != ToTime({expected->expires_ms}) ||
+       info->size != expected->value.size() || info->memory_bytes < key.size() + info->size)) {
     Check("Look", "wrong");
   }
 }
@@ -434,13 +409,11 @@ void ModelRun::ReadMany() {
 void ModelRun::ReadRandomKey() {
   const int database = maker_.Database();
   const auto& entries = model_.state().databases[static_cast<size_t>(database)];
-  const bool some = std::any_of(
-      entries.begin(), entries.end(),
-      [&](const auto& each) { return each.second.LiveAt(now_ms()); });
+  const bool some = std::any_of(entries.begin(), entries.end(),
+                                [&](const auto& each) { return each.second.LiveAt(now_ms()); });
   const auto key = engine_->RandomKey(database);
   if (key.has_value() != some) Check("RandomKey", some ? "none" : "a key");
-  if (key.has_value() && Find(database, *key) == nullptr)
-    Check("RandomKey", "not a key");
+  if (key.has_value() && Find(database, *key) == nullptr) Check("RandomKey", "not a key");
 }
 
 // Reads one page of a scan; writes may happen between two pages.
@@ -451,40 +424,34 @@ void ModelRun::ScanSome() {
     request.database = maker_.Database();
     // A prefix and the equivalent pattern must give the same result.
     static constexpr std::string_view kPrefixes[] = {"", "user:", "[k]*"};
-    static constexpr std::string_view kPatterns[] = {"*", "user:*",
-                                                     "\\[k]\\**"};
+    static constexpr std::string_view kPatterns[] = {"*", "user:*", "\\[k]\\**"};
     const uint64_t which = random_.Uniform(3);
     if (random_.Uniform(2) == 0) request.prefix = kPrefixes[which];
     if (request.prefix.empty()) request.pattern = kPatterns[which];
     request.count = 1 + random_.Uniform(20);
     for (const auto& [key, entry] :
          model_.state().databases[static_cast<size_t>(request.database)]) {
-      if (entry.LiveAt(now_ms()) &&
-          (request.pattern == "*" || key.starts_with(kPrefixes[which]))) {
+      if (entry.LiveAt(now_ms()) && (request.pattern == "*" || key.starts_with(kPrefixes[which]))) {
         scanning_->missing.insert(key);
       }
     }
-    if (request.prefix.empty() && which == 0 && random_.Uniform(2) == 0)
-      request.pattern = "";
+    if (request.prefix.empty() && which == 0 && random_.Uniform(2) == 0) request.pattern = "";
   }
   ScanOptions& request = scanning_->request;
   const ScanPage page = engine_->Scan(request);
   for (const std::string& key : page.keys) {
     scanning_->missing.erase(key);
-    if (Find(request.database, key) == nullptr)
-      Check("Scan", "a key that is not there");
-    const std::string wanted = request.pattern == "user:*" ? "user:"
-                               : request.pattern == "\\[k]\\**"
-                                   ? "[k]*"
-                                   : request.prefix;
+    if (Find(request.database, key) == nullptr) Check("Scan", "a key that is not there");
+    const std::string wanted = request.pattern == "user:*"      ? "user:"
+                               : request.pattern == "\\[k]\\**" ? "[k]*"
+                                                                : request.prefix;
     if (!key.starts_with(wanted)) Check("Scan", "a key that does not match");
   }
   request.cursor = page.cursor;
   if (page.cursor != 0) return;
   ++tally_.scans;
   if (!scanning_->missing.empty()) {
-    Check("Scan", absl::StrCat("not returned: ",
-                               absl::CHexEscape(*scanning_->missing.begin())));
+    Check("Scan", absl::StrCat("not returned: ", absl::CHexEscape(*scanning_->missing.begin())));
   }
   scanning_.reset();
 }
@@ -530,8 +497,8 @@ void ModelRun::Crash() {
   watching_.reset();
   const uint64_t now = engine_->last_index();
   if (now < kept || now > last) {
-    return Check(how, absl::StrCat("the log ends at ", now, "; it had ", last,
-                                   ", and was to keep ", kept));
+    return Check(
+        how, absl::StrCat("the log ends at ", now, "; it had ", last, ", and was to keep ", kept));
   }
   tally_.lost_records += last - now;
   model_.ForgetAfter(now);

@@ -16,8 +16,7 @@ namespace {
 using absl::StatusCode;
 
 std::optional<int64_t> ParseInteger(const std::string& text) {
-  if (text.empty() || text.find_first_not_of("-0123456789") != text.npos)
-    return std::nullopt;
+  if (text.empty() || text.find_first_not_of("-0123456789") != text.npos) return std::nullopt;
   char* end = nullptr;
   errno = 0;
   const long long number = std::strtoll(text.c_str(), &end, 10);
@@ -29,8 +28,7 @@ std::optional<int64_t> ParseInteger(const std::string& text) {
 
 // These two follow Redis' INCRBYFLOAT.
 std::optional<long double> ParseReal(const std::string& text) {
-  if (text.empty() || text.size() >= 5120 || text[0] == ' ')
-    return std::nullopt;
+  if (text.empty() || text.size() >= 5120 || text[0] == ' ') return std::nullopt;
   char* end = nullptr;
   errno = 0;
   const long double number = std::strtold(text.c_str(), &end);
@@ -60,12 +58,9 @@ ModelState Empty(size_t databases) {
 }
 
 bool Holds(const Mutation& mutation, const std::optional<ModelEntry>& present) {
-  if (mutation.existence == Mutation::Existence::kAbsent && present)
-    return false;
-  if (mutation.existence == Mutation::Existence::kPresent && !present)
-    return false;
-  return !mutation.version ||
-         *mutation.version == (present ? present->version : 0);
+  if (mutation.existence == Mutation::Existence::kAbsent && present) return false;
+  if (mutation.existence == Mutation::Existence::kPresent && !present) return false;
+  return !mutation.version || *mutation.version == (present ? present->version : 0);
 }
 
 // The version of a key that an earlier mutation of the same batch has changed.
@@ -99,9 +94,8 @@ std::string Difference(const ModelState& expected, const ModelState& actual) {
     if (it == database.end()) return std::string("none");
     const ModelEntry& entry = it->second;
     return absl::StrCat(entry.value.size(), " bytes \"",
-                        absl::CHexEscape(entry.value.substr(0, 30)),
-                        "\", version ", entry.version, ", expires at ",
-                        entry.expires_ms);
+                        absl::CHexEscape(entry.value.substr(0, 30)), "\", version ", entry.version,
+                        ", expires at ", entry.expires_ms);
   };
   for (size_t i = 0; i < expected.databases.size(); ++i) {
     ModelDatabase keys = expected.databases[i];
@@ -109,12 +103,12 @@ std::string Difference(const ModelState& expected, const ModelState& actual) {
     for (const auto& [key, entry] : keys) {
       const auto one = expected.databases[i].find(key);
       const auto other = actual.databases[i].find(key);
-      if (one != expected.databases[i].end() &&
-          other != actual.databases[i].end() && one->second == other->second)
+      if (one != expected.databases[i].end() && other != actual.databases[i].end() &&
+          one->second == other->second)
         continue;
       return absl::StrCat("database ", i, ", key \"", absl::CHexEscape(key),
-                          "\": ", print(actual.databases[i], key),
-                          "; expected ", print(expected.databases[i], key));
+                          "\": ", print(actual.databases[i], key), "; expected ",
+                          print(expected.databases[i], key));
     }
   }
   return "";
@@ -126,23 +120,19 @@ ModelStore::ModelStore(int databases, const Limits& limits)
 // --- One mutation
 
 StatusCode ModelStore::Validate(const Mutation& mutation) const {
-  const auto bad_key = [&](std::string_view key) {
-    return key.size() > limits_.key_bytes;
-  };
-  const bool bad = bad_key(mutation.key) ||
-                   (mutation.kind == Mutation::Kind::kRename
-                        ? bad_key(mutation.value)
-                        : mutation.value.size() > limits_.value_bytes);
+  const auto bad_key = [&](std::string_view key) { return key.size() > limits_.key_bytes; };
+  const bool bad = bad_key(mutation.key) || (mutation.kind == Mutation::Kind::kRename
+                                                 ? bad_key(mutation.value)
+                                                 : mutation.value.size() > limits_.value_bytes);
   return bad ? StatusCode::kInvalidArgument : StatusCode::kOk;
 }
 
-std::optional<ModelEntry> ModelStore::Present(const Changes& changes,
-                                              const QualifiedKey& name,
+std::optional<ModelEntry> ModelStore::Present(const Changes& changes, const QualifiedKey& name,
                                               int64_t now_ms) const {
   const auto it = changes.find(name);
   if (it != changes.end()) {
-    const bool expired = it->second && it->second->expires_ms != 0 &&
-                         it->second->expires_ms <= now_ms;
+    const bool expired =
+        it->second && it->second->expires_ms != 0 && it->second->expires_ms <= now_ms;
     return expired ? std::nullopt : it->second;
   }
   const ModelEntry* entry = Find(name.first, name.second, now_ms);
@@ -150,13 +140,11 @@ std::optional<ModelEntry> ModelStore::Present(const Changes& changes,
 }
 
 // Applies the mutations that compute a new value from the present one.
-StatusCode ModelStore::DoValue(const Mutation& mutation, ModelEntry& entry,
-                               bool exists, bool& changed,
-                               MutationResult& result) const {
+StatusCode ModelStore::DoValue(const Mutation& mutation, ModelEntry& entry, bool exists,
+                               bool& changed, MutationResult& result) const {
   switch (mutation.kind) {
     case Mutation::Kind::kIncrement: {
-      const auto number =
-          exists ? ParseInteger(entry.value) : std::optional<int64_t>(0);
+      const auto number = exists ? ParseInteger(entry.value) : std::optional<int64_t>(0);
       if (!number) return StatusCode::kInvalidArgument;
       const absl::int128 sum = absl::int128(*number) + mutation.delta;
       if (sum > INT64_MAX || sum < INT64_MIN) return StatusCode::kOutOfRange;
@@ -169,12 +157,10 @@ StatusCode ModelStore::DoValue(const Mutation& mutation, ModelEntry& entry,
       break;
     }
     case Mutation::Kind::kIncrementFloat: {
-      const auto number =
-          exists ? ParseReal(entry.value) : std::optional<long double>(0);
+      const auto number = exists ? ParseReal(entry.value) : std::optional<long double>(0);
       if (!number) return StatusCode::kInvalidArgument;
       // The deltas of the tests have at most six digits, as StrCat prints.
-      const long double sum =
-          *number + *ParseReal(absl::StrCat(mutation.delta_float));
+      const long double sum = *number + *ParseReal(absl::StrCat(mutation.delta_float));
       if (!std::isfinite(sum)) return StatusCode::kOutOfRange;
       entry.value = RealText(sum);
       result.real = std::strtod(entry.value.c_str(), nullptr);
@@ -197,25 +183,22 @@ StatusCode ModelStore::DoValue(const Mutation& mutation, ModelEntry& entry,
     default:
       return StatusCode::kInternal;
   }
-  return entry.value.size() > limits_.value_bytes ? StatusCode::kInvalidArgument
-                                                  : StatusCode::kOk;
+  return entry.value.size() > limits_.value_bytes ? StatusCode::kInvalidArgument : StatusCode::kOk;
 }
 
-StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms,
-                          Effect& effect, MutationResult& result) const {
+StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms, Effect& effect,
+                          MutationResult& result) const {
   if (mutation.kind == Mutation::Kind::kPublish) {
     effect.messages.emplace_back(mutation.key, mutation.value);
     result.applied = true;
     return StatusCode::kOk;
   }
   Changes& changes = effect.changes;
-  if (mutation.kind == Mutation::Kind::kRename)
-    return DoRename(mutation, now_ms, changes, result);
+  if (mutation.kind == Mutation::Kind::kRename) return DoRename(mutation, now_ms, changes, result);
   const QualifiedKey name(mutation.database, mutation.key);
   const std::optional<ModelEntry> present = Present(changes, name, now_ms);
   if (mutation.want_previous && present) {
-    result.previous =
-        Entry{present->value, present->version, WallTime{present->expires_ms}};
+    result.previous = Entry{present->value, present->version, WallTime{present->expires_ms}};
   }
   if (!Holds(mutation, present)) return StatusCode::kAborted;
 
@@ -234,11 +217,9 @@ StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms,
       return StatusCode::kOk;
     case Mutation::Kind::kExpire: {
       result.applied =
-          present && MayExpire(mutation.expire_if, present->expires_ms,
-                               mutation.expires_at.ms);
+          present && MayExpire(mutation.expire_if, present->expires_ms, mutation.expires_at.ms);
       entry.expires_ms = mutation.expires_at.ms;
-      if (!result.applied || entry.expires_ms == present->expires_ms)
-        return StatusCode::kOk;
+      if (!result.applied || entry.expires_ms == present->expires_ms) return StatusCode::kOk;
       if (!entry.LiveAt(now_ms)) {
         changes[name] = std::nullopt;
         return StatusCode::kOk;
@@ -248,8 +229,7 @@ StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms,
     case Mutation::Kind::kCheck:
       return StatusCode::kOk;
     default: {
-      const StatusCode code =
-          DoValue(mutation, entry, present.has_value(), changed, result);
+      const StatusCode code = DoValue(mutation, entry, present.has_value(), changed, result);
       if (code != StatusCode::kOk) return code;
     }
   }
@@ -257,15 +237,13 @@ StatusCode ModelStore::Do(const Mutation& mutation, int64_t now_ms,
   return StatusCode::kOk;
 }
 
-StatusCode ModelStore::DoRename(const Mutation& mutation, int64_t now_ms,
-                                Changes& changes,
+StatusCode ModelStore::DoRename(const Mutation& mutation, int64_t now_ms, Changes& changes,
                                 MutationResult& result) const {
   const QualifiedKey from(mutation.database, mutation.key);
   const QualifiedKey to(mutation.database, mutation.value);
   std::optional<ModelEntry> moved = Present(changes, from, now_ms);
   if (!moved) return StatusCode::kNotFound;
-  if (!Holds(mutation, Present(changes, to, now_ms)))
-    return StatusCode::kAborted;
+  if (!Holds(mutation, Present(changes, to, now_ms))) return StatusCode::kAborted;
   result.applied = true;
   if (from == to) return StatusCode::kOk;
   moved->version = kVersionNotKnownYet;
@@ -276,8 +254,7 @@ StatusCode ModelStore::DoRename(const Mutation& mutation, int64_t now_ms,
 
 // --- Records
 
-ModelStore::Answer ModelStore::Mutate(const Mutation& mutation,
-                                      int64_t now_ms) {
+ModelStore::Answer ModelStore::Mutate(const Mutation& mutation, int64_t now_ms) {
   Answer answer;
   answer.results.resize(1);
   answer.code = Validate(mutation);
@@ -291,8 +268,7 @@ ModelStore::Answer ModelStore::Mutate(const Mutation& mutation,
   return answer;
 }
 
-ModelStore::Answer ModelStore::MutateMany(
-    const std::vector<Mutation>& mutations, int64_t now_ms) {
+ModelStore::Answer ModelStore::MutateMany(const std::vector<Mutation>& mutations, int64_t now_ms) {
   Answer answer;
   Effect effect;
   for (const Mutation& mutation : mutations) {
@@ -309,12 +285,10 @@ ModelStore::Answer ModelStore::MutateMany(
     return answer;
   }
   // The model does not know which values the engine logs as patches.
-  const bool may_patch =
-      std::ranges::any_of(mutations, [](const Mutation& each) {
-        return each.kind == Mutation::Kind::kAppend ||
-               each.kind == Mutation::Kind::kSetRange ||
-               each.kind == Mutation::Kind::kExpire;
-      });
+  const bool may_patch = std::ranges::any_of(mutations, [](const Mutation& each) {
+    return each.kind == Mutation::Kind::kAppend || each.kind == Mutation::Kind::kSetRange ||
+           each.kind == Mutation::Kind::kExpire;
+  });
   if (!may_patch && BytesOf(effect, 0) > bytes_max()) {
     answer.code = StatusCode::kInvalidArgument;
     return answer;
@@ -331,14 +305,10 @@ uint64_t ModelStore::Flush(const std::vector<int>& databases) {
   return Append({.flushed = databases});
 }
 
-uint64_t ModelStore::SwapDatabases(int a, int b) {
-  return Append({.swapped = std::pair(a, b)});
-}
+uint64_t ModelStore::SwapDatabases(int a, int b) { return Append({.swapped = std::pair(a, b)}); }
 
-bool ModelStore::DeleteExpired(int database, std::string_view key,
-                               int64_t now_ms) {
-  const ModelDatabase& entries =
-      state_.databases[static_cast<size_t>(database)];
+bool ModelStore::DeleteExpired(int database, std::string_view key, int64_t now_ms) {
+  const ModelDatabase& entries = state_.databases[static_cast<size_t>(database)];
   const auto it = entries.find(key);
   if (it == entries.end() || it->second.LiveAt(now_ms)) return false;
   Effect effect;
@@ -379,8 +349,7 @@ size_t ModelStore::BytesOf(const Effect& effect, size_t overhead) {
 uint64_t ModelStore::Append(Effect effect) {
   if (!open_) return AppendRecord({std::move(effect)});
   constexpr size_t kDatabasesBytes = 400;  // of a flush or a swap
-  open_->bytes +=
-      effect.empty() ? kDatabasesBytes : BytesOf(effect, kEffectBytes);
+  open_->bytes += effect.empty() ? kDatabasesBytes : BytesOf(effect, kEffectBytes);
   Replay(effect, state_);
   open_->record.push_back(std::move(effect));
   return 0;
@@ -420,13 +389,10 @@ void ModelStore::Replay(const Effect& effect, ModelState& state) {
 
 // --- Looking
 
-const ModelEntry* ModelStore::Find(int database, std::string_view key,
-                                   int64_t now_ms) const {
-  const ModelDatabase& entries =
-      state_.databases[static_cast<size_t>(database)];
+const ModelEntry* ModelStore::Find(int database, std::string_view key, int64_t now_ms) const {
+  const ModelDatabase& entries = state_.databases[static_cast<size_t>(database)];
   const auto it = entries.find(key);
-  return it == entries.end() || !it->second.LiveAt(now_ms) ? nullptr
-                                                           : &it->second;
+  return it == entries.end() || !it->second.LiveAt(now_ms) ? nullptr : &it->second;
 }
 
 size_t ModelStore::CountExpired(int64_t now_ms) const {

@@ -27,9 +27,7 @@ struct ModelEntry {
   uint64_t version = 0;
   int64_t expires_ms = 0;  // 0: never
 
-  bool LiveAt(int64_t now_ms) const {
-    return expires_ms == 0 || expires_ms > now_ms;
-  }
+  bool LiveAt(int64_t now_ms) const { return expires_ms == 0 || expires_ms > now_ms; }
   friend bool operator==(const ModelEntry&, const ModelEntry&) = default;
 };
 
@@ -59,8 +57,7 @@ class ModelStore {
     bool may_be_too_large = false;
   };
 
-  using Messages =
-      std::vector<std::pair<std::string, std::string>>;  // channel, text
+  using Messages = std::vector<std::pair<std::string, std::string>>;  // channel, text
 
   ModelStore(int databases, const Limits& limits);
 
@@ -89,8 +86,7 @@ class ModelStore {
   // --- Looking.
   uint64_t last_index() const { return history_.size(); }
   const ModelState& state() const { return state_; }
-  const ModelEntry* Find(int database, std::string_view key,
-                         int64_t now_ms) const;
+  const ModelEntry* Find(int database, std::string_view key, int64_t now_ms) const;
   size_t CountExpired(int64_t now_ms) const;
   // The data set as it was after record `index`.
   ModelState StateAt(uint64_t index) const;
@@ -124,24 +120,20 @@ class ModelStore {
   static void Replay(const Effect& effect, ModelState& state);
   // Of its keys, values and messages, with `overhead` for each.
   static size_t BytesOf(const Effect& effect, size_t overhead);
-  size_t bytes_max() const {
-    return 2 * limits_.key_bytes + 32 * limits_.value_bytes + 64;
-  }
+  size_t bytes_max() const { return 2 * limits_.key_bytes + 32 * limits_.value_bytes + 64; }
   uint64_t Append(Effect effect);
   uint64_t AppendRecord(Record record);
   // The entry as it is after `changes`.
-  std::optional<ModelEntry> Present(const Changes& changes,
-                                    const QualifiedKey& name,
+  std::optional<ModelEntry> Present(const Changes& changes, const QualifiedKey& name,
                                     int64_t now_ms) const;
   absl::StatusCode Validate(const Mutation& mutation) const;
   // Applies a single mutation, or one of a batch. Returns kAborted if a
   // condition does not hold.
   absl::StatusCode Do(const Mutation& mutation, int64_t now_ms, Effect& effect,
                       MutationResult& result) const;
-  absl::StatusCode DoRename(const Mutation& mutation, int64_t now_ms,
-                            Changes& changes, MutationResult& result) const;
-  absl::StatusCode DoValue(const Mutation& mutation, ModelEntry& entry,
-                           bool exists, bool& changed,
+  absl::StatusCode DoRename(const Mutation& mutation, int64_t now_ms, Changes& changes,
+                            MutationResult& result) const;
+  absl::StatusCode DoValue(const Mutation& mutation, ModelEntry& entry, bool exists, bool& changed,
                            MutationResult& result) const;
 
   const Limits limits_;

@@ -30,8 +30,7 @@ class EngineModel : public ::testing::TestWithParam<Scenario> {};
 std::string Repeat(uint64_t seed) {
   const auto* info = ::testing::UnitTest::GetInstance()->current_test_info();
   return absl::StrCat("\nVIGIL_SEED=", seed,
-                      " engine_test --gtest_filter=", info->test_suite_name(),
-                      ".", info->name());
+                      " engine_test --gtest_filter=", info->test_suite_name(), ".", info->name());
 }
 
 uint64_t FromEnvironment(const char* name, uint64_t otherwise) {
@@ -52,12 +51,10 @@ TEST(CollectionModel, AgreesWithTheEngine) {
   CollectionRun::Tally sum;
   for (uint64_t seed = first; seed <= last; ++seed)
     ASSERT_EQ(CollectionRun(seed, sum).Run(/*steps=*/660), "") << Repeat(seed);
-  for (const auto& [what, count] : sum)
-    RecordProperty("of_" + what, static_cast<int>(count));
+  for (const auto& [what, count] : sum) RecordProperty("of_" + what, static_cast<int>(count));
   if (last - first + 1 < kRuns) return;
-  for (const char* what :
-       {"proposals", "evictions", "expired_keys", "expired_fields", "orphans",
-        "crashes", "full_syncs", "rewinds"})
+  for (const char* what : {"proposals", "evictions", "expired_keys", "expired_fields", "orphans",
+                           "crashes", "full_syncs", "rewinds"})
     EXPECT_GT(sum[what], kRuns / 2) << what;
 }
 
@@ -84,18 +81,16 @@ TEST(CollectionModel, EveryRuleThatWritesIsCalledSoThatItChangesSomething) {
   }
   // MutationMaker and EngineModel call these.
   for (const char* name :
-       {"batch", "publish", "database.flush", "database.swap", "key.check",
-        "key.delete", "key.expire", "key.rename", "string.set",
-        "string.increment", "string.increment_float", "string.append",
-        "string.set_range"})
+       {"batch", "publish", "database.flush", "database.swap", "key.check", "key.delete",
+        "key.expire", "key.rename", "string.set", "string.increment", "string.increment_float",
+        "string.append", "string.set_range"})
     idle.erase(name);
   // CacheWorkload calls these.
-  for (const char* name : {"cache.invalidate", "cache.set", "cache.fill",
-                           "cache.claim", "cache.update"})
+  for (const char* name :
+       {"cache.invalidate", "cache.set", "cache.fill", "cache.claim", "cache.update"})
     idle.erase(name);
   ManualClock clock;
-  const auto engine =
-      *Engine::Open({.background = false}, nullptr, clock, nullptr);
+  const auto engine = *Engine::Open({.background = false}, nullptr, clock, nullptr);
   engine->OpenGate({});
   Random random(1);
   CallMaker maker(random, 0, 1);
@@ -148,13 +143,12 @@ TEST_P(EngineModel, AgreesWithTheEngine) {
   EXPECT_GT(sum.lost_records, 10 * runs);
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    , EngineModel,
-    ::testing::Values(Scenario{"OnDisk", ModelRun::Disk::kQuiet, 40},
-                      Scenario{"OnDiskWithCheckpointsBeside",
-                               ModelRun::Disk::kBusy, 40},
-                      Scenario{"InMemory", ModelRun::Disk::kNone, 20}),
-    [](const auto& scenario) { return std::string(scenario.param.name); });
+INSTANTIATE_TEST_SUITE_P(, EngineModel,
+                         ::testing::Values(Scenario{"OnDisk", ModelRun::Disk::kQuiet, 40},
+                                           Scenario{"OnDiskWithCheckpointsBeside",
+                                                    ModelRun::Disk::kBusy, 40},
+                                           Scenario{"InMemory", ModelRun::Disk::kNone, 20}),
+                         [](const auto& scenario) { return std::string(scenario.param.name); });
 
 }  // namespace
 }  // namespace vigil::engine

@@ -8,9 +8,9 @@
 
 namespace vigil::engine {
 
-ModelTransaction::ModelTransaction(
-    Random& random, MutationMaker& maker, ModelStore& model, int64_t now_ms,
-    bool whole_databases, absl::FunctionRef<Mutation(bool in_batch)> next)
+ModelTransaction::ModelTransaction(Random& random, MutationMaker& maker, ModelStore& model,
+                                   int64_t now_ms, bool whole_databases,
+                                   absl::FunctionRef<Mutation(bool in_batch)> next)
     : model_(model),
       now_ms_(now_ms),
       all_keys_(random.Uniform(3) == 0),
@@ -29,8 +29,7 @@ ModelTransaction::ModelTransaction(
 }
 
 ModelTransaction::Step ModelTransaction::MakeStep(
-    Random& random, bool whole_databases,
-    absl::FunctionRef<Mutation(bool in_batch)> next) const {
+    Random& random, bool whole_databases, absl::FunctionRef<Mutation(bool in_batch)> next) const {
   const auto any = [&] { return keys_[random.Uniform(keys_.size())]; };
   const auto mutation = [&](bool in_batch) {
     Mutation made = next(in_batch);
@@ -43,11 +42,10 @@ ModelTransaction::Step ModelTransaction::MakeStep(
     return made;
   };
   const auto [name, database] = any();
-  Step step{
-      .database = database, .other_database = any().database, .key = name};
+  Step step{.database = database, .other_database = any().database, .key = name};
   const uint64_t kind = random.Uniform(whole_databases ? 26 : 20);
-  const bool is_protected = database == kProtectedDatabase ||
-                            step.other_database == kProtectedDatabase;
+  const bool is_protected =
+      database == kProtectedDatabase || step.other_database == kProtectedDatabase;
   if (kind >= 20 && (kind < 24 || read_only_ || is_protected)) {
     step.kind = Step::kList;
   } else if (kind >= 24) {
@@ -67,30 +65,26 @@ absl::Status ModelTransaction::Run(Subject& subject) {
   wrong_.clear();
   for (size_t i = 0; i < steps_.size(); ++i) {
     const std::string wrong = Do(steps_[i], subject);
-    if (wrong_.empty() && !wrong.empty())
-      wrong_ = absl::StrCat("its step ", i, ": ", wrong);
+    if (wrong_.empty() && !wrong.empty()) wrong_ = absl::StrCat("its step ", i, ": ", wrong);
   }
   if (ending_ == Ending::kUndeclaredKey) subject.Get("undeclared", 0);
-  return ending_ == Ending::kGiveUp ? absl::UnknownError("the body gives up")
-                                    : absl::OkStatus();
+  return ending_ == Ending::kGiveUp ? absl::UnknownError("the body gives up") : absl::OkStatus();
 }
 
 std::string ModelTransaction::End(const absl::Status& outcome) {
-  const bool too_large =
-      model_.may_be_too_large() && ReasonIn(outcome) == Reason::kTooLarge;
+  const bool too_large = model_.may_be_too_large() && ReasonIn(outcome) == Reason::kTooLarge;
   if (outcome.ok()) {
     model_.Commit();
   } else {
     model_.Abort();
   }
   if (too_large) return "";
-  const absl::StatusCode expected =
-      ending_ == Ending::kCommit   ? absl::StatusCode::kOk
-      : ending_ == Ending::kGiveUp ? absl::StatusCode::kUnknown
-                                   : absl::StatusCode::kInvalidArgument;
+  const absl::StatusCode expected = ending_ == Ending::kCommit ? absl::StatusCode::kOk
+                                    : ending_ == Ending::kGiveUp
+                                        ? absl::StatusCode::kUnknown
+                                        : absl::StatusCode::kInvalidArgument;
   if (outcome.code() != expected) {
-    return absl::StrCat(outcome.ToString(), "; expected ",
-                        absl::StatusCodeToString(expected));
+    return absl::StrCat(outcome.ToString(), "; expected ", absl::StatusCodeToString(expected));
   }
   // That mistake is reported at once, also by a replica whose data are stale.
   return ending_ == Ending::kUndeclaredKey ? "" : wrong_;
@@ -110,21 +104,17 @@ std::string ModelTransaction::Do(const Step& step, Subject& subject) {
       return subject.Flush(step.database).ok() ? "" : "the flush failed";
     case Step::kSwap:
       model_.SwapDatabases(step.database, step.other_database);
-      return subject.Swap(step.database, step.other_database).ok()
-                 ? ""
-                 : "the swap failed";
+      return subject.Swap(step.database, step.other_database).ok() ? "" : "the swap failed";
   }
   return "";
 }
 
 std::string ModelTransaction::Write(const Step& step, Subject& subject) {
   const bool batch = step.kind == Step::kBatch;
-  ModelStore::Answer expected = batch
-                                    ? model_.MutateMany(step.mutations, now_ms_)
-                                    : model_.Mutate(step.mutations[0], now_ms_);
+  ModelStore::Answer expected = batch ? model_.MutateMany(step.mutations, now_ms_)
+                                      : model_.Mutate(step.mutations[0], now_ms_);
   for (MutationResult& result : expected.results) {
-    if (result.previous)
-      result.previous->version = subject.VersionOf(result.previous->version);
+    if (result.previous) result.previous->version = subject.VersionOf(result.previous->version);
   }
   if (batch) return CompareAnswer(subject.MutateMany(step.mutations), expected);
   const absl::StatusOr<MutationResult> one = subject.Mutate(step.mutations[0]);
@@ -135,8 +125,7 @@ std::string ModelTransaction::Write(const Step& step, Subject& subject) {
 std::string ModelTransaction::Read(const Step& step, Subject& subject) const {
   const std::optional<size_t> size = subject.Size(step.key, step.database);
   const std::optional<Entry> actual = subject.Get(step.key, step.database);
-  if (size.has_value() != actual.has_value() ||
-      (size && *size != actual->value.size())) {
+  if (size.has_value() != actual.has_value() || (size && *size != actual->value.size())) {
     return "Inspect and Get differ";
   }
   const ModelEntry* const found = model_.Find(step.database, step.key, now_ms_);
@@ -147,8 +136,7 @@ std::string ModelTransaction::Read(const Step& step, Subject& subject) const {
 }
 
 std::string ModelTransaction::List(int database, Subject& subject) const {
-  const ModelDatabase& stored =
-      model_.state().databases[static_cast<size_t>(database)];
+  const ModelDatabase& stored = model_.state().databases[static_cast<size_t>(database)];
   std::multiset<std::string> live;
   for (const auto& [key, entry] : stored) {
     if (entry.LiveAt(now_ms_)) live.insert(key);
@@ -158,8 +146,7 @@ std::string ModelTransaction::List(int database, Subject& subject) const {
   if (any ? !live.contains(*any) : !live.empty()) return "RandomKey is wrong";
   // It may count expired keys.
   const uint64_t count = subject.KeyCount(database);
-  return count >= live.size() && count <= stored.size() ? ""
-                                                        : "KeyCount is wrong";
+  return count >= live.size() && count <= stored.size() ? "" : "KeyCount is wrong";
 }
 
 }  // namespace vigil::engine

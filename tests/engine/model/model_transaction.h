@@ -46,9 +46,8 @@ class ModelTransaction {
 
   // `whole_databases`: it may scan, flush and swap them. `next` makes a mutation
   // that the subject can express, alone or in a batch.
-  ModelTransaction(Random& random, MutationMaker& maker, ModelStore& model,
-                   int64_t now_ms, bool whole_databases,
-                   absl::FunctionRef<Mutation(bool in_batch)> next);
+  ModelTransaction(Random& random, MutationMaker& maker, ModelStore& model, int64_t now_ms,
+                   bool whole_databases, absl::FunctionRef<Mutation(bool in_batch)> next);
 
   const std::vector<KeyName>& keys() const { return keys_; }
   bool all_keys() const { return all_keys_; }

@@ -65,14 +65,12 @@ TEST(Glob, Table) {
       {"\\[a]", "[a]", true},
   };
   for (const auto& row : table) {
-    EXPECT_EQ(GlobMatches(row.pattern, row.text), row.matches)
-        << row.pattern << " on " << row.text;
+    EXPECT_EQ(GlobMatches(row.pattern, row.text), row.matches) << row.pattern << " on " << row.text;
   }
 }
 
 TEST(Glob, BytesAreBytes) {
-  EXPECT_TRUE(
-      GlobMatches(std::string_view("a\0?", 3), std::string_view("a\0b", 3)));
+  EXPECT_TRUE(GlobMatches(std::string_view("a\0?", 3), std::string_view("a\0b", 3)));
   EXPECT_TRUE(GlobMatches("[\x7f-\xff]", "\x80"));
   EXPECT_FALSE(GlobMatches("[a-\xff]", "A"));
 }

@@ -19,11 +19,7 @@ std::vector<RecordView> Samples() {
       {RecordType::kSet, 1, {}, "k", ""},
       {RecordType::kSet, 127, {1}, "key", "value"},
       {RecordType::kSet, 128, {1'700'000'000'000}, "key", long_value},
-      {RecordType::kSet,
-       UINT64_MAX,
-       {INT64_MAX},
-       long_key,
-       std::string_view("\0", 1)},
+      {RecordType::kSet, UINT64_MAX, {INT64_MAX}, long_key, std::string_view("\0", 1)},
       {RecordType::kDelete, 300, {}, "key", ""},
       {RecordType::kEpoch, 5, {}, "", "epoch bytes"},
       {RecordType::kConfiguration, 6, {}, "", ""},
@@ -47,8 +43,7 @@ TEST(Record, DecodesToWhatWasEncoded) {
     EXPECT_EQ(record->database, sample.database);
     EXPECT_EQ(record->cause, sample.cause);
     EXPECT_EQ(rest, "rest");
-    EXPECT_LE(bytes.size() - 4,
-              EncodedSizeMax(sample.key.size(), sample.value.size()));
+    EXPECT_LE(bytes.size() - 4, EncodedSizeMax(sample.key.size(), sample.value.size()));
   }
 }
 
@@ -63,18 +58,15 @@ TEST(Record, ADraftThatIsFinishedIsTheEncodedRecord) {
 
 TEST(Record, FormatStaysAsItIs) {
   // If these bytes change, no existing log on disk can be read.
-  EXPECT_EQ(
-      SetRecord(300, "k", "v", {1}),
-      std::string("\x08\x00\x00\x00\x32\x68\xbd\xda\x01\x01\xac\x02\x01\x01kv",
-                  16));
+  EXPECT_EQ(SetRecord(300, "k", "v", {1}),
+            std::string("\x08\x00\x00\x00\x32\x68\xbd\xda\x01\x01\xac\x02\x01\x01kv", 16));
 }
 
 TEST(Record, EveryTruncationIsATornTail) {
   const std::string bytes = SetRecord(300, "key", "some value", {77});
   for (size_t size = 0; size < bytes.size(); ++size) {
     std::string_view torn = std::string_view(bytes).substr(0, size);
-    EXPECT_EQ(DecodeRecord(torn).status().code(), absl::StatusCode::kOutOfRange)
-        << size;
+    EXPECT_EQ(DecodeRecord(torn).status().code(), absl::StatusCode::kOutOfRange) << size;
     EXPECT_EQ(torn.size(), size) << "an error must not take bytes";
   }
 }
@@ -120,8 +112,7 @@ TEST(Record, ChecksumOfARunRevealsEveryChangeThatItsRecordsDoNot) {
     EXPECT_NE(ChecksumOf(other), ChecksumOf(run));
   for (size_t bit = 0; bit < 8 * run.size(); ++bit) {
     const std::string flipped = Flipped(run, bit);
-    EXPECT_TRUE(ChecksumOf(flipped) != ChecksumOf(run) ||
-                !DecodeRecords(flipped).ok())
+    EXPECT_TRUE(ChecksumOf(flipped) != ChecksumOf(run) || !DecodeRecords(flipped).ok())
         << "bit " << bit;
   }
 }
@@ -129,15 +120,13 @@ TEST(Record, ChecksumOfARunRevealsEveryChangeThatItsRecordsDoNot) {
 TEST(Record, RunWithAGapIsRefused) {
   const std::string bytes = SetRecords(5, 6) + SetRecords(8, 8);
   EXPECT_EQ(DecodeRun(bytes, 5).status().code(), absl::StatusCode::kOutOfRange);
-  EXPECT_EQ(DecodeRun(SetRecords(5, 6), 4).status().code(),
-            absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(DecodeRun(SetRecords(5, 6), 4).status().code(), absl::StatusCode::kOutOfRange);
   EXPECT_EQ(DecodeRun(SetRecords(5, 6), 5)->size(), 2u);
 }
 
 TEST(Record, RunMustEndWhereARecordEnds) {
   const std::string bytes = SetRecords(1, 2);
-  const std::string_view torn =
-      std::string_view(bytes).substr(0, bytes.size() - 1);
+  const std::string_view torn = std::string_view(bytes).substr(0, bytes.size() - 1);
   EXPECT_EQ(DecodeRun(torn, 1).status().code(), absl::StatusCode::kDataLoss);
 }
 
@@ -148,12 +137,10 @@ std::string BatchOf(const std::vector<RecordView>& effects) {
 }
 
 TEST(BatchRecord, EffectsComeBackInOrderWithTheBatchsIndex) {
-  const std::string value =
-      BatchOf({{RecordType::kSet, 0, {99}, "a", "one", 2},
-               {RecordType::kDelete, 0, {}, "b", "", 0, Cause::kEvicted},
-               {RecordType::kSet, 0, {}, "", ""}});
-  const std::string bytes =
-      Encoded({.type = RecordType::kBatch, .index = 300, .value = value});
+  const std::string value = BatchOf({{RecordType::kSet, 0, {99}, "a", "one", 2},
+                                     {RecordType::kDelete, 0, {}, "b", "", 0, Cause::kEvicted},
+                                     {RecordType::kSet, 0, {}, "", ""}});
+  const std::string bytes = Encoded({.type = RecordType::kBatch, .index = 300, .value = value});
   std::string_view rest = bytes;
   const auto batch = DecodeRecord(rest);
   ASSERT_TRUE(batch.ok()) << batch.status();
@@ -175,24 +162,20 @@ TEST(BatchRecord, EffectsComeBackInOrderWithTheBatchsIndex) {
 
 TEST(BatchRecord, ARecordThatIsNoneIsItsOwnOnlyEffect) {
   int visited = 0;
-  ForEachEffect({.type = RecordType::kSet, .index = 4, .key = "k"},
-                [&](const RecordView& effect) {
-                  EXPECT_EQ(effect.key, "k");
-                  ++visited;
-                });
+  ForEachEffect({.type = RecordType::kSet, .index = 4, .key = "k"}, [&](const RecordView& effect) {
+    EXPECT_EQ(effect.key, "k");
+    ++visited;
+  });
   EXPECT_EQ(visited, 1);
 }
 
 TEST(BatchRecord, ATornOrUnknownEffectIsDamage) {
   const std::string whole = BatchOf({{RecordType::kSet, 0, {99}, "a", "one"}});
-  std::vector<std::string> broken = {
-      BatchOf({{RecordType::kBatch, 0, {}, "a", "nested"}}),
-      BatchOf({{RecordType::kEpoch, 0, {}, "", "marker"}})};
-  for (size_t size = 1; size < whole.size(); ++size)
-    broken.push_back(whole.substr(0, size));
+  std::vector<std::string> broken = {BatchOf({{RecordType::kBatch, 0, {}, "a", "nested"}}),
+                                     BatchOf({{RecordType::kEpoch, 0, {}, "", "marker"}})};
+  for (size_t size = 1; size < whole.size(); ++size) broken.push_back(whole.substr(0, size));
   for (const std::string& value : broken) {
-    const std::string bytes =
-        Encoded({.type = RecordType::kBatch, .index = 1, .value = value});
+    const std::string bytes = Encoded({.type = RecordType::kBatch, .index = 1, .value = value});
     std::string_view view = bytes;
     EXPECT_EQ(DecodeRecord(view).status().code(), absl::StatusCode::kDataLoss);
   }

@@ -34,12 +34,8 @@ class RocksDbBackup : public ::testing::Test {
   void Run(int steps) {
     for (int i = 0; i < steps; ++i) ASSERT_TRUE(model_.Step(*storage_).ok());
   }
-  absl::Status Backup() {
-    return storage_->Backup(backup(), kLabels, tasks_, {});
-  }
-  absl::StatusOr<BackupManifest> Verify() {
-    return VerifyBackup(backup(), tasks_, {});
-  }
+  absl::Status Backup() { return storage_->Backup(backup(), kLabels, tasks_, {}); }
+  absl::StatusOr<BackupManifest> Verify() { return VerifyBackup(backup(), tasks_, {}); }
   absl::StatusOr<BackupManifest> Restore(const MetaMap& expected = kLabels) {
     return RestoreBackup({.backup_dir = backup(),
                           .data_dir = restored(),
@@ -84,8 +80,8 @@ class RocksDbBackup : public ::testing::Test {
   TempDir temp_;
   StorageModel model_{1};
   std::vector<Copy> found_;
-  std::unique_ptr<Storage> storage_ = *OpenRocksDbStorage(
-      data(), RocksDbOptions{.write_buffer_bytes = 64 << 10});
+  std::unique_ptr<Storage> storage_ =
+      *OpenRocksDbStorage(data(), RocksDbOptions{.write_buffer_bytes = 64 << 10});
   SystemClock task_clock_;
   TaskRegistry tasks_{task_clock_, nullptr};
 };
@@ -116,29 +112,24 @@ TEST_F(RocksDbBackup, RestoresExactlyWhatThereWasWithoutTheNodesIdentity) {
   EXPECT_FALSE(meta.contains("vote"));
   EXPECT_EQ(meta.at("kept"), "k");
   const uint64_t next = after.last + 1;
-  EXPECT_TRUE(
-      storage_->AppendLog(next, next, SetRecords(next, next), true).ok());
+  EXPECT_TRUE(storage_->AppendLog(next, next, SetRecords(next, next), true).ok());
 }
 
 TEST_F(RocksDbBackup, HasCollectionsWhosePagesWerePatchedAfterTheCheckpoint) {
   const ManualClock clock;
   EngineOptions options = QuietOptions();
   options.page_bytes_max = kTinyPageBytes;
-  auto engine =
-      Engine::Open(options, std::move(storage_), clock, nullptr).value();
+  auto engine = Engine::Open(options, std::move(storage_), clock, nullptr).value();
   engine->OpenGate({});
   Workload workload(1);
   for (int round = 0; round < 2; ++round) {
     ASSERT_TRUE(engine->Checkpoint().ok());
-    for (int i = 0; i < 200; ++i)
-      ASSERT_TRUE(Workload::Perform(workload.Next(), *engine));
+    for (int i = 0; i < 200; ++i) ASSERT_TRUE(Workload::Perform(workload.Next(), *engine));
   }
   ASSERT_TRUE(engine->Sync().ok());
   ASSERT_TRUE(engine->Backup(backup(), kLabels).ok());
   ASSERT_TRUE(Restore().ok());
-  engine =
-      Engine::Open(options, *OpenRocksDbStorage(restored()), clock, nullptr)
-          .value();
+  engine = Engine::Open(options, *OpenRocksDbStorage(restored()), clock, nullptr).value();
   EXPECT_EQ(Workload::ContentIn(*engine), workload.content());
 }
 
@@ -180,8 +171,7 @@ TEST_F(RocksDbBackup, EveryDamagedOrMissingFileIsNamedAndNotRestored) {
       for (const auto& result : {Verify(), Restore()}) {
         EXPECT_EQ(result.status().code(), absl::StatusCode::kDataLoss)
             << file.name << " " << change;
-        EXPECT_THAT(std::string(result.status().message()),
-                    HasSubstr(file.name));
+        EXPECT_THAT(std::string(result.status().message()), HasSubstr(file.name));
       }
       EXPECT_TRUE(NothingRestored());
     }
@@ -194,10 +184,8 @@ TEST_F(RocksDbBackup, EveryDamagedOrMissingFileIsNamedAndNotRestored) {
 TEST_F(RocksDbBackup, RefusesADamagedAnUnfinishedAndAForeignOne) {
   Run(20);
   ASSERT_TRUE(Backup().ok());
-  EXPECT_EQ(Restore({{"group", "other"}}).status().code(),
-            absl::StatusCode::kFailedPrecondition);
-  EXPECT_EQ(Restore({{"tenant", "t"}}).status().code(),
-            absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(Restore({{"group", "other"}}).status().code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(Restore({{"tenant", "t"}}).status().code(), absl::StatusCode::kFailedPrecondition);
   const fs::path manifest = fs::path(backup()) / "BACKUP";
   const std::string text = ReadFile(manifest);
   const auto with = [&](const std::string& bytes) {
@@ -220,14 +208,12 @@ TEST_F(RocksDbBackup, OverwritesNothing) {
   ASSERT_TRUE(Backup().ok()) << "an empty directory will do";
   EXPECT_EQ(Backup().code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_TRUE(Verify().ok()) << "and left the one that is there alone";
-  EXPECT_EQ(
-      storage_->Backup(temp_.path() + "/no/parent", {}, tasks_, {}).code(),
-      absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(storage_->Backup(temp_.path() + "/no/parent", {}, tasks_, {}).code(),
+            absl::StatusCode::kFailedPrecondition);
 
   fs::remove_all(backup());
   fs::create_directory(backup() + ".tmp");
-  EXPECT_EQ(Backup().code(), absl::StatusCode::kFailedPrecondition)
-      << "it may be somebody else's";
+  EXPECT_EQ(Backup().code(), absl::StatusCode::kFailedPrecondition) << "it may be somebody else's";
   EXPECT_TRUE(fs::exists(backup() + ".tmp"));
   fs::remove(backup() + ".tmp");
   ASSERT_TRUE(Backup().ok());
@@ -262,8 +248,7 @@ TEST_F(RocksDbBackup, DoesNotReplaceALinkToAnotherDisk) {
 TEST_F(RocksDbBackup, IsNotOpenedAsTheDataOfANode) {
   Run(20);
   ASSERT_TRUE(Backup().ok());
-  EXPECT_EQ(OpenRocksDbStorage(backup()).status().code(),
-            absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(OpenRocksDbStorage(backup()).status().code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_TRUE(Verify().ok());
 }
 
@@ -295,8 +280,7 @@ TEST_F(RocksDbBackup, TwoRestoresDoNotShareADirectory) {
 TEST_F(RocksDbBackup, ReportsItsProgress) {
   Run(100);
   std::vector<TaskStatus> reported;
-  TaskRegistry report(
-      task_clock_, [&](const TaskStatus& work) { reported.push_back(work); });
+  TaskRegistry report(task_clock_, [&](const TaskStatus& work) { reported.push_back(work); });
   ASSERT_TRUE(storage_->Backup(backup(), kLabels, report, {}).ok());
   ASSERT_FALSE(reported.empty());
   EXPECT_EQ(reported.back().what, "backup");
@@ -318,15 +302,13 @@ TEST_F(RocksDbBackup, AnErrorInTheMiddleLeavesNothing) {
     fs::create_directory(dir);
     auto files = std::make_shared<FaultFiles>(dir);
     const auto storage = OpenRocksDbStorage(
-        dir,
-        RocksDbOptions{.file_system = files, .write_buffer_bytes = 64 << 10});
+        dir, RocksDbOptions{.file_system = files, .write_buffer_bytes = 64 << 10});
     ASSERT_TRUE(storage.ok());
     StorageModel model(nth);
     for (int i = 0; i < 50; ++i) ASSERT_TRUE(model.Step(**storage).ok());
     const std::string to = temp.path() + "/backup";
-    files->Fail([&](FileChange,
-                    const std::string& path) { return path.starts_with(to); },
-                nth, 1, rocksdb::IOStatus::NoSpace("full"));
+    files->Fail([&](FileChange, const std::string& path) { return path.starts_with(to); }, nth, 1,
+                rocksdb::IOStatus::NoSpace("full"));
     const absl::Status s = (*storage)->Backup(to, kLabels, tasks_, {});
     if (!s.ok()) {
       ++failed;
@@ -348,8 +330,7 @@ TEST_F(RocksDbBackup, EndsWithItsLimitAndLeavesNothing) {
             absl::StatusCode::kDeadlineExceeded);
   // Cancel in the middle of the copy.
   std::stop_source stop;
-  TaskRegistry cancel(task_clock_,
-                      [&](const TaskStatus&) { stop.request_stop(); });
+  TaskRegistry cancel(task_clock_, [&](const TaskStatus&) { stop.request_stop(); });
   Limit cancelled;
   cancelled.stop = stop.get_token();
   EXPECT_EQ(storage_->Backup(backup(), kLabels, cancel, cancelled).code(),
@@ -361,8 +342,7 @@ TEST_F(RocksDbBackup, EndsWithItsLimitAndLeavesNothing) {
             absl::StatusCode::kDeadlineExceeded);
   stop = std::stop_source();
   cancelled.stop = stop.get_token();
-  EXPECT_EQ(RestoreBackup({.backup_dir = backup(), .data_dir = restored()},
-                          cancel, cancelled)
+  EXPECT_EQ(RestoreBackup({.backup_dir = backup(), .data_dir = restored()}, cancel, cancelled)
                 .status()
                 .code(),
             absl::StatusCode::kCancelled);

@@ -38,16 +38,14 @@ enum class Cut { kKill, kPower };
 struct Remains {
   Cut cut;
   Promised least;
-  std::unique_ptr<TempDir> dir =
-      std::make_unique<TempDir>(TempDir::FastParent());
+  std::unique_ptr<TempDir> dir = std::make_unique<TempDir>(TempDir::FastParent());
 };
 
 // Small buffers, so that RocksDB writes tables and changes logs all the time.
-absl::StatusOr<std::unique_ptr<Storage>> Open(
-    const std::string& dir, std::shared_ptr<rocksdb::FileSystem> files) {
-  return OpenRocksDbStorage(dir,
-                            RocksDbOptions{.file_system = std::move(files),
-                                           .write_buffer_bytes = 64 << 10});
+absl::StatusOr<std::unique_ptr<Storage>> Open(const std::string& dir,
+                                              std::shared_ptr<rocksdb::FileSystem> files) {
+  return OpenRocksDbStorage(
+      dir, RocksDbOptions{.file_system = std::move(files), .write_buffer_bytes = 64 << 10});
 }
 
 // Opens what a crash left, and reads all of it.
@@ -81,8 +79,7 @@ class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
       const Promised least = model_.promised();
       MutexLock lock(mu_);
       if (random_.Uniform(every) != 0) return;
-      CutNow(*files_, random_.Uniform(4) == 0 ? Cut::kKill : Cut::kPower, least,
-             remains_);
+      CutNow(*files_, random_.Uniform(4) == 0 ? Cut::kKill : Cut::kPower, least, remains_);
     });
   }
 
@@ -120,13 +117,11 @@ class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
       ASSERT_TRUE(storage.ok()) << "does not open: " << storage.status();
       const auto found = ReadBack(**storage);
       ASSERT_TRUE(found.ok()) << found.status();
-      const std::string wrong = model_.Evaluate(
-          *found, remains.least, model_.promised(), remains.cut == Cut::kPower);
+      const std::string wrong =
+          model_.Evaluate(*found, remains.least, model_.promised(), remains.cut == Cut::kPower);
       EXPECT_EQ(wrong, "");
       const uint64_t next = found->last + 1;
-      EXPECT_TRUE((*storage)
-                      ->AppendLog(next, next, SetRecord(next, "k", "v"), true)
-                      .ok());
+      EXPECT_TRUE((*storage)->AppendLog(next, next, SetRecord(next, "k", "v"), true).ok());
     }
     for (const Remains& again : more) Check(again, depth - 1);
   }
@@ -136,8 +131,7 @@ class RocksDbCrash : public ::testing::TestWithParam<uint64_t> {
     for (const Remains& remains : remains_) {
       Check(remains, /*depth=*/random_.Uniform(8) == 0 ? 1 : 0);
       if (HasFailure()) {
-        ADD_FAILURE() << "seed " << GetParam() << ", cut "
-                      << &remains - remains_.data() << " of "
+        ADD_FAILURE() << "seed " << GetParam() << ", cut " << &remains - remains_.data() << " of "
                       << remains_.size();
         return;
       }
@@ -163,9 +157,7 @@ TEST_P(RocksDbCrash, EveryCutLeavesWhatWasAcknowledged) {
   CheckAll();
 }
 
-bool IsLog(const std::string& path) {
-  return fs::path(path).extension() == ".log";
-}
+bool IsLog(const std::string& path) { return fs::path(path).extension() == ".log"; }
 
 // Fails one change, or all changes from then on, at a place that depends on the
 // seed.
@@ -181,8 +173,8 @@ TEST_P(RocksDbCrash, AFailureIsFinalAndLosesNothing) {
     const bool syncs = random_.Uniform(2) == 0;
     files->Fail(
         [syncs](FileChange change, const std::string& path) {
-          return IsLog(path) && (syncs ? change == FileChange::kSync
-                                       : change == FileChange::kAppend);
+          return IsLog(path) &&
+                 (syncs ? change == FileChange::kSync : change == FileChange::kAppend);
         },
         random_.Uniform(syncs ? 40 : 300), full ? UINT64_MAX : 1,
         full ? IOStatus::NoSpace("full") : IOStatus::IOError("EIO"));
@@ -193,17 +185,14 @@ TEST_P(RocksDbCrash, AFailureIsFinalAndLosesNothing) {
     files->Fail(nullptr, 0, 0, IOStatus::OK());  // the disk works again
     EXPECT_FALSE((*storage)->SyncLog().ok());
     EXPECT_FALSE((*storage)->WriteMeta("vote", "1000000").ok());
-    EXPECT_FALSE(
-        (*storage)->AppendLog(1, 1, SetRecords(1, 1), /*sync=*/true).ok());
+    EXPECT_FALSE((*storage)->AppendLog(1, 1, SetRecords(1, 1), /*sync=*/true).ok());
 
     for (const Cut cut : {Cut::kKill, Cut::kPower, Cut::kPower}) {
       std::vector<Remains> remains;
       CutNow(*files, cut, model.promised(), remains);
       const auto found = ReadRemains(remains[0].dir->path());
       ASSERT_TRUE(found.ok()) << found.status();
-      EXPECT_EQ(model.Evaluate(*found, remains[0].least, model.promised(),
-                               cut == Cut::kPower),
-                "");
+      EXPECT_EQ(model.Evaluate(*found, remains[0].least, model.promised(), cut == Cut::kPower), "");
     }
   }
 }
@@ -216,13 +205,10 @@ TEST_P(RocksDbCrash, SyncsBesideAFailingWriteAreErrors) {
     auto files = std::make_shared<FaultFiles>(dir.path());
     const auto storage = Open(dir.path(), files);
     ASSERT_TRUE(storage.ok());
-    const FileChange fails =
-        round % 2 == 0 ? FileChange::kAppend : FileChange::kSync;
-    files->Fail(
-        [fails](FileChange change, const std::string& path) {
-          return IsLog(path) && change == fails;
-        },
-        random_.Uniform(100), UINT64_MAX, IOStatus::NoSpace("full"));
+    const FileChange fails = round % 2 == 0 ? FileChange::kAppend : FileChange::kSync;
+    files->Fail([fails](FileChange change,
+                        const std::string& path) { return IsLog(path) && change == fails; },
+                random_.Uniform(100), UINT64_MAX, IOStatus::NoSpace("full"));
     std::thread syncer([&] {
       while ((*storage)->SyncLog().ok()) continue;
     });
@@ -230,9 +216,7 @@ TEST_P(RocksDbCrash, SyncsBesideAFailingWriteAreErrors) {
       while ((*storage)->WriteMeta("vote", "1").ok()) continue;
     });
     uint64_t next = 1;
-    while (
-        (*storage)->AppendLog(next, next, SetRecords(next, next), false).ok())
-      ++next;
+    while ((*storage)->AppendLog(next, next, SetRecords(next, next), false).ok()) ++next;
     const uint64_t persisted = next - 1;
     syncer.join();
     voter.join();
@@ -246,10 +230,9 @@ TEST_P(RocksDbCrash, SyncsBesideAFailingWriteAreErrors) {
 
 // Whichever file fails, in any thread of RocksDB, nothing acknowledged is lost.
 TEST_P(RocksDbCrash, FailuresOfAnyFileLoseNothing) {
-  files_->Fail([](FileChange, const std::string&) { return true; },
-               random_.Uniform(1500), 1 + random_.Uniform(3),
-               random_.Uniform(2) == 0 ? IOStatus::NoSpace("full")
-                                       : IOStatus::IOError("EIO"));
+  files_->Fail([](FileChange, const std::string&) { return true; }, random_.Uniform(1500),
+               1 + random_.Uniform(3),
+               random_.Uniform(2) == 0 ? IOStatus::NoSpace("full") : IOStatus::IOError("EIO"));
   {
     auto storage = Open(dir_.path(), files_);
     if (storage.ok()) Run(**storage).IgnoreError();
@@ -268,8 +251,7 @@ TEST_P(RocksDbCrash, FailuresOfAnyFileLoseNothing) {
 IOStatus AnyShortage(Random& random) {
   constexpr int kErrors[] = {EDQUOT, EMFILE, ENFILE, ENOMEM};
   if (random.Uniform(3) == 0) return IOStatus::NoSpace("full");
-  return IOStatus::IOError("While open a file",
-                           std::strerror(kErrors[random.Uniform(4)]));
+  return IOStatus::IOError("While open a file", std::strerror(kErrors[random.Uniform(4)]));
 }
 
 bool IsNoSync(FileChange change, const std::string&) {
@@ -331,8 +313,7 @@ TEST(RocksDbShortage, ASyncThatLacksSpaceIsNotRepeated) {
   const auto files = std::make_shared<FaultFiles>(dir.path());
   const auto storage = *Open(dir.path(), files);
   storage->shortage()->BeginWaits();
-  files->Fail([](FileChange change,
-                 const std::string&) { return change == FileChange::kSync; },
+  files->Fail([](FileChange change, const std::string&) { return change == FileChange::kSync; },
               /*nth=*/0, /*times=*/1, IOStatus::NoSpace("full"));
   EXPECT_FALSE(storage->AppendLog(1, 1, SetRecords(1, 1), /*sync=*/true).ok());
   EXPECT_FALSE(storage->SyncLog().ok());
@@ -363,8 +344,7 @@ TEST_P(RocksDbCrash, AFlippedBitIsNeverCutOffSilently) {
   for (const auto& file : fs::directory_iterator(remains_[0].dir->path())) {
     // The loss of the mark alone is harmless, but it is needed to detect
     // damage.
-    if (file.file_size() > 0 && file.path().filename() != "SYNCED")
-      paths.push_back(file.path());
+    if (file.file_size() > 0 && file.path().filename() != "SYNCED") paths.push_back(file.path());
   }
   for (int flips = 0; flips < 8; ++flips) {
     const TempDir copy(TempDir::FastParent());
@@ -372,19 +352,15 @@ TEST_P(RocksDbCrash, AFlippedBitIsNeverCutOffSilently) {
     const fs::path path = paths[random_.Uniform(paths.size())].filename();
     const size_t size = fs::file_size(copy.path() / path);
     const size_t at = random_.Uniform(size);
-    FlipBits(copy.path() / path, at,
-             static_cast<char>(1 << random_.Uniform(8)));
-    SCOPED_TRACE(absl::StrCat("seed ", GetParam(), " ", path.string(), " byte ",
-                              at, " of ", size));
+    FlipBits(copy.path() / path, at, static_cast<char>(1 << random_.Uniform(8)));
+    SCOPED_TRACE(absl::StrCat("seed ", GetParam(), " ", path.string(), " byte ", at, " of ", size));
 
     const auto found = ReadRemains(copy.path());
     if (found.ok()) {
       EXPECT_EQ(model_.Evaluate(*found, all, model_.promised(), true), "");
     } else {
-      EXPECT_EQ(found.status().code(), absl::StatusCode::kDataLoss)
-          << found.status();
-      EXPECT_THAT(std::string(found.status().message()),
-                  HasSubstr("restore a backup"));
+      EXPECT_EQ(found.status().code(), absl::StatusCode::kDataLoss) << found.status();
+      EXPECT_THAT(std::string(found.status().message()), HasSubstr("restore a backup"));
     }
   }
 }

@@ -48,16 +48,13 @@ fs::path NewestWal(const std::string& dir) {
 
 // The size without the zeros ahead. (No record in these tests ends with a
 // zero.)
-size_t RecordBytes(const fs::path& wal) {
-  return ReadFile(wal).find_last_not_of('\0') + 1;
-}
+size_t RecordBytes(const fs::path& wal) { return ReadFile(wal).find_last_not_of('\0') + 1; }
 
 // Where the records in the first block of a log or a manifest begin.
 std::vector<size_t> HeadersIn(std::string_view file) {
   std::vector<size_t> headers;
   RecordsEnd(file, [&](uint8_t, std::string_view part) {
-    headers.push_back(static_cast<size_t>(part.data() - file.data()) -
-                      kWalHeaderBytes);
+    headers.push_back(static_cast<size_t>(part.data() - file.data()) - kWalHeaderBytes);
     return true;
   });
   return headers;
@@ -105,9 +102,7 @@ class RunningDirectory {
     for (int i = 0; i < blobs; ++i) {
       const uint64_t first = last_ + 1;
       last_ += kBlob;
-      EXPECT_TRUE(
-          storage_->AppendLog(first, last_, SetRecords(first, last_), false)
-              .ok());
+      EXPECT_TRUE(storage_->AppendLog(first, last_, SetRecords(first, last_), false).ok());
     }
   }
 
@@ -159,8 +154,7 @@ TEST(RocksDbDamage, ATornEndIsLogged) {
     fs::resize_file(copy.wal(), RecordBytes(copy.wal()) - torn);
     std::string reported;
     const auto storage = OpenRocksDbStorage(
-        copy.path(),
-        [&](LogSeverity, std::string_view line) { reported += line; });
+        copy.path(), [&](LogSeverity, std::string_view line) { reported += line; });
     ASSERT_TRUE(storage.ok()) << storage.status();
     if (torn == 0) {
       EXPECT_EQ(reported, "");
@@ -178,8 +172,7 @@ TEST(RocksDbDamage, UnsyncedPagesThatNeverReachedTheDiskAreCutOff) {
     // A hole in the middle of the unsynced part.
     const size_t size = RecordBytes(copy.wal());
     const size_t from = (running.synced_bytes() + size) / 2;
-    std::fill_n(&bytes[from], std::min<size_t>(700, size - from),
-                static_cast<char>(fill));
+    std::fill_n(&bytes[from], std::min<size_t>(700, size - from), static_cast<char>(fill));
     Overwrite(copy.wal(), bytes);
     const auto last = LastIndex(copy.path());
     ASSERT_TRUE(last.ok()) << last.status();
@@ -199,8 +192,7 @@ TEST(RocksDbDamage, APageOfZerosExactlyBetweenRecordsIsABreak) {
     const auto storage = *OpenRocksDbStorage(temp.path());
     const auto append = [&](size_t value_bytes) {
       ++last;
-      const std::string record =
-          SetRecord(last, "k", std::string(value_bytes, 'v'));
+      const std::string record = SetRecord(last, "k", std::string(value_bytes, 'v'));
       EXPECT_TRUE(storage->AppendLog(last, last, record, false).ok());
       return RecordBytes(NewestWal(temp.path()));
     };
@@ -232,8 +224,7 @@ TEST(RocksDbDamage, InTheSyncedPartIsReportedAndNothingIsCutOff) {
       const auto last = LastIndex(copy.path());
       EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss)
           << "byte " << at << ": " << last.status();
-      EXPECT_THAT(std::string(last.status().message()),
-                  ::testing::HasSubstr(copy.path()));
+      EXPECT_THAT(std::string(last.status().message()), ::testing::HasSubstr(copy.path()));
     }
     EXPECT_TRUE(ReadFile(wal) == bytes);
   }
@@ -247,8 +238,7 @@ TEST(RocksDbDamage, InTheMiddleIsReportedEvenIfThePowerCutLeftAnOldMark) {
     ASSERT_TRUE(SyncedMark::Create(copy.path()).ok());
     FlipBits(copy.wal(), at);
     EXPECT_EQ(LastIndex(copy.path()).status().code(),
-              at < running.synced_bytes() ? absl::StatusCode::kDataLoss
-                                          : absl::StatusCode::kOk)
+              at < running.synced_bytes() ? absl::StatusCode::kDataLoss : absl::StatusCode::kOk)
         << "byte " << at;
   }
 }
@@ -261,12 +251,9 @@ TEST(RocksDbDamage, OfAnyBitOfARecordsHeaderIsReportedAndNothingIsCutOff) {
   for (size_t bit = 0; bit < 8 * kWalHeaderBytes; ++bit) {
     const CopiedDirectory copy = running.Copy();
     const fs::path wal = copy.wal();
-    const std::string bytes =
-        Flipped(whole, 8 * headers[headers.size() - 3] + bit);
+    const std::string bytes = Flipped(whole, 8 * headers[headers.size() - 3] + bit);
     Overwrite(wal, bytes);
-    EXPECT_EQ(LastIndex(copy.path()).status().code(),
-              absl::StatusCode::kDataLoss)
-        << "bit " << bit;
+    EXPECT_EQ(LastIndex(copy.path()).status().code(), absl::StatusCode::kDataLoss) << "bit " << bit;
     EXPECT_TRUE(ReadFile(wal) == bytes) << "bit " << bit;
   }
 }
@@ -309,8 +296,7 @@ TEST(RocksDbDamage, OfALogWithoutAMarkIsReported) {
     const std::string bytes = FlipBits(wal, running.synced_bytes() / 2);
     const auto last = LastIndex(copy.path());
     EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss);
-    EXPECT_THAT(std::string(last.status().message()),
-                ::testing::HasSubstr("SYNCED"));
+    EXPECT_THAT(std::string(last.status().message()), ::testing::HasSubstr("SYNCED"));
     EXPECT_TRUE(ReadFile(wal) == bytes);
 
     EXPECT_EQ(*LastIndex(intact.path()), running.last());
@@ -322,16 +308,14 @@ TEST(RocksDbDamage, OfAMetaValueIsReported) {
   const TempDir temp;
   {
     const auto storage = *OpenRocksDbStorage(temp.path());
-    ASSERT_TRUE(
-        storage->WriteMeta("promise", "the epoch that I promised").ok());
+    ASSERT_TRUE(storage->WriteMeta("promise", "the epoch that I promised").ok());
     ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), false).ok());
   }
   const fs::path wal = NewestWal(temp.path());
   const size_t at = ReadFile(wal).find("the epoch");
   ASSERT_NE(at, std::string::npos);
   FlipBits(wal, at);
-  EXPECT_EQ(OpenRocksDbStorage(temp.path()).status().code(),
-            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(OpenRocksDbStorage(temp.path()).status().code(), absl::StatusCode::kDataLoss);
 }
 
 TEST(RocksDbDamage, ALogThatEndsEarlyOrIsGoneIsReported) {
@@ -343,8 +327,7 @@ TEST(RocksDbDamage, ALogThatEndsEarlyOrIsGoneIsReported) {
     } else {
       fs::resize_file(copy.wal(), running.synced_bytes() / 2);
     }
-    EXPECT_EQ(LastIndex(copy.path()).status().code(),
-              absl::StatusCode::kDataLoss);
+    EXPECT_EQ(LastIndex(copy.path()).status().code(), absl::StatusCode::kDataLoss);
   }
 }
 
@@ -359,8 +342,7 @@ TEST(RocksDbDamage, OfATableFileIsReported) {
     ++tables;
   }
   ASSERT_GT(tables, 0);
-  EXPECT_EQ(LastIndex(temp.path()).status().code(),
-            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(LastIndex(temp.path()).status().code(), absl::StatusCode::kDataLoss);
 }
 
 TEST(RocksDbFormats, ATableOfALaterFormatIsNoDamageButAFlippedFormatIs) {
@@ -381,8 +363,7 @@ TEST(RocksDbFormats, ATableOfALaterFormatIsNoDamageButAFlippedFormatIs) {
   const absl::Status later = open_with_format(/*has_new_footer=*/true);
   EXPECT_EQ(later.code(), absl::StatusCode::kFailedPrecondition) << later;
   EXPECT_FALSE(HasAdvice(later)) << "the node would give up its directory";
-  EXPECT_EQ(open_with_format(/*has_new_footer=*/false).code(),
-            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(open_with_format(/*has_new_footer=*/false).code(), absl::StatusCode::kDataLoss);
 }
 
 // From its `nth` call on, it can neither open a file for reading nor tell a file's size.
@@ -394,29 +375,25 @@ class UnreadableFiles final : public rocksdb::FileSystemWrapper {
   bool failed() const { return left_ < 0; }
 
   const char* Name() const override { return "UnreadableFiles"; }
-  rocksdb::IOStatus NewSequentialFile(
-      const std::string& path, const rocksdb::FileOptions& options,
-      std::unique_ptr<rocksdb::FSSequentialFile>* file,
-      rocksdb::IODebugContext* debug) override {
+  rocksdb::IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                                      rocksdb::IODebugContext* debug) override {
     return Or(target()->NewSequentialFile(path, options, file, debug));
   }
-  rocksdb::IOStatus NewRandomAccessFile(
-      const std::string& path, const rocksdb::FileOptions& options,
-      std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
-      rocksdb::IODebugContext* debug) override {
+  rocksdb::IOStatus NewRandomAccessFile(const std::string& path,
+                                        const rocksdb::FileOptions& options,
+                                        std::unique_ptr<rocksdb::FSRandomAccessFile>* file,
+                                        rocksdb::IODebugContext* debug) override {
     return Or(target()->NewRandomAccessFile(path, options, file, debug));
   }
-  rocksdb::IOStatus GetFileSize(const std::string& path,
-                                const rocksdb::IOOptions& options,
-                                uint64_t* size,
-                                rocksdb::IODebugContext* debug) override {
+  rocksdb::IOStatus GetFileSize(const std::string& path, const rocksdb::IOOptions& options,
+                                uint64_t* size, rocksdb::IODebugContext* debug) override {
     return Or(target()->GetFileSize(path, options, size, debug));
   }
 
  private:
   rocksdb::IOStatus Or(const rocksdb::IOStatus& status) {
-    return --left_ < 0 ? rocksdb::IOStatus::IOError("the disk has failed")
-                       : status;
+    return --left_ < 0 ? rocksdb::IOStatus::IOError("the disk has failed") : status;
   }
 
   std::atomic<int> left_;
@@ -432,10 +409,8 @@ TEST(RocksDbFormats, AnIoErrorAtAnyPointOfOpeningIsNoDamage) {
     const CopiedDirectory copy(temp.path());
     const auto files = std::make_shared<UnreadableFiles>(nth);
     const absl::Status opened =
-        OpenRocksDbStorage(copy.path(), RocksDbOptions{.file_system = files})
-            .status();
-    EXPECT_NE(opened.code(), absl::StatusCode::kDataLoss)
-        << nth << ": " << opened;
+        OpenRocksDbStorage(copy.path(), RocksDbOptions{.file_system = files}).status();
+    EXPECT_NE(opened.code(), absl::StatusCode::kDataLoss) << nth << ": " << opened;
     if (files->failed()) continue;
     EXPECT_EQ(opened, absl::OkStatus());
     break;
@@ -469,15 +444,13 @@ std::vector<std::string> WriteLevelsOfTables(const std::string& dir) {
   constexpr uint64_t kTables = 4;
   AppendInOpenings(dir, kTables);
   {
-    const auto storage = *OpenRocksDbStorage(
-        dir, RocksDbOptions{.write_buffer_bytes = 64 << 10});
+    const auto storage = *OpenRocksDbStorage(dir, RocksDbOptions{.write_buffer_bytes = 64 << 10});
     EXPECT_TRUE(storage->BeginStaging(/*begin_index=*/0, /*hash_seed=*/1).ok());
     // A table ends with the blob after the one that has filled it.
     for (uint64_t i = 0; i < 2 * kTables; ++i)
       EXPECT_TRUE(storage
-                      ->StageEntries(SetRecord(
-                          1, std::to_string(i),
-                          std::string(i % 2 == 0 ? 256 << 10 : 1, 'v')))
+                      ->StageEntries(SetRecord(1, std::to_string(i),
+                                               std::string(i % 2 == 0 ? 256 << 10 : 1, 'v')))
                       .ok());
     EXPECT_TRUE(storage->CommitCheckpoint(kTables).ok());
   }
@@ -488,8 +461,7 @@ std::vector<std::string> WriteLevelsOfTables(const std::string& dir) {
   for (auto* family : {db->log(), db->state()}) {
     rocksdb::ColumnFamilyMetaData files;
     (*db)->GetColumnFamilyMetaData(family, &files);
-    const auto& level =
-        family == db->log() ? files.levels[1] : files.levels.back();
+    const auto& level = family == db->log() ? files.levels[1] : files.levels.back();
     EXPECT_EQ(level.files.size(), kTables);
     for (const auto& file : level.files) tables.push_back(file.name);
   }
@@ -516,15 +488,13 @@ TEST(RocksDbDamage, OfOneTableAmongOthersIsNeitherSkippedNorBackedUp) {
       const TempDir backup;
       const fs::path path = copy.path() + table;
       FlipBits(path, footer ? fs::file_size(path) - 1 : 10);
-      EXPECT_EQ(LoadStateAndLog(copy.path()).code(),
-                absl::StatusCode::kDataLoss);
+      EXPECT_EQ(LoadStateAndLog(copy.path()).code(), absl::StatusCode::kDataLoss);
       const auto db = OpenRocksDb(copy.path(), {});
       if (!db.ok()) continue;
       const SystemClock clock;
       TaskRegistry tasks(clock, nullptr);
-      EXPECT_EQ(
-          CreateBackup(**db, backup.path(), {}, tasks, {}).status().code(),
-          absl::StatusCode::kDataLoss);
+      EXPECT_EQ(CreateBackup(**db, backup.path(), {}, tasks, {}).status().code(),
+                absl::StatusCode::kDataLoss);
     }
   }
 }
@@ -533,17 +503,14 @@ TEST(RocksDbDamage, NoneIsDoneIfTheDiskFillsUpWhileOldTablesAreDeleted) {
   const TempDir dir;
   WriteLevelsOfTables(dir.path());
   const auto files = std::make_shared<FaultFiles>(dir.path());
-  auto storage =
-      *OpenRocksDbStorage(dir.path(), RocksDbOptions{.file_system = files});
+  auto storage = *OpenRocksDbStorage(dir.path(), RocksDbOptions{.file_system = files});
   ASSERT_TRUE(storage->BeginStaging(/*begin_index=*/9, /*hash_seed=*/1).ok());
   files->Fail(
       [](FileChange change, const std::string& path) {
-        return change == FileChange::kAppend &&
-               path.find("MANIFEST") != std::string::npos;
+        return change == FileChange::kAppend && path.find("MANIFEST") != std::string::npos;
       },
       /*nth=*/0, /*times=*/UINT64_MAX, rocksdb::IOStatus::NoSpace());
-  EXPECT_TRUE(storage->CommitStaging({}).ok())
-      << "the switch itself is durable";
+  EXPECT_TRUE(storage->CommitStaging({}).ok()) << "the switch itself is durable";
   EXPECT_GT(files->failed(), 0u);
   EXPECT_FALSE(storage->SyncLog().ok());
   storage.reset();
@@ -557,18 +524,16 @@ TEST(RocksDbDamage, NoneIsDoneIfTheDiskFillsUpWhileOldTablesAreDeleted) {
 TEST(RocksDbDamage, NoneIsDoneIfTheManifestFailsToSyncATableOfAFullSync) {
   const TempDir dir;
   const auto files = std::make_shared<FaultFiles>(dir.path());
-  auto storage = *OpenRocksDbStorage(
-      dir.path(), {.file_system = files, .write_buffer_bytes = 64 << 10});
+  auto storage =
+      *OpenRocksDbStorage(dir.path(), {.file_system = files, .write_buffer_bytes = 64 << 10});
   ASSERT_TRUE(storage->AppendLog(1, 1, SetRecords(1, 1), /*sync=*/true).ok());
   ASSERT_TRUE(storage->BeginStaging(/*begin_index=*/9, /*hash_seed=*/1).ok());
   files->Fail(
       [](FileChange change, const std::string& path) {
-        return change == FileChange::kSync &&
-               path.find("MANIFEST") != std::string::npos;
+        return change == FileChange::kSync && path.find("MANIFEST") != std::string::npos;
       },
       /*nth=*/1, /*times=*/1, rocksdb::IOStatus::IOError("EIO"));
-  ASSERT_TRUE(
-      storage->StageEntries(SetRecord(9, "k", std::string(10'000, 'v'))).ok());
+  ASSERT_TRUE(storage->StageEntries(SetRecord(9, "k", std::string(10'000, 'v'))).ok());
   EXPECT_FALSE(storage->CommitStaging({}).ok());
   EXPECT_EQ(files->failed(), 1u);
   storage.reset();
@@ -590,8 +555,7 @@ TEST(RocksDbDamage, OfTheManifestOrAMissingFileIsReported) {
       }
     }
     const auto last = LastIndex(temp.path());
-    EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss)
-        << prefix << ": " << last.status();
+    EXPECT_EQ(last.status().code(), absl::StatusCode::kDataLoss) << prefix << ": " << last.status();
   }
 }
 
@@ -602,8 +566,7 @@ TEST(RocksDbDamage, AMissingCurrentFileIsReportedAndNothingIsDeleted) {
   const std::string current = ReadFile(temp.path() + "/CURRENT");
   fs::remove(temp.path() + "/CURRENT");
   for (int start = 0; start < 2; ++start) {
-    EXPECT_EQ(LastIndex(temp.path()).status().code(),
-              absl::StatusCode::kDataLoss);
+    EXPECT_EQ(LastIndex(temp.path()).status().code(), absl::StatusCode::kDataLoss);
   }
   Overwrite(temp.path() + "/CURRENT", current);
   const auto last = LastIndex(temp.path());
@@ -623,8 +586,7 @@ TEST(RocksDbDamage, AManifestThatEndsInNoiseIsReported) {
     bytes.replace(bytes.size() - 5, 5, "noise");
     Overwrite(file.path(), bytes);
   }
-  EXPECT_EQ(LastIndex(temp.path()).status().code(),
-            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(LastIndex(temp.path()).status().code(), absl::StatusCode::kDataLoss);
 }
 
 TEST(RocksDbDamage, EveryRefusalSaysWhatTheOperatorCanDo) {
@@ -637,16 +599,14 @@ TEST(RocksDbDamage, EveryRefusalSaysWhatTheOperatorCanDo) {
 }
 
 // Writes `batch` as a table of the log in `level`, and returns its name.
-std::string WriteLogTable(const RocksDb& db, rocksdb::WriteBatch batch,
-                          int level) {
+std::string WriteLogTable(const RocksDb& db, rocksdb::WriteBatch batch, int level) {
   EXPECT_TRUE(db->Write({}, &batch).ok());
   EXPECT_TRUE(db->Flush({}, db.log()).ok());
   rocksdb::ColumnFamilyMetaData files;
   db->GetColumnFamilyMetaData(db.log(), &files);
   std::vector<std::string> written;
-  EXPECT_TRUE(db->CompactFiles({}, db.log(), {files.levels[0].files.at(0).name},
-                               level, -1, &written)
-                  .ok());
+  EXPECT_TRUE(
+      db->CompactFiles({}, db.log(), {files.levels[0].files.at(0).name}, level, -1, &written).ok());
   return written.at(0);
 }
 
@@ -654,15 +614,11 @@ std::string WriteLogTable(const RocksDb& db, rocksdb::WriteBatch batch,
 // on the disk. Returns the path of a table before the one that hides it.
 std::string WriteRewoundLog(const std::string& dir, uint64_t replaced) {
   const auto db = *OpenRocksDb(dir, {});
-  EXPECT_TRUE(
-      (*db)
-          ->SetOptions(db->log(), {{"disable_auto_compactions", "true"}})
-          .ok());
+  EXPECT_TRUE((*db)->SetOptions(db->log(), {{"disable_auto_compactions", "true"}}).ok());
   db->jobs().Begin();
   const auto blob = [&](uint64_t generation, uint64_t index) {
     rocksdb::WriteBatch batch;
-    PutBlob(*db, {generation, index, index, 0, SetRecords(index, index)},
-            batch);
+    PutBlob(*db, {generation, index, index, 0, SetRecords(index, index)}, batch);
     return batch;
   };
   WriteLogTable(*db, blob(2, replaced), 2);
@@ -673,8 +629,7 @@ std::string WriteRewoundLog(const std::string& dir, uint64_t replaced) {
     if (i < replaced) tables.push_back(WriteLogTable(*db, blob(1, i), 1));
   }
   rocksdb::WriteBatch rewind;
-  rewind.DeleteRange(db->log(), schema::LogKey(1, replaced),
-                     schema::EncodeU64(2));
+  rewind.DeleteRange(db->log(), schema::LogKey(1, replaced), schema::EncodeU64(2));
   WriteLogTable(*db, rewind, 1);
   return tables[tables.size() / 2];
 }
@@ -712,20 +667,17 @@ std::string WriteStateToATable(const std::string& dir) {
   return current.substr(0, current.find('\n'));
 }
 
-TEST(RocksDbDamage,
-     OfAnyBitOfAHeaderInTheManifestIsReportedAndNothingIsDeleted) {
+TEST(RocksDbDamage, OfAnyBitOfAHeaderInTheManifestIsReportedAndNothingIsDeleted) {
   const TempDir temp;
   const std::string name = "/" + WriteStateToATable(temp.path());
   const std::string whole = ReadFile(temp.path() + name);
   for (const size_t header : HeadersIn(whole)) {
     for (size_t bit = 0; bit < 8 * kWalHeaderBytes; ++bit) {
-      SCOPED_TRACE(testing::Message()
-                   << "header at " << header << ", bit " << bit);
+      SCOPED_TRACE(testing::Message() << "header at " << header << ", bit " << bit);
       const CopiedDirectory copy(temp.path());
       Overwrite(copy.path() + name, Flipped(whole, 8 * header + bit));
       const auto files = FilesIn(copy.path());
-      EXPECT_EQ(OpenRocksDb(copy.path(), {}).status().code(),
-                absl::StatusCode::kDataLoss);
+      EXPECT_EQ(OpenRocksDb(copy.path(), {}).status().code(), absl::StatusCode::kDataLoss);
       EXPECT_EQ(FilesIn(copy.path()), files);
     }
   }

@@ -18,10 +18,9 @@ class DirectFiles final : public rocksdb::FileSystemWrapper {
   DirectFiles() : rocksdb::FileSystemWrapper(rocksdb::FileSystem::Default()) {}
 
   const char* Name() const override { return "DirectFiles"; }
-  rocksdb::IOStatus NewWritableFile(
-      const std::string& path, const rocksdb::FileOptions& options,
-      std::unique_ptr<rocksdb::FSWritableFile>* file,
-      rocksdb::IODebugContext* debug) override {
+  rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                    rocksdb::IODebugContext* debug) override {
     if (options.use_direct_writes) {
       ++asked;
       if (refuses) return rocksdb::IOStatus::IOError("Invalid argument");
@@ -47,8 +46,7 @@ class DirectTablesTest : public testing::Test {
 
   const TempDir dir_;
   const std::shared_ptr<DirectFiles> files_ = std::make_shared<DirectFiles>();
-  const std::unique_ptr<RocksDb> db_ =
-      *OpenRocksDb(dir_.path(), {.file_system = files_});
+  const std::unique_ptr<RocksDb> db_ = *OpenRocksDb(dir_.path(), {.file_system = files_});
 };
 
 TEST_F(DirectTablesTest, OnlyThoseOfTheLogBypassTheCache) {

@@ -25,9 +25,7 @@ using ::testing::HasSubstr;
 using ::testing::Pair;
 using ::testing::UnorderedElementsAre;
 
-absl::Status Open(const std::string& dir) {
-  return OpenRocksDbStorage(dir).status();
-}
+absl::Status Open(const std::string& dir) { return OpenRocksDbStorage(dir).status(); }
 
 TEST(RocksDbDirectory, IsCreatedIfItsParentExists) {
   const TempDir temp;
@@ -40,8 +38,8 @@ TEST(RocksDbDirectory, WithoutAParentIsRefused) {
   const TempDir temp;
   const absl::Status s = Open(temp.path() + "/no/data");
   EXPECT_EQ(s.code(), absl::StatusCode::kPermissionDenied);
-  EXPECT_THAT(s.message(), AllOf(HasSubstr(temp.path() + "/no/data"),
-                                 HasSubstr("No such file or directory")));
+  EXPECT_THAT(s.message(),
+              AllOf(HasSubstr(temp.path() + "/no/data"), HasSubstr("No such file or directory")));
 }
 
 TEST(RocksDbDirectory, BelowAFileIsRefused) {
@@ -50,8 +48,7 @@ TEST(RocksDbDirectory, BelowAFileIsRefused) {
   const absl::Status below = Open(temp.path() + "/file/data");
   EXPECT_EQ(below.code(), absl::StatusCode::kPermissionDenied);
   EXPECT_THAT(below.message(), HasSubstr("Not a directory"));
-  EXPECT_EQ(Open(temp.path() + "/file").code(),
-            absl::StatusCode::kPermissionDenied);
+  EXPECT_EQ(Open(temp.path() + "/file").code(), absl::StatusCode::kPermissionDenied);
 }
 
 TEST(RocksDbDirectory, ThatCannotBeWrittenIsRefused) {
@@ -70,8 +67,7 @@ std::map<std::string, std::string> ReadAll(const std::string& dir) {
     files[entry.path().filename()] = ReadFile(entry.path());
   // The owner deletes its former manifest in the background.
   std::erase_if(files, [current = files["CURRENT"]](const auto& file) {
-    return file.first.starts_with("MANIFEST") &&
-           !current.starts_with(file.first);
+    return file.first.starts_with("MANIFEST") && !current.starts_with(file.first);
   });
   return files;
 }
@@ -98,8 +94,7 @@ TEST(RocksDbDirectory, InUseIsRefusedUntouchedHoweverThePathIsSpelt) {
   owner->reset();
   owner = OpenRocksDbStorage(dir + "/");
   ASSERT_TRUE(owner.ok()) << owner.status();
-  EXPECT_THAT(*(*owner)->ReadMeta(),
-              UnorderedElementsAre(Pair("before", "1"), Pair("after", "2")));
+  EXPECT_THAT(*(*owner)->ReadMeta(), UnorderedElementsAre(Pair("before", "1"), Pair("after", "2")));
 }
 
 TEST(RocksDbDirectory, StaysInUseWhenItsOwnerReadsTheFiles) {
@@ -161,9 +156,7 @@ TEST(RocksDbDirectory, WithAnotherDatabaseIsRefusedAndLeftAlone) {
     EXPECT_EQ(s.code(), absl::StatusCode::kFailedPrecondition) << s;
     EXPECT_THAT(s.message(), HasSubstr("RocksDB database"));
     std::vector<std::string> families;
-    ASSERT_TRUE(rocksdb::DB::ListColumnFamilies(rocksdb::DBOptions(),
-                                                temp.path(), &families)
-                    .ok());
+    ASSERT_TRUE(rocksdb::DB::ListColumnFamilies(rocksdb::DBOptions(), temp.path(), &families).ok());
     EXPECT_EQ(families.size(), *family == '\0' ? 1u : 2u);
   }
 }
@@ -179,20 +172,16 @@ TEST(RocksDbDirectory, WhereANodeDiedWhileItMadeItsDatabaseIsUsed) {
 }
 
 // Expects that a directory which names `format` is refused with these words.
-void ExpectRefusedAndLeftAlone(const std::string& format,
-                               const std::string& words) {
+void ExpectRefusedAndLeftAlone(const std::string& format, const std::string& words) {
   const TempDir temp;
   ASSERT_TRUE(Open(temp.path()).ok());
   {
     rocksdb::Options options;
     std::vector<rocksdb::ColumnFamilyDescriptor> families;
-    for (const char* name : {"default", "log", "state"})
-      families.emplace_back(name, options);
+    for (const char* name : {"default", "log", "state"}) families.emplace_back(name, options);
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
     DbPointer opened = nullptr;
-    ASSERT_TRUE(
-        rocksdb::DB::Open(options, temp.path(), families, &handles, &opened)
-            .ok());
+    ASSERT_TRUE(rocksdb::DB::Open(options, temp.path(), families, &handles, &opened).ok());
     const std::unique_ptr<rocksdb::DB> db(std::move(opened));
     EXPECT_TRUE(db->Put({}, "format", format).ok());
     for (auto* handle : handles) db->DestroyColumnFamilyHandle(handle);
@@ -204,8 +193,7 @@ void ExpectRefusedAndLeftAlone(const std::string& format,
   EXPECT_FALSE(HasAdvice(s)) << "or a member would repair it";
   EXPECT_TRUE(ReadAll(temp.path()) == before);
   EXPECT_THAT(s.message(),
-              AllOf(HasSubstr(temp.path()), HasSubstr("format " + format),
-                    HasSubstr(words)));
+              AllOf(HasSubstr(temp.path()), HasSubstr("format " + format), HasSubstr(words)));
 }
 
 TEST(RocksDbDirectory, OfALaterFormatIsRefusedAndLeftAlone) {

@@ -19,14 +19,12 @@ void RecoverAPrefix(const std::string& dir, uint64_t seed, uint64_t& last) {
   auto storage = OpenRocksDbStorage(dir);
   ASSERT_TRUE(storage.ok()) << storage.status();
   const SystemClock clock;
-  const auto engine =
-      Engine::Open(EngineOptions(), *std::move(storage), clock, nullptr);
+  const auto engine = Engine::Open(EngineOptions(), *std::move(storage), clock, nullptr);
   ASSERT_TRUE(engine.ok()) << engine.status();
   last = (*engine)->last_index();
   Workload workload(seed);
   workload.SkipTo(last);
-  EXPECT_TRUE(Workload::ContentIn(**engine) == workload.content())
-      << "at " << last;
+  EXPECT_TRUE(Workload::ContentIn(**engine) == workload.content()) << "at " << last;
 }
 
 class EngineKill : public ::testing::TestWithParam<uint64_t> {};

@@ -19,8 +19,7 @@ class OnRocksDb final : public CrashDisk {
     files_ = std::make_shared<FaultFiles>(dir_->path());
     // Small buffers, so that RocksDB writes tables and changes logs.
     return OpenRocksDbStorage(
-        dir_->path(),
-        RocksDbOptions{.file_system = files_, .write_buffer_bytes = 64 << 10});
+        dir_->path(), RocksDbOptions{.file_system = files_, .write_buffer_bytes = 64 << 10});
   }
   void Kill() override {
     remains_ = NewDir();
@@ -41,12 +40,11 @@ class OnRocksDb final : public CrashDisk {
   std::shared_ptr<FaultFiles> files_;
 };
 
-INSTANTIATE_TEST_SUITE_P(
-    Seeds, EngineCrash,
-    ::testing::Combine(::testing::Values([] {
-                         return std::make_unique<OnRocksDb>();
-                       }),
-                       ::testing::Range<uint64_t>(1, 21)));
+INSTANTIATE_TEST_SUITE_P(Seeds, EngineCrash,
+                         ::testing::Combine(::testing::Values([] {
+                                              return std::make_unique<OnRocksDb>();
+                                            }),
+                                            ::testing::Range<uint64_t>(1, 21)));
 
 }  // namespace
 }  // namespace vigil::engine

@@ -35,7 +35,7 @@ int main(int argc, char** argv) {
   }
   EngineOptions options;
   options.checkpoint_period = absl::Milliseconds(10);  // many for each process
-  options.log_disk_bytes = 1 << 20;  // a short log, which is often trimmed
+  options.log_disk_bytes = 1 << 20;                    // a short log, which is often trimmed
   options.page_bytes_max = kTinyPageBytes;
   options.housekeeping_period = absl::InfiniteDuration();
   const SystemClock clock;
@@ -50,8 +50,8 @@ int main(int argc, char** argv) {
   for (;;) {
     if (!Workload::Perform(workload.Next(), **engine)) break;
     if (workload.index() % 500 == 0) (*engine)->RequestSync(workload.index());
-    process::SendReport(WriterProcess::Report{(*engine)->persisted_index(),
-                                              (*engine)->durable_index()});
+    process::SendReport(
+        WriterProcess::Report{(*engine)->persisted_index(), (*engine)->durable_index()});
   }
   engine->reset();
   return 5;

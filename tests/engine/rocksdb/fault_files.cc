@@ -47,8 +47,8 @@ FaultFiles::Node::~Node() {
 
 class FaultFiles::Writer final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
-  Writer(std::unique_ptr<rocksdb::FSWritableFile> file, FaultFiles& files,
-         std::string path, std::shared_ptr<Node> node)
+  Writer(std::unique_ptr<rocksdb::FSWritableFile> file, FaultFiles& files, std::string path,
+         std::shared_ptr<Node> node)
       : rocksdb::FSWritableFileOwnerWrapper(std::move(file)),
         files_(files),
         path_(std::move(path)),
@@ -64,31 +64,27 @@ class FaultFiles::Writer final : public rocksdb::FSWritableFileOwnerWrapper {
     return PositionedAppend(data, size, options, debug);
   }
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
-                  const rocksdb::DataVerificationInfo&,
-                  IODebugContext* debug) override {
+                  const rocksdb::DataVerificationInfo&, IODebugContext* debug) override {
     return Append(data, options, debug);
   }
-  IOStatus PositionedAppend(const rocksdb::Slice& data, uint64_t offset,
-                            const IOOptions& options,
+  IOStatus PositionedAppend(const rocksdb::Slice& data, uint64_t offset, const IOOptions& options,
                             IODebugContext* debug) override {
     const IOStatus error = files_.Begin(FileChange::kAppend, path_);
     MutexLock lock(files_.mu_);
     EXPECT_LE(offset, node_->size) << "no hole";
     EXPECT_GE(offset + data.size(), node_->size) << "only the end is repeated";
     const size_t bytes = error.ok() ? data.size() : data.size() / 2;
-    IOStatus s = target()->PositionedAppend(rocksdb::Slice(data.data(), bytes),
-                                            offset, options, debug);
+    IOStatus s =
+        target()->PositionedAppend(rocksdb::Slice(data.data(), bytes), offset, options, debug);
     node_->length = std::max<size_t>(node_->length, offset + bytes);
-    const bool ahead =
-        data.size() >= WalWriter::kAheadBytes && IsZeros(data.ToStringView());
+    const bool ahead = data.size() >= WalWriter::kAheadBytes && IsZeros(data.ToStringView());
     if (!ahead) {
       node_->size = std::max<size_t>(node_->size, offset + bytes);
       node_->ends.push_back(node_->size);
     }
     return error.ok() ? s : error;
   }
-  IOStatus Truncate(uint64_t size, const IOOptions& options,
-                    IODebugContext* debug) override {
+  IOStatus Truncate(uint64_t size, const IOOptions& options, IODebugContext* debug) override {
     MutexLock lock(files_.mu_);
     node_->size = std::min<size_t>(node_->size, size);
     node_->length = size;
@@ -116,8 +112,7 @@ class FaultFiles::Writer final : public rocksdb::FSWritableFileOwnerWrapper {
   IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
     return Sync(options, debug);
   }
-  IOStatus RangeSync(uint64_t, uint64_t, const IOOptions&,
-                     IODebugContext*) override {
+  IOStatus RangeSync(uint64_t, uint64_t, const IOOptions&, IODebugContext*) override {
     return IOStatus::OK();  // no guarantee
   }
 
@@ -129,11 +124,8 @@ class FaultFiles::Writer final : public rocksdb::FSWritableFileOwnerWrapper {
 
 class FaultFiles::Entries final : public rocksdb::FSDirectoryWrapper {
  public:
-  Entries(std::unique_ptr<rocksdb::FSDirectory> entries, FaultFiles& files,
-          std::string path)
-      : rocksdb::FSDirectoryWrapper(std::move(entries)),
-        files_(files),
-        path_(std::move(path)) {}
+  Entries(std::unique_ptr<rocksdb::FSDirectory> entries, FaultFiles& files, std::string path)
+      : rocksdb::FSDirectoryWrapper(std::move(entries)), files_(files), path_(std::move(path)) {}
 
   IOStatus Fsync(const IOOptions&, IODebugContext*) override {
     size_t renames = 0;
@@ -172,8 +164,7 @@ FaultFiles::FaultFiles(const std::string& dir)
   durable_ = present_;
 }
 
-std::shared_ptr<FaultFiles::Node> FaultFiles::OpenNode(
-    const std::string& path) {
+std::shared_ptr<FaultFiles::Node> FaultFiles::OpenNode(const std::string& path) {
   auto node = std::make_shared<Node>();
   node->fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   EXPECT_GE(node->fd, 0) << path;
@@ -185,8 +176,7 @@ void FaultFiles::SetHook(Hook hook) {
   hook_ = std::move(hook);
 }
 
-void FaultFiles::Fail(Matches matches, uint64_t nth, uint64_t times,
-                      IOStatus error) {
+void FaultFiles::Fail(Matches matches, uint64_t nth, uint64_t times, IOStatus error) {
   MutexLock lock(mu_);
   matches_ = std::move(matches);
   pass_ = nth;
@@ -234,9 +224,9 @@ void FaultFiles::Apply(Rename rename) {
 
 // --- Changes
 
-IOStatus FaultFiles::NewWritableFile(
-    const std::string& path, const rocksdb::FileOptions& options,
-    std::unique_ptr<rocksdb::FSWritableFile>* file, IODebugContext* debug) {
+IOStatus FaultFiles::NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                     IODebugContext* debug) {
   if (IOStatus s = Begin(FileChange::kCreate, path); !s.ok()) return s;
   MutexLock lock(mu_);
   fs::remove(path);  // a new file, so that the old content can come back
@@ -250,8 +240,7 @@ IOStatus FaultFiles::NewWritableFile(
   return s;
 }
 
-IOStatus FaultFiles::NewDirectory(const std::string& path,
-                                  const IOOptions& options,
+IOStatus FaultFiles::NewDirectory(const std::string& path, const IOOptions& options,
                                   std::unique_ptr<rocksdb::FSDirectory>* made,
                                   IODebugContext* debug) {
   IOStatus s = target()->NewDirectory(path, options, made, debug);
@@ -259,8 +248,7 @@ IOStatus FaultFiles::NewDirectory(const std::string& path,
   return s;
 }
 
-IOStatus FaultFiles::DeleteFile(const std::string& path,
-                                const IOOptions& options,
+IOStatus FaultFiles::DeleteFile(const std::string& path, const IOOptions& options,
                                 IODebugContext* debug) {
   if (IOStatus s = Begin(FileChange::kEntry, path); !s.ok()) return s;
   MutexLock lock(mu_);
@@ -270,8 +258,7 @@ IOStatus FaultFiles::DeleteFile(const std::string& path,
 }
 
 IOStatus FaultFiles::RenameFile(const std::string& from, const std::string& to,
-                                const IOOptions& options,
-                                IODebugContext* debug) {
+                                const IOOptions& options, IODebugContext* debug) {
   if (IOStatus s = Begin(FileChange::kEntry, to); !s.ok()) return s;
   MutexLock lock(mu_);
   IOStatus s = target()->RenameFile(from, to, options, debug);
@@ -293,8 +280,7 @@ IOStatus FaultFiles::LinkFile(const std::string& from, const std::string& to,
 void FaultFiles::CopyAfterKill(const std::string& to) const {
   MutexLock lock(mu_);
   for (const auto& [path, node] : present_) {
-    WriteFile(to / fs::path(path).filename(),
-              ReadNode(node->fd, node->size, node->length));
+    WriteFile(to / fs::path(path).filename(), ReadNode(node->fd, node->size, node->length));
   }
   std::error_code none;
   fs::copy(dir_ + "/SYNCED", to + "/SYNCED", none);
@@ -302,16 +288,15 @@ void FaultFiles::CopyAfterKill(const std::string& to) const {
 
 // Drops the unsynced bytes [from, to), which never reached the disk. Zeros that
 // were synced ahead of them remain.
-void FaultFiles::Forget(const Node& node, size_t from, size_t to, bool noise,
-                        Random& random, std::string& content) {
+void FaultFiles::Forget(const Node& node, size_t from, size_t to, bool noise, Random& random,
+                        std::string& content) {
   for (size_t i = from; i < to; ++i) {
     const bool zero = i < node.synced_length || !noise;
     content[i] = zero ? '\0' : static_cast<char>(random.Next());
   }
 }
 
-std::string FaultFiles::Surviving(const Node& node, bool torn_only,
-                                  Random& random) {
+std::string FaultFiles::Surviving(const Node& node, bool torn_only, Random& random) {
   const size_t unsynced = node.size - node.synced;
   std::string content = ReadNode(node.fd, node.size, node.length);
   if (unsynced == 0) return content;
@@ -343,16 +328,14 @@ std::string FaultFiles::Surviving(const Node& node, bool torn_only,
     }
     case 5: {  // the same, from between two appends
       const size_t from = end_of_an_append();
-      Forget(node, from, std::max(from, end_of_an_append()), /*noise=*/false,
-             random, content);
+      Forget(node, from, std::max(from, end_of_an_append()), /*noise=*/false, random, content);
       break;
     }
   }
   return content;
 }
 
-void FaultFiles::CopyAfterPowerCut(const std::string& to,
-                                   Random& random) const {
+void FaultFiles::CopyAfterPowerCut(const std::string& to, Random& random) const {
   MutexLock lock(mu_);
   Names names = durable_;
   const size_t renames = random.Uniform(unsynced_.size() + 1);

@@ -50,8 +50,7 @@ class FaultFiles final : public rocksdb::FileSystemWrapper {
   // matching changes after it, with `error`. An append that fails has written
   // half of its data.
   using Matches = std::function<bool(FileChange, const std::string& path)>;
-  void Fail(Matches matches, uint64_t nth, uint64_t times,
-            rocksdb::IOStatus error);
+  void Fail(Matches matches, uint64_t nth, uint64_t times, rocksdb::IOStatus error);
   uint64_t failed() const;
 
   // Copies what the disk holds if the process dies now: everything.
@@ -65,16 +64,13 @@ class FaultFiles final : public rocksdb::FileSystemWrapper {
   void CopyAfterPowerCut(const std::string& to, Random& random) const;
 
   const char* Name() const override { return "FaultFiles"; }
-  rocksdb::IOStatus NewWritableFile(
-      const std::string& path, const rocksdb::FileOptions& options,
-      std::unique_ptr<rocksdb::FSWritableFile>* file,
-      rocksdb::IODebugContext* debug) override;
-  rocksdb::IOStatus NewDirectory(const std::string& path,
-                                 const rocksdb::IOOptions& options,
+  rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
+                                    std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                    rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus NewDirectory(const std::string& path, const rocksdb::IOOptions& options,
                                  std::unique_ptr<rocksdb::FSDirectory>* made,
                                  rocksdb::IODebugContext* debug) override;
-  rocksdb::IOStatus DeleteFile(const std::string& path,
-                               const rocksdb::IOOptions& options,
+  rocksdb::IOStatus DeleteFile(const std::string& path, const rocksdb::IOOptions& options,
                                rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus RenameFile(const std::string& from, const std::string& to,
                                const rocksdb::IOOptions& options,
@@ -108,10 +104,9 @@ class FaultFiles final : public rocksdb::FileSystemWrapper {
   void Apply(Rename rename) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   static void ApplyTo(Names& names, const Rename& rename);
   static std::shared_ptr<Node> OpenNode(const std::string& path);
-  static void Forget(const Node& node, size_t from, size_t to, bool noise,
-                     Random& random, std::string& content);
-  static std::string Surviving(const Node& node, bool torn_only,
-                               Random& random);
+  static void Forget(const Node& node, size_t from, size_t to, bool noise, Random& random,
+                     std::string& content);
+  static std::string Surviving(const Node& node, bool torn_only, Random& random);
 
   const std::string dir_;
   mutable Mutex mu_;

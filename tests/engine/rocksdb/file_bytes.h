@@ -14,14 +14,12 @@ inline std::string ReadFile(const std::filesystem::path& path) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-inline void Overwrite(const std::filesystem::path& path,
-                      const std::string& bytes) {
+inline void Overwrite(const std::filesystem::path& path, const std::string& bytes) {
   std::ofstream(path, std::ios::binary | std::ios::trunc) << bytes;
 }
 
 // Flips the bits of `mask` in byte `at`. Returns what the file then holds.
-inline std::string FlipBits(const std::filesystem::path& path, size_t at,
-                            char mask = 1) {
+inline std::string FlipBits(const std::filesystem::path& path, size_t at, char mask = 1) {
   std::string bytes = ReadFile(path);
   bytes.at(at) ^= mask;
   Overwrite(path, bytes);

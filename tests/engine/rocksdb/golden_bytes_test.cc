@@ -31,8 +31,7 @@ TEST(GoldenBytes, OfTheRowsOfTheLogAndOfASnapshot) {
   EXPECT_EQ(HexOfRow(blob),
             "00000000000000010000000000000002ffffffffffffffff "
             "000000000000000300000000000000040000000000000005");
-  EXPECT_EQ(absl::BytesToHexString(schema::SnapshotKey(6, 7)),
-            "00000000000000060000000000000007");
+  EXPECT_EQ(absl::BytesToHexString(schema::SnapshotKey(6, 7)), "00000000000000060000000000000007");
 }
 
 TEST(GoldenBytes, OfTheSyncedMark) {

@@ -13,13 +13,10 @@ using Priority = rocksdb::Env::Priority;
 class AwaitedJob {
  public:
   void Schedule(RocksDbJobs& jobs, Priority priority) {
-    jobs.Schedule(
-        [](void* job) { static_cast<AwaitedJob*>(job)->reported_.set_value(); },
-        this, priority, nullptr, nullptr);
+    jobs.Schedule([](void* job) { static_cast<AwaitedJob*>(job)->reported_.set_value(); }, this,
+                  priority, nullptr, nullptr);
   }
-  bool done() const {
-    return ran_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
-  }
+  bool done() const { return ran_.wait_for(std::chrono::seconds(0)) == std::future_status::ready; }
   void Await() { ran_.get(); }
 
  private:

@@ -20,23 +20,16 @@ class RocksDbRepair : public ::testing::Test {
   void SetUp() override { Reopen(); }
   void Reopen() {
     storage_.reset();
-    storage_ = OpenRocksDbStorage(dir_.path(), [this](auto, auto line) {
-                 log_ += line;
-               }).value();
-    storage_->JudgeRepairsBy(
-        [](const MetaMap& meta) { return meta.contains("complete"); });
+    storage_ = OpenRocksDbStorage(dir_.path(), [this](auto, auto line) { log_ += line; }).value();
+    storage_->JudgeRepairsBy([](const MetaMap& meta) { return meta.contains("complete"); });
   }
   void SetAside() {
     storage_.reset();
     ASSERT_TRUE(SetDamagedFilesAside(dir_.path()).ok());
     Reopen();
   }
-  std::string PathOf(const std::string& name) const {
-    return dir_.path() + "/" + name;
-  }
-  bool Has(const std::string& name) const {
-    return std::filesystem::exists(PathOf(name));
-  }
+  std::string PathOf(const std::string& name) const { return dir_.path() + "/" + name; }
+  bool Has(const std::string& name) const { return std::filesystem::exists(PathOf(name)); }
 
   const TempDir dir_{TempDir::FastParent()};
   std::string log_;

@@ -24,25 +24,22 @@ class RocksDbSpace : public ::testing::Test {
 
   void Open() {
     storage_.reset();
-    auto opened = OpenRocksDbStorage(
-        dir_.path(), RocksDbOptions{.write_buffer_bytes = kBufferBytes});
+    auto opened =
+        OpenRocksDbStorage(dir_.path(), RocksDbOptions{.write_buffer_bytes = kBufferBytes});
     ASSERT_TRUE(opened.ok()) << opened.status();
     storage_ = *std::move(opened);
   }
   void Append(size_t value_bytes) {
     ++last_;
-    const std::string record =
-        SetRecord(last_, "k", std::string(value_bytes, 'v'));
+    const std::string record = SetRecord(last_, "k", std::string(value_bytes, 'v'));
     ASSERT_TRUE(storage_->AppendLog(last_, last_, record, false).ok());
   }
   // Replaces the snapshot by one of so many blobs of 4 kB.
   void Checkpoint(int blobs) {
     ASSERT_TRUE(storage_->BeginStaging(last_, /*hash_seed=*/1).ok());
     for (int i = 0; i < blobs; ++i)
-      ASSERT_TRUE(storage_
-                      ->StageEntries(
-                          SetRecord(1, absl::StrCat(i), std::string(4000, 'v')))
-                      .ok());
+      ASSERT_TRUE(
+          storage_->StageEntries(SetRecord(1, absl::StrCat(i), std::string(4000, 'v'))).ok());
     ASSERT_TRUE(storage_->CommitCheckpoint(last_).ok());
   }
 
@@ -141,15 +138,13 @@ TEST_F(RocksDbSpace, ASnapshotNeedsNoHardLinks) {
   struct WithoutLinks final : rocksdb::FileSystemWrapper {
     WithoutLinks() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
     const char* Name() const override { return "WithoutLinks"; }
-    rocksdb::IOStatus LinkFile(const std::string&, const std::string&,
-                               const rocksdb::IOOptions&,
+    rocksdb::IOStatus LinkFile(const std::string&, const std::string&, const rocksdb::IOOptions&,
                                rocksdb::IODebugContext*) override {
       return rocksdb::IOStatus::IOError("Operation not permitted");
     }
   };
-  storage_ = *OpenRocksDbStorage(
-      dir_.path(),
-      RocksDbOptions{.file_system = std::make_shared<WithoutLinks>()});
+  storage_ = *OpenRocksDbStorage(dir_.path(),
+                                 RocksDbOptions{.file_system = std::make_shared<WithoutLinks>()});
   Append(1);
   Checkpoint(10);
   Open();

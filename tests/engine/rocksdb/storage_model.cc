@@ -25,9 +25,8 @@ absl::Status StorageModel::Step(Storage& storage) {
 std::string StorageModel::NewRecord(uint64_t index) {
   const std::string key = "k" + std::to_string(random_.Uniform(300));
   if (random_.Uniform(4) == 0) return DeleteRecord(index, key);
-  return SetRecord(
-      index, key,
-      absl::StrCat("v", index, ".") + std::string(random_.Uniform(200), 'x'));
+  return SetRecord(index, key,
+                   absl::StrCat("v", index, ".") + std::string(random_.Uniform(200), 'x'));
 }
 
 absl::Status StorageModel::Append(Storage& storage, bool sync) {
@@ -41,8 +40,7 @@ absl::Status StorageModel::Append(Storage& storage, bool sync) {
   }
   const uint64_t last = life.last();
   Promise([&](Promised& p) { p.begun = last; });
-  if (absl::Status s = storage.AppendLog(first, last, blob, sync); !s.ok())
-    return s;
+  if (absl::Status s = storage.AppendLog(first, last, blob, sync); !s.ok()) return s;
   Promise([&](Promised& p) {
     p.persisted = last;
     if (sync) p.durable = last;
@@ -59,8 +57,7 @@ absl::Status StorageModel::Append(Storage& storage, bool sync) {
 absl::Status StorageModel::Checkpoint(Storage& storage) {
   absl::Status s = storage.BeginStaging(lives_.back().last(), kModelSeed);
   std::string blob;
-  for (const auto& [key, entry] :
-       entries_) {  // Append() adds keys, and erases none
+  for (const auto& [key, entry] : entries_) {  // Append() adds keys, and erases none
     if (!s.ok()) return s;
     if ((blob += entry).size() < 4000) continue;
     s = storage.StageEntries(std::exchange(blob, {}));
@@ -97,8 +94,7 @@ absl::Status StorageModel::FullSync(Storage& storage) {
     entries[key] = SetRecord(1 + random_.Uniform(next.begin), key, "staged");
     Replay(entries[key], next.base);
     some += entries[key];
-    if (entries.size() % 50 == 0)
-      s = storage.StageEntries(std::exchange(some, {}));
+    if (entries.size() % 50 == 0) s = storage.StageEntries(std::exchange(some, {}));
   }
   if (s.ok()) s = storage.StageEntries(some);
   for (int blobs = 0; blobs < 5 && s.ok(); ++blobs) {
@@ -114,14 +110,11 @@ absl::Status StorageModel::FullSync(Storage& storage) {
   if (!s.ok()) return s;
   if (random_.Uniform(3) == 0) return storage.DropStaging();
 
-  return Begin(std::move(next), [&](const MetaMap& meta) {
-    return storage.CommitStaging(meta);
-  });
+  return Begin(std::move(next), [&](const MetaMap& meta) { return storage.CommitStaging(meta); });
 }
 
 // Begins the life `next` if `commit` succeeds.
-absl::Status StorageModel::Begin(
-    Life next, const std::function<absl::Status(MetaMap)>& commit) {
+absl::Status StorageModel::Begin(Life next, const std::function<absl::Status(MetaMap)>& commit) {
   const uint64_t number = lives_.size();
   const uint64_t last = next.last();
   std::map<std::string, std::string> entries = next.entries;
@@ -147,14 +140,12 @@ absl::Status StorageModel::Begin(
 absl::Status StorageModel::Rewind(Storage& storage) {
   const Life& life = lives_.back();
   const uint64_t back = 1 + random_.Uniform(60);
-  const uint64_t common = std::max(storage.snapshot().end_index,
-                                   life.last() - std::min(life.last(), back));
-  if (common == life.last() || !storage.ReadLog(common + 1, 1).ok())
-    return absl::OkStatus();
+  const uint64_t common =
+      std::max(storage.snapshot().end_index, life.last() - std::min(life.last(), back));
+  if (common == life.last() || !storage.ReadLog(common + 1, 1).ok()) return absl::OkStatus();
   Life next{.begin = life.begin, .base = life.base, .entries = life.entries};
-  next.records.assign(
-      life.records.begin(),
-      life.records.begin() + static_cast<std::ptrdiff_t>(common - life.begin));
+  next.records.assign(life.records.begin(),
+                      life.records.begin() + static_cast<std::ptrdiff_t>(common - life.begin));
   absl::Status s = storage.BeginTail(common);
   for (uint64_t blobs = random_.Uniform(4); blobs > 0 && s.ok(); --blobs) {
     const uint64_t first = next.last() + 1;
@@ -169,24 +160,19 @@ absl::Status StorageModel::Rewind(Storage& storage) {
   if (random_.Uniform(8) == 0) return storage.DropStaging();
   // The new tail replaces the old one in a single step, so what was on disk of
   // the old life is then on disk of the new one.
-  return Begin(std::move(next),
-               [&](const MetaMap& meta) { return storage.CommitTail(meta); });
+  return Begin(std::move(next), [&](const MetaMap& meta) { return storage.CommitTail(meta); });
 }
 
-std::string StorageModel::Evaluate(const Found& found, const Promised& least,
-                                   const Promised& most,
+std::string StorageModel::Evaluate(const Found& found, const Promised& least, const Promised& most,
                                    bool durable_only) const {
   if (found.life < least.life || found.life > most.life_begun)
-    return absl::StrCat("life ", found.life, " where ", least.life,
-                        " was acknowledged");
+    return absl::StrCat("life ", found.life, " where ", least.life, " was acknowledged");
   if (found.vote < least.vote || found.vote > most.vote_begun)
-    return absl::StrCat("vote ", found.vote, " where ", least.vote,
-                        " was acknowledged");
+    return absl::StrCat("vote ", found.vote, " where ", least.vote, " was acknowledged");
   const Life& life = lives_[found.life];
   const uint64_t needed = durable_only ? least.durable : least.persisted;
   if (found.life == least.life && found.last < needed) {
-    return absl::StrCat("ends at ", found.last, ", but ", needed,
-                        " was acknowledged");
+    return absl::StrCat("ends at ", found.last, ", but ", needed, " was acknowledged");
   }
   if (found.last < life.begin || found.last > life.last())
     return absl::StrCat("ends at ", found.last, ", which was never written");
@@ -202,8 +188,7 @@ std::string StorageModel::Evaluate(const Found& found, const Promised& least,
     }
   }
   for (const auto& [key, value] : found.content) {
-    if (!expected.contains(key))
-      absl::StrAppend(&wrong, "; ", key, " should not be");
+    if (!expected.contains(key)) absl::StrAppend(&wrong, "; ", key, " should not be");
   }
   return wrong;
 }

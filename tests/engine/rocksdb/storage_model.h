@@ -57,32 +57,28 @@ inline absl::StatusOr<Found> ReadBack(Storage& storage) {
   std::map<std::string, uint64_t> versions;
   const StoredSnapshot snapshot = storage.snapshot();
   SnapshotSums sums;
-  absl::Status s =
-      storage.LoadSnapshot(0, snapshot.sums.blobs, [&](std::string_view blob) {
-        const auto entries = DecodeRecords(blob);
-        if (!entries.ok()) return entries.status();
-        for (const auto& [entry, bytes] : *entries)
-          versions[std::string(entry.key)] = entry.index;
-        Replay(blob, found.content);
-        sums.Add(blob);
-        return absl::OkStatus();
-      });
+  absl::Status s = storage.LoadSnapshot(0, snapshot.sums.blobs, [&](std::string_view blob) {
+    const auto entries = DecodeRecords(blob);
+    if (!entries.ok()) return entries.status();
+    for (const auto& [entry, bytes] : *entries) versions[std::string(entry.key)] = entry.index;
+    Replay(blob, found.content);
+    sums.Add(blob);
+    return absl::OkStatus();
+  });
   if (!s.ok()) return s;
   if (sums != snapshot.sums) return absl::DataLossError("another snapshot");
   found.last = storage.checkpoint();
   bool first = true;
   s = storage.LoadLog([&](const LogSlice& slice) {
     if (first ? slice.first > found.last + 1 : slice.first != found.last + 1) {
-      return absl::DataLossError(
-          absl::StrCat("a gap: ", slice.first, " after ", found.last));
+      return absl::DataLossError(absl::StrCat("a gap: ", slice.first, " after ", found.last));
     }
     first = false;
     const auto records = DecodeRun(slice.records, slice.first);
     if (!records.ok()) return records.status();
     for (const auto& [record, bytes] : *records) {
       const auto known = versions.find(std::string(record.key));
-      if (known == versions.end() || known->second < record.index)
-        Replay(bytes, found.content);
+      if (known == versions.end() || known->second < record.index) Replay(bytes, found.content);
     }
     found.last = slice.last;
     return absl::OkStatus();
@@ -117,8 +113,8 @@ class StorageModel {
   // Returns what is wrong with `found`, or an empty string. `least` was
   // acknowledged before, and nothing beyond `most` was begun. With
   // `durable_only` the power failed.
-  std::string Evaluate(const Found& found, const Promised& least,
-                       const Promised& most, bool durable_only) const;
+  std::string Evaluate(const Found& found, const Promised& least, const Promised& most,
+                       bool durable_only) const;
 
  private:
   struct Life {
@@ -135,8 +131,7 @@ class StorageModel {
   };
 
   std::string NewRecord(uint64_t index);
-  absl::Status Begin(Life next,
-                     const std::function<absl::Status(MetaMap)>& commit);
+  absl::Status Begin(Life next, const std::function<absl::Status(MetaMap)>& commit);
 
   template <typename Change>
   void Promise(Change change) {
@@ -147,8 +142,7 @@ class StorageModel {
   const bool rare_;
   Random random_;
   std::vector<Life> lives_{Life()};
-  std::map<std::string, std::string>
-      entries_;  // of the current life; empty: deleted
+  std::map<std::string, std::string> entries_;  // of the current life; empty: deleted
   mutable Mutex mu_;
   Promised promised_ ABSL_GUARDED_BY(mu_);
 };

@@ -25,15 +25,13 @@ class RocksDbBench final : public StorageDisk {
   TempDir dir_;
 };
 
-INSTANTIATE_TEST_SUITE_P(RocksDb, StorageContract, ::testing::Values([] {
-                           return std::make_unique<RocksDbBench>();
-                         }));
+INSTANTIATE_TEST_SUITE_P(RocksDb, StorageContract,
+                         ::testing::Values([] { return std::make_unique<RocksDbBench>(); }));
 
 TEST(RocksDbStorage, EachHasAHashSeedOfItsOwn) {
   RocksDbBench one;
   RocksDbBench other;
-  EXPECT_NE(one.Open()->snapshot().hash_seed,
-            other.Open()->snapshot().hash_seed);
+  EXPECT_NE(one.Open()->snapshot().hash_seed, other.Open()->snapshot().hash_seed);
 }
 
 // Two records of three parts together, and a small one.
@@ -59,8 +57,7 @@ class RocksDbLargeBlob : public ::testing::Test {
     storage_.reset();
     const auto db = *OpenRocksDb(dir_.path(), {});
     rocksdb::WriteBatch batch;
-    batch.Delete(db->log(), schema::PartKey(ReadSuperblock(*db)->log_generation,
-                                            first, part));
+    batch.Delete(db->log(), schema::PartKey(ReadSuperblock(*db)->log_generation, first, part));
     ASSERT_TRUE(db->WriteDurably(batch).ok());
   }
 
@@ -123,8 +120,7 @@ TEST(RocksDbStorage, AnUnfinishedFullSyncLeavesNothingOnTheDisk) {
     ASSERT_TRUE(storage.BeginStaging(1, kHashSeed).ok());
     const std::string value(10'000, 'v');
     for (int i = 0; i < 100; ++i)
-      ASSERT_TRUE(
-          storage.StageEntries(SetRecord(1, std::to_string(i), value)).ok());
+      ASSERT_TRUE(storage.StageEntries(SetRecord(1, std::to_string(i), value)).ok());
   };
   auto storage = *OpenRocksDbStorage(dir.path(), options);
   stage(*storage);

@@ -28,27 +28,23 @@ using Files = std::map<std::string, std::string>;  // by name, the content
 Files FilesOf(const std::string& dir) {
   Files files;
   for (const auto& file : fs::directory_iterator(dir)) {
-    if (file.path().filename() != "BALLAST")
-      files[file.path().filename()] = ReadFile(file.path());
+    if (file.path().filename() != "BALLAST") files[file.path().filename()] = ReadFile(file.path());
   }
   return files;
 }
 
 std::unique_ptr<TempDir> DirectoryOf(const Files& files) {
   auto dir = std::make_unique<TempDir>(TempDir::FastParent());
-  for (const auto& [name, bytes] : files)
-    Overwrite(dir->path() + "/" + name, bytes);
+  for (const auto& [name, bytes] : files) Overwrite(dir->path() + "/" + name, bytes);
   return dir;
 }
 
 // Small buffers, so that there are many tables and write-ahead logs.
-absl::StatusOr<std::unique_ptr<Storage>> OpenSmall(
-    const std::string& dir, std::shared_ptr<FaultFiles> files = nullptr) {
-  if (files == nullptr)
-    files = std::make_shared<FaultFiles>(dir);  // it does not wait for syncs
-  return OpenRocksDbStorage(
-      dir,
-      RocksDbOptions{.file_system = files, .write_buffer_bytes = 64 << 10});
+absl::StatusOr<std::unique_ptr<Storage>> OpenSmall(const std::string& dir,
+                                                   std::shared_ptr<FaultFiles> files = nullptr) {
+  if (files == nullptr) files = std::make_shared<FaultFiles>(dir);  // it does not wait for syncs
+  return OpenRocksDbStorage(dir,
+                            RocksDbOptions{.file_system = files, .write_buffer_bytes = 64 << 10});
 }
 
 absl::StatusOr<Found> ReadDirectory(const std::string& dir) {
@@ -80,8 +76,7 @@ class RocksDbCrashSweep : public ::testing::TestWithParam<uint64_t> {
             << damage;
         return;
       }
-      EXPECT_TRUE(absl::IsDataLoss(found.status()))
-          << damage << ": " << found.status();
+      EXPECT_TRUE(absl::IsDataLoss(found.status())) << damage << ": " << found.status();
     }
     ++refused_;
   }
@@ -92,28 +87,23 @@ class RocksDbCrashSweep : public ::testing::TestWithParam<uint64_t> {
       damaged.erase(name);
       ExpectAllOrDataLoss(damaged, name + " is missing");
       // A table that is cut anywhere has lost its footer.
-      const size_t cuts = name.starts_with("MANIFEST") ? 24
-                          : name.ends_with(".log")     ? 8
-                                                       : 2;
+      const size_t cuts = name.starts_with("MANIFEST") ? 24 : name.ends_with(".log") ? 8 : 2;
       const size_t length = bytes.find_last_not_of('\0') + 1;
       for (size_t nth = 0; nth < cuts && length > 0; ++nth) {
         damaged[name] = bytes.substr(0, length * nth / cuts);
         ExpectAllOrDataLoss(
-            damaged, absl::StrCat(name, " is cut at ", damaged[name].size(),
-                                  " of ", length));
+            damaged, absl::StrCat(name, " is cut at ", damaged[name].size(), " of ", length));
       }
       for (const std::string& older : older_[name]) {
         damaged[name] = older;
-        if (older != bytes)
-          ExpectAllOrDataLoss(damaged, name + " is its older self");
+        if (older != bytes) ExpectAllOrDataLoss(damaged, name + " is its older self");
       }
     }
   }
 
   StorageModel model_{GetParam()};
   const TempDir dir_{TempDir::FastParent()};
-  const std::shared_ptr<FaultFiles> files_ =
-      std::make_shared<FaultFiles>(dir_.path());
+  const std::shared_ptr<FaultFiles> files_ = std::make_shared<FaultFiles>(dir_.path());
   std::map<std::string, std::set<std::string>> older_;
   int refused_ = 0;
 };
@@ -140,8 +130,7 @@ TEST_P(RocksDbCrashSweep, AnyOneFileMissingCutOrOlderIsHarmlessOrRefused) {
 }
 
 // RocksDbCrash cuts at random steps of a long workload.
-TEST_P(RocksDbCrashSweep,
-       APowerCutBeforeAnyStepOfASnapshotOrARewindLosesNothing) {
+TEST_P(RocksDbCrashSweep, APowerCutBeforeAnyStepOfASnapshotOrARewindLosesNothing) {
   const auto storage = *OpenSmall(dir_.path(), files_);
   for (int blobs = 0; blobs < 10; ++blobs)
     ASSERT_TRUE(model_.Append(*storage, /*sync=*/false).ok());
@@ -170,8 +159,7 @@ TEST_P(RocksDbCrashSweep,
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Seed, RocksDbCrashSweep,
-                         ::testing::Range<uint64_t>(0, 2),
+INSTANTIATE_TEST_SUITE_P(Seed, RocksDbCrashSweep, ::testing::Range<uint64_t>(0, 2),
                          ::testing::PrintToStringParamName());
 
 }  // namespace

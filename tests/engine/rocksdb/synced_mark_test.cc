@@ -15,9 +15,7 @@ namespace {
 
 class SyncedMarkTest : public ::testing::Test {
  protected:
-  std::string path() const {
-    return temp_.path() + "/" + SyncedMark::kFileName;
-  }
+  std::string path() const { return temp_.path() + "/" + SyncedMark::kFileName; }
   std::optional<SyncedMark::Value> ReadOf(const std::string& bytes) const {
     Overwrite(path(), bytes);
     return SyncedMark::Read(temp_.path());

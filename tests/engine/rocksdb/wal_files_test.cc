@@ -25,23 +25,16 @@ using rocksdb::IOOptions;
 
 // A fragment of a record in RocksDB's format, without a valid checksum.
 std::string Part(size_t length, char type = 1) {
-  const std::string head = {'c',
-                            'r',
-                            'c',
-                            '!',
-                            static_cast<char>(length & 0xff),
-                            static_cast<char>(length >> 8),
-                            type};
+  const std::string head = {
+      'c', 'r', 'c', '!', static_cast<char>(length & 0xff), static_cast<char>(length >> 8), type};
   return head + std::string(length, 'x');
 }
 
 class WalFilesTest : public ::testing::Test {
  protected:
   WalFilesTest()
-      : fault_files_(std::make_shared<FaultFiles>(dir_.path())),
-        files_(fault_files_, dir_.path()) {
-    EXPECT_TRUE(
-        files_.NewWritableFile(path_, FileOptions(), &log_, nullptr).ok());
+      : fault_files_(std::make_shared<FaultFiles>(dir_.path())), files_(fault_files_, dir_.path()) {
+    EXPECT_TRUE(files_.NewWritableFile(path_, FileOptions(), &log_, nullptr).ok());
   }
 
   void Append(const std::string& bytes) {
@@ -57,15 +50,12 @@ class WalFilesTest : public ::testing::Test {
   }
   std::string ReadWith(WalFiles& files) const {
     std::unique_ptr<rocksdb::FSSequentialFile> file;
-    EXPECT_TRUE(
-        files.NewSequentialFile(path_, FileOptions(), &file, nullptr).ok());
+    EXPECT_TRUE(files.NewSequentialFile(path_, FileOptions(), &file, nullptr).ok());
     std::string all;
     std::string scratch(kWalBlockBytes, '\0');
     for (;;) {
       rocksdb::Slice block;
-      EXPECT_TRUE(file->Read(scratch.size(), IOOptions(), &block,
-                             scratch.data(), nullptr)
-                      .ok());
+      EXPECT_TRUE(file->Read(scratch.size(), IOOptions(), &block, scratch.data(), nullptr).ok());
       if (block.empty()) return all;
       all.append(block.data(), block.size());
     }
@@ -133,9 +123,7 @@ TEST_F(WalFilesTest, NoSpaceForZerosIsNoFailure) {
   Append(Part(100));
   Sync();
   fault_files_->Fail(
-      [](FileChange change, const std::string&) {
-        return change == FileChange::kAppend;
-      },
+      [](FileChange change, const std::string&) { return change == FileChange::kAppend; },
       /*nth=*/1, /*times=*/1, rocksdb::IOStatus::NoSpace("full"));
   Append(Part(200));
   EXPECT_EQ(fault_files_->failed(), 1u);
@@ -151,8 +139,7 @@ TEST_F(WalFilesTest, WhatFollowsZerosIsABreak) {
 }
 
 size_t RecordsEnd(std::string_view block) {
-  return engine::RecordsEnd(block,
-                            [](uint8_t, std::string_view) { return true; });
+  return engine::RecordsEnd(block, [](uint8_t, std::string_view) { return true; });
 }
 
 TEST(WalReader, RecordsEndWhereAHeaderWouldBeZeros) {
@@ -160,8 +147,7 @@ TEST(WalReader, RecordsEndWhereAHeaderWouldBeZeros) {
   EXPECT_EQ(RecordsEnd(""), 0u);
   EXPECT_EQ(RecordsEnd(zeros), 0u);
   EXPECT_EQ(RecordsEnd(Part(10)), Part(10).size());
-  EXPECT_EQ(RecordsEnd(Part(10) + Part(0) + zeros),
-            Part(10).size() + Part(0).size());
+  EXPECT_EQ(RecordsEnd(Part(10) + Part(0) + zeros), Part(10).size() + Part(0).size());
   EXPECT_EQ(RecordsEnd(Part(300) + zeros), Part(300).size()) << "two bytes";
   std::string record = Part(50);
   record.replace(20, 20, 20, '\0');
@@ -169,8 +155,7 @@ TEST(WalReader, RecordsEndWhereAHeaderWouldBeZeros) {
       << "zeros in a record are its own";
   EXPECT_EQ(RecordsEnd(Part(10) + zeros.substr(0, 6)), Part(10).size() + 6)
       << "the end of a block is too short for a header";
-  EXPECT_EQ(RecordsEnd(Part(10).substr(0, 12)), 12u)
-      << "torn: RocksDB's to see";
+  EXPECT_EQ(RecordsEnd(Part(10).substr(0, 12)), 12u) << "torn: RocksDB's to see";
 }
 
 // The header of a RocksDB batch with `count` changes.
@@ -189,8 +174,7 @@ constexpr uint8_t kLast = 4;
 TEST(WalSequence, ALogIsReadIfItFollowsOnTheOneBefore) {
   WalSequence sequence;
   sequence.BeginLog();
-  EXPECT_TRUE(sequence.Add(kFull, MutationBatch(7, 3)))
-      << "the first may begin anywhere";
+  EXPECT_TRUE(sequence.Add(kFull, MutationBatch(7, 3))) << "the first may begin anywhere";
   EXPECT_TRUE(sequence.Add(kFull, MutationBatch(10, 0)));
   EXPECT_TRUE(sequence.Add(kFull, MutationBatch(10, 5)));
   sequence.BeginLog();
@@ -198,8 +182,7 @@ TEST(WalSequence, ALogIsReadIfItFollowsOnTheOneBefore) {
   sequence.BeginLog();
   EXPECT_FALSE(sequence.Add(kFull, MutationBatch(17, 1))) << "16 is missing";
   sequence.BeginLog();
-  EXPECT_FALSE(sequence.Add(kFull, MutationBatch(18, 1)))
-      << "and so for all behind it";
+  EXPECT_FALSE(sequence.Add(kFull, MutationBatch(18, 1))) << "and so for all behind it";
 }
 
 TEST(WalSequence, APartialHeadIsPutTogether) {
@@ -211,8 +194,7 @@ TEST(WalSequence, APartialHeadIsPutTogether) {
   EXPECT_TRUE(sequence.Add(kLast, batch.substr(10)));
   sequence.BeginLog();
   EXPECT_TRUE(sequence.Add(kFirst, MutationBatch(301, 1)));
-  EXPECT_TRUE(sequence.Add(kLast, MutationBatch(999, 1)))
-      << "no head: it goes on";
+  EXPECT_TRUE(sequence.Add(kLast, MutationBatch(999, 1))) << "no head: it goes on";
   sequence.BeginLog();
   EXPECT_TRUE(sequence.Add(kFull, MutationBatch(302, 1)));
 }

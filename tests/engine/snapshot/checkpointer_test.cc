@@ -49,8 +49,7 @@ class CheckpointBesideWriters : public EngineTest {
     SetAll('1');
   }
   void SetAll(char letter) {
-    for (int i = 0; i < kKeys; ++i)
-      Set(absl::StrCat(i), std::string(1000, letter));
+    for (int i = 0; i < kKeys; ++i) Set(absl::StrCat(i), std::string(1000, letter));
   }
 
   // Calls write() in the middle of a checkpoint, at the end of which the process dies.
@@ -75,8 +74,7 @@ TEST_F(CheckpointBesideWriters, KeysThatAreDeletedMeanwhileAreGone) {
 }
 
 TEST_F(CheckpointBesideWriters, SoAreThoseThatAreFlushedMeanwhile) {
-  CheckpointAndDie(
-      [this] { EXPECT_TRUE(Flush(*engine_, {0}, kForever).ok()); });
+  CheckpointAndDie([this] { EXPECT_TRUE(Flush(*engine_, {0}, kForever).ok()); });
 }
 
 TEST_F(CheckpointBesideWriters, WhatIsWrittenMeanwhileIsThere) {
@@ -89,9 +87,7 @@ TEST_F(CheckpointBesideWriters, ATailThatIsWrittenMeanwhileCannotBeRewound) {
 }
 
 TEST_F(CheckpointBesideWriters, OneThatFailsLeavesTheLastOne) {
-  storage_->after_blob = [this] {
-    disk_->FailWrites(absl::InternalError("EIO"));
-  };
+  storage_->after_blob = [this] { disk_->FailWrites(absl::InternalError("EIO")); };
   EXPECT_FALSE(engine_->Checkpoint().ok());
   EXPECT_FALSE(engine_->health().ok());
   disk_->FailWrites(absl::OkStatus());

@@ -33,12 +33,7 @@ TEST(DiskPlan, TheLogIsAsLongAsTheOptionOrTheDataAskUnlessTheVolumeIsSmall) {
       {1024 * kM, 1 * kM, {}, 780 * kM, 64 * kM, 1040 * kM},
       {1024 * kM, 2000 * kM, {}, 780 * kM, 2000 * kM, 3000 * kM},
       {2 * kM, 1 * kM, {}, 2 * kM, 9 * kM, 18 * kM},
-      {UINT64_MAX,
-       0,
-       {.free_bytes = 208 * kM, .unit_bytes = 8 * kM},
-       84 * kM,
-       56 * kM,
-       112 * kM},
+      {UINT64_MAX, 0, {.free_bytes = 208 * kM, .unit_bytes = 8 * kM}, 84 * kM, 56 * kM, 112 * kM},
       // The next snapshot needs its room.
       {1024 * kM,
        120 * kM,
@@ -46,12 +41,7 @@ TEST(DiskPlan, TheLogIsAsLongAsTheOptionOrTheDataAskUnlessTheVolumeIsSmall) {
        84 * kM,
        104 * kM,
        156 * kM},
-      {1024 * kM,
-       0,
-       {.free_bytes = -40 * kM, .unit_bytes = 8 * kM},
-       0,
-       8 * kM,
-       16 * kM},
+      {1024 * kM, 0, {.free_bytes = -40 * kM, .unit_bytes = 8 * kM}, 0, 8 * kM, 16 * kM},
       // Files that are twice as large as the records in them.
       {1024 * kM,
        600 * kM,
@@ -69,35 +59,29 @@ TEST(DiskPlan, TheLogIsAsLongAsTheOptionOrTheDataAskUnlessTheVolumeIsSmall) {
   }
 }
 
-TEST(DiskPlan,
-     ASnapshotIsDueWhenItReplacesAsMuchLogAsThereAreDataOrFreesThatMuch) {
+TEST(DiskPlan, ASnapshotIsDueWhenItReplacesAsMuchLogAsThereAreDataOrFreesThatMuch) {
   const auto due = [](int64_t data, int64_t snapshot, int64_t log) {
-    return DiskPlan::Of(1024 * kM, data * kM,
-                        {.snapshot_bytes = snapshot * kM,
-                         .log_bytes = log * kM,
-                         .replay_bytes = log * kM})
+    return DiskPlan::Of(
+               1024 * kM, data * kM,
+               {.snapshot_bytes = snapshot * kM, .log_bytes = log * kM, .replay_bytes = log * kM})
         .due;
   };
   EXPECT_FALSE(due(1000, 1000, 999));
   EXPECT_TRUE(due(1000, 1000, 1000));
-  EXPECT_FALSE(due(1000, 0, 990))
-      << "new keys: the log is as good as a snapshot";
+  EXPECT_FALSE(due(1000, 0, 990)) << "new keys: the log is as good as a snapshot";
   EXPECT_TRUE(due(500, 1000, 1)) << "half of the keys were flushed";
   EXPECT_FALSE(due(1, 1, 63));
 }
 
 TEST(DiskPlan, TheVolumeIsLowWithoutRoomForTwoSnapshotsAndAQuarter) {
-  const auto plan = [](int64_t data, int64_t snapshot, int64_t log,
-                       int64_t free) {
-    return DiskPlan::Of(1024 * kM, data * kM,
-                        {.free_bytes = free * kM,
-                         .snapshot_bytes = snapshot * kM,
-                         .log_bytes = log * kM});
+  const auto plan = [](int64_t data, int64_t snapshot, int64_t log, int64_t free) {
+    return DiskPlan::Of(
+        1024 * kM, data * kM,
+        {.free_bytes = free * kM, .snapshot_bytes = snapshot * kM, .log_bytes = log * kM});
   };
   EXPECT_EQ(plan(1000, 1000, 0, 1250).missing, 0);
   EXPECT_EQ(plan(1000, 1000, 0, 1200).missing, 50 * kM);
-  EXPECT_EQ(plan(1000, 0, 1000, 1200).missing, 50 * kM)
-      << "the snapshot after the next";
+  EXPECT_EQ(plan(1000, 0, 1000, 1200).missing, 50 * kM) << "the snapshot after the next";
   EXPECT_TRUE(plan(1000, 1000, 0, 1200).fits);
   // Somebody else has taken the room.
   EXPECT_FALSE(plan(1000, 1000, 500, 900).fits);
@@ -112,8 +96,8 @@ class TightStorage final : public MemoryStorage {
   static constexpr int64_t kUnitBytes = 10'000;
   using MemoryStorage::MemoryStorage;
 
-  absl::Status AppendLog(uint64_t first, uint64_t last,
-                         std::string_view records, bool sync) override {
+  absl::Status AppendLog(uint64_t first, uint64_t last, std::string_view records,
+                         bool sync) override {
     bool lacks = false;
     shortage_.BeginWaits();
     shortage_.Retry([&] { return (lacks = full) ? "no space" : ""; });
@@ -162,8 +146,7 @@ class EngineDiskBudget : public EngineTest {
   static constexpr uint64_t kLimit = kLogBytes + TightStorage::kUnitBytes;
   // A snapshot that begins only when the log is at its limit still grants DiskPlan::room_min.
   // Either grant may be exceeded by a record of 1,000 bytes.
-  static constexpr uint64_t kLimitInALateSnapshot =
-      kLimit + TightStorage::kUnitBytes / 2 + 2200;
+  static constexpr uint64_t kLimitInALateSnapshot = kLimit + TightStorage::kUnitBytes / 2 + 2200;
 
   void OpenTight(uint64_t log_bytes = kLogBytes) {
     options_.log_disk_bytes = log_bytes;
@@ -172,9 +155,7 @@ class EngineDiskBudget : public EngineTest {
     engine_ = *Engine::Open(options_, std::move(storage), clock_, nullptr);
     engine_->OpenGate({});
   }
-  absl::Status TrySet() {
-    return SetKey(*engine_, "k", "v", {}, kAtOnce).status();
-  }
+  absl::Status TrySet() { return SetKey(*engine_, "k", "v", {}, kAtOnce).status(); }
   void FillDisk() {
     storage_->full = true;
     Set("first", "v");
@@ -203,8 +184,7 @@ TEST_F(EngineDiskBudget, TheLogStaysWithinItsLimitWithoutAPeriodicCheckpoint) {
   for (int i = 0; i < 500; ++i) {
     AwaitPersisted(Set("k", std::string(1000, 'v')));
     // A trim may be left out for a quarter of a unit, or keep a record too many.
-    ASSERT_LE(storage_->size().log_bytes,
-              kLimitInALateSnapshot + TightStorage::kUnitBytes / 4);
+    ASSERT_LE(storage_->size().log_bytes, kLimitInALateSnapshot + TightStorage::kUnitBytes / 4);
   }
   EXPECT_GE(storage_->size().log_bytes, kLogBytes);
 }
@@ -229,11 +209,9 @@ TEST_F(EngineDiskBudget, WritersWaitForACheckpointThatIsBehind) {
 
 TEST_F(EngineDiskBudget, DuringASnapshotWritersGetRoomInStepWithIt) {
   constexpr int kBlobs = 10;
-  constexpr uint64_t kBlobBytes =
-      100'000;  // a large value has a blob of its own
+  constexpr uint64_t kBlobBytes = 100'000;  // a large value has a blob of its own
   OpenTight(/*log_bytes=*/4 * kBlobs * kBlobBytes);
-  for (int i = 0; i < kBlobs; ++i)
-    Set(absl::StrCat(i), std::string(kBlobBytes, 'v'));
+  for (int i = 0; i < kBlobs; ++i) Set(absl::StrCat(i), std::string(kBlobBytes, 'v'));
   std::set<uint64_t> stops;
   storage_->before_blob = [&] {
     if (storage_->snapshots > 0) return;
@@ -243,8 +221,7 @@ TEST_F(EngineDiskBudget, DuringASnapshotWritersGetRoomInStepWithIt) {
   ASSERT_TRUE(engine_->Checkpoint().ok());
   engine_.reset();
   EXPECT_GE(std::ssize(stops), kBlobs);
-  EXPECT_LE(*stops.rbegin(), (1 + 2.1) * kBlobs * kBlobBytes)
-      << "the data, and half of the log";
+  EXPECT_LE(*stops.rbegin(), (1 + 2.1) * kBlobs * kBlobBytes) << "the data, and half of the log";
 }
 
 TEST_F(EngineDiskBudget, SnapshotsWriteAboutAsManyBytesAsTheLog) {
@@ -265,8 +242,7 @@ TEST_F(EngineDiskBudget, AReplicaMakesCheckpointsToKeepItsLimit) {
   OpenTight();
   engine_->CloseGate();
   for (uint64_t index = 1; index <= 100; ++index)
-    ASSERT_TRUE(
-        engine_->Apply(SetRecord(index, "k", std::string(1000, 'v'))).ok());
+    ASSERT_TRUE(engine_->Apply(SetRecord(index, "k", std::string(1000, 'v'))).ok());
   EXPECT_TRUE(Soon([&] { return storage_->size().log_bytes <= kLimit; }));
 }
 
@@ -286,14 +262,11 @@ TEST_F(EngineDiskBudget, ALowVolumeAdmitsOnlyDeletionsUntilItHasRoom) {
 
 TEST_F(EngineDiskBudget, DeletionsGoBeyondTheLimitOfTheLogIfNoSnapshotFits) {
   OpenTight();
-  const auto key = [](int i) {
-    return absl::StrCat(i, std::string(1000, 'k'));
-  };
+  const auto key = [](int i) { return absl::StrCat(i, std::string(1000, 'k')); };
   for (int i = 0; i < 100; ++i) Set(key(i), "v");
   storage_->low = true;
   engine_->Checkpoint().IgnoreError();
-  for (int i = 1; i < 100; ++i)
-    ASSERT_TRUE(DeleteKey(*engine_, key(i), kForever).ok());
+  for (int i = 1; i < 100; ++i) ASSERT_TRUE(DeleteKey(*engine_, key(i), kForever).ok());
 }
 
 TEST_F(EngineDiskBudget, AFullDiskAdmitsNothingUntilItHasRoom) {

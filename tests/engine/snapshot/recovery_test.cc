@@ -25,11 +25,8 @@ class RecoveryOfADamagedDisk : public EngineTest {
     image_ = disk_->Read();
   }
   absl::StatusCode Open() {
-    auto storage =
-        std::make_unique<MemoryStorage>(std::make_shared<MemoryDisk>(image_));
-    return Engine::Open(options_, std::move(storage), clock_, nullptr)
-        .status()
-        .code();
+    auto storage = std::make_unique<MemoryStorage>(std::make_shared<MemoryDisk>(image_));
+    return Engine::Open(options_, std::move(storage), clock_, nullptr).status().code();
   }
 
   MemoryImage image_;
@@ -55,14 +52,11 @@ TEST_F(RecoveryOfADamagedDisk, RefusesALogThatEndsBeforeTheSnapshotDoes) {
 }
 
 TEST(RecoveryHint, IsGivenOnceWhateverTheDirectoryIsCalled) {
-  const absl::Status hinted =
-      WithRecoveryHint(absl::DataLossError("/srv/backup-node is damaged"));
+  const absl::Status hinted = WithRecoveryHint(absl::DataLossError("/srv/backup-node is damaged"));
   EXPECT_TRUE(absl::IsDataLoss(hinted));
-  EXPECT_THAT(std::string(hinted.message()),
-              ::testing::HasSubstr("Restore a backup"));
+  EXPECT_THAT(std::string(hinted.message()), ::testing::HasSubstr("Restore a backup"));
   EXPECT_EQ(WithRecoveryHint(hinted), hinted);
-  EXPECT_EQ(WithRecoveryHint(absl::InternalError("x")),
-            absl::InternalError("x"));
+  EXPECT_EQ(WithRecoveryHint(absl::InternalError("x")), absl::InternalError("x"));
 }
 
 }  // namespace

@@ -23,8 +23,7 @@ class SnapshotIteratorTest : public EngineTest {
  protected:
   void Fill(int keys) {
     OpenMasterInMemory();
-    for (int i = 0; i < keys; ++i)
-      Set("k" + std::to_string(i), std::string(40, 'v'));
+    for (int i = 0; i < keys; ++i) Set("k" + std::to_string(i), std::string(40, 'v'));
   }
   // Makes various changes to some of the keys.
   void Change(int keys) {
@@ -71,8 +70,7 @@ TEST_F(SnapshotIteratorTest, VisitsOneShardAfterTheOther) {
     const std::string records = iterator->Next(kChunkBytes);
     const std::vector<EncodedRecord> decoded = *DecodeRecords(records);
     for (const auto& [record, bytes] : decoded) {
-      const uint64_t hash =
-          HashKey(record.database, record.key, iterator->hash_seed());
+      const uint64_t hash = HashKey(record.database, record.key, iterator->hash_seed());
       shards.push_back(ShardOf(hash, static_cast<size_t>(options_.shards)));
     }
   }
@@ -130,9 +128,8 @@ TEST_F(SnapshotIteratorTest, AnInvalidCursorMeansTheBeginning) {
   const SnapshotCursor no_position{.position = UINT64_MAX};
   // A valid position, but not the beginning of a segment.
   const SnapshotCursor between{.shard = 3, .position = (uint64_t{1} << 48) - 1};
-  const SnapshotResume bad[] = {{no_shard, {}},    {{}, no_shard},
-                                {no_position, {}}, {{}, no_position},
-                                {between, {}},     {between, between}};
+  const SnapshotResume bad[] = {{no_shard, {}},    {{}, no_shard}, {no_position, {}},
+                                {{}, no_position}, {between, {}},  {between, between}};
   for (const SnapshotResume& resume : bad) {
     Content content;
     TakeAll(*engine_->NewSnapshotIterator(resume), content);
@@ -157,22 +154,19 @@ TEST_F(SnapshotIteratorTest, OfOneShardAndOneSegment) {
 TEST_F(SnapshotIteratorTest, LargeValuesAreAsOfTheirOwnChunk) {
   options_.shards = 1;
   OpenMasterInMemory();
-  for (int i = 0; i < 8; ++i)
-    Set("k" + std::to_string(i), std::string(10'000, 'a'));
+  for (int i = 0; i < 8; ++i) Set("k" + std::to_string(i), std::string(10'000, 'a'));
   Content content;
   const auto iterator = engine_->NewSnapshotIterator();
   Take(*iterator, content);  // visits all keys
   EXPECT_EQ(iterator->at(), iterator->begin());
-  for (int i = 0; i < 4; ++i)
-    Set("k" + std::to_string(i), std::string(10'000, 'b'));
+  for (int i = 0; i < 4; ++i) Set("k" + std::to_string(i), std::string(10'000, 'b'));
   Set("k4", "short");
   ASSERT_TRUE(DeleteKey(*engine_, "k5", kForever).ok());
   const uint64_t last = engine_->last_index();
   Content rest;
   TakeAll(*iterator, rest);
   EXPECT_GE(iterator->floor(), last);
-  for (const auto& [key, value] : rest)
-    EXPECT_EQ(value, ContentOf(*engine_)[key]);
+  for (const auto& [key, value] : rest) EXPECT_EQ(value, ContentOf(*engine_)[key]);
   content.merge(rest);
   ExpectExact(std::move(content), iterator->begin_index());
 }
@@ -207,8 +201,7 @@ TEST(Staging, AppliesARecordWhenTheSnapshotIsPastIt) {
   PagePool pool;
   Staging staging(nullptr, ShardSet({}, 4, pool), 0, 1 << 20);
   for (uint64_t i = 1; i <= 100; ++i) {
-    ASSERT_TRUE(
-        staging.AddLog(DeleteRecord(i, "k" + std::to_string(i % 10))).ok());
+    ASSERT_TRUE(staging.AddLog(DeleteRecord(i, "k" + std::to_string(i % 10))).ok());
   }
   ASSERT_TRUE(staging.AddEntries(SetRecord(99, "k0", "old"), 95).ok());
   const size_t of_five = staging.held_bytes();

@@ -54,11 +54,10 @@ TEST(Histogram, PercentilesAreWithinAThirtySecond) {
   const Histogram::Snapshot all = histogram.snapshot();
   EXPECT_EQ(all.count, times.size());
   for (const double percent : {0.1, 1.0, 10.0, 50.0, 90.0, 99.0, 99.9, 99.99}) {
-    const auto rank = static_cast<size_t>(
-        std::ceil(percent / 100 * static_cast<double>(times.size())));
+    const auto rank =
+        static_cast<size_t>(std::ceil(percent / 100 * static_cast<double>(times.size())));
     const auto exact = static_cast<double>(times[rank - 1]);
-    const auto reported =
-        static_cast<double>(absl::ToInt64Nanoseconds(all.Percentile(percent)));
+    const auto reported = static_cast<double>(absl::ToInt64Nanoseconds(all.Percentile(percent)));
     EXPECT_NEAR(reported, exact, exact / 32 + 1) << percent;
   }
   EXPECT_EQ(all.Percentile(100), absl::Nanoseconds(times.back()));

@@ -46,8 +46,7 @@ TEST(HotKeys, UniformLoadHasNone) {
 TEST(HotKeys, WhatWasHotIsForgotten) {
   HotKeys hot;
   for (uint64_t i = 0; i < HotKeys::kHalfLife; ++i) hot.Sample(0, "past");
-  for (uint64_t i = 0; i < 3 * HotKeys::kHalfLife; ++i)
-    hot.Sample(0, "present");
+  for (uint64_t i = 0; i < 3 * HotKeys::kHalfLife; ++i) hot.Sample(0, "present");
   const std::vector<HotKey> top = hot.Top(2);
   EXPECT_EQ(top[0].key, "present");
   EXPECT_LT(top[1].share, 0.1);

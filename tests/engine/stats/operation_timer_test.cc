@@ -38,8 +38,7 @@ TEST_F(OperationTimerTest, ShortWritesAreSampledAndLongOnesAllTimed) {
 
 TEST_F(OperationTimerTest, BelowAMillisecondTheSlowLogSeesEveryWrite) {
   stats_.SetSlowLog(absl::Microseconds(5), 128);
-  for (int i = 0; i < 100; ++i)
-    Run(OperationKind::kSet, "key", absl::Microseconds(5));
+  for (int i = 0; i < 100; ++i) Run(OperationKind::kSet, "key", absl::Microseconds(5));
   EXPECT_EQ(stats_.slow.entries().size(), 100u);
 }
 
@@ -57,8 +56,7 @@ TEST_F(OperationTimerTest, EveryShortReadIsCountedAndASampleOfThemTimed) {
 
 TEST_F(OperationTimerTest, TheStatusSaysWhatWasCalledAndHowLongItTook) {
   Run(OperationKind::kBatch, "", absl::Milliseconds(20));
-  for (int i = 1; i < 4000; ++i)
-    Run(OperationKind::kBatch, "", absl::Microseconds(2));
+  for (int i = 1; i < 4000; ++i) Run(OperationKind::kBatch, "", absl::Microseconds(2));
   Run(OperationKind::kGetMany, "", absl::ZeroDuration());
 
   const std::vector<OperationStatus> called = stats_.operations.status();
@@ -80,8 +78,7 @@ TEST_F(OperationTimerTest, TheStatusSaysWhatWasCalledAndHowLongItTook) {
 
 TEST_F(OperationTimerTest, SlowOnesAreLoggedWithTheStartOfTheirKey) {
   const std::string key(1000, 'k');
-  Run(OperationKind::kSet, "fast",
-      absl::Milliseconds(10) - absl::Nanoseconds(1));
+  Run(OperationKind::kSet, "fast", absl::Milliseconds(10) - absl::Nanoseconds(1));
   Run(OperationKind::kSet, key, absl::Milliseconds(10));
   ASSERT_EQ(stats_.slow.entries().size(), 1u);
   const SlowOperation slow = stats_.slow.entries()[0];
@@ -103,8 +100,7 @@ TEST_F(OperationTimerTest, InfinityAndNoLengthTurnTheSlowLogOff) {
 }
 
 TEST_F(OperationTimerTest, NewOptionsOfTheSlowLogCountAtOnce) {
-  for (const char* key : {"a", "b", "c"})
-    Run(OperationKind::kSet, key, absl::Milliseconds(10));
+  for (const char* key : {"a", "b", "c"}) Run(OperationKind::kSet, key, absl::Milliseconds(10));
   stats_.SetSlowLog(absl::Milliseconds(1), 2);
   EXPECT_EQ(stats_.slow.entries().back().key, "b");
   Run(OperationKind::kSet, "d", absl::Milliseconds(1));

@@ -39,8 +39,7 @@ TEST(SpaceSaving, BoundsHoldAndNoFrequentKeyIsMissed) {
   Random random(3);
   for (int i = 0; i < 50'000; ++i) {
     // About half of the stream goes to 16 keys, the rest to 10 000.
-    const uint64_t n = random.Uniform(2) == 0 ? random.Uniform(16)
-                                              : 100 + random.Uniform(10'000);
+    const uint64_t n = random.Uniform(2) == 0 ? random.Uniform(16) : 100 + random.Uniform(10'000);
     const std::string key = "key" + std::to_string(n);
     ++exact[key];
     counts.Add(0, key);

@@ -18,8 +18,7 @@ class TaskRegistryTest : public testing::Test {
  protected:
   ManualClock clock_;
   std::vector<TaskStatus> reported_;
-  TaskRegistry registry_{
-      clock_, [this](const TaskStatus& task) { reported_.push_back(task); }};
+  TaskRegistry registry_{clock_, [this](const TaskStatus& task) { reported_.push_back(task); }};
 };
 
 TEST_F(TaskRegistryTest, ListsRunningTasks) {

@@ -14,12 +14,11 @@ namespace vigil::engine {
 namespace {
 
 BackupManifest Example() {
-  return {.labels = {{"group", "my group"},
-                     {"lineage", std::string("\0\xff%\n", 4)},
-                     {"empty", ""}},
-          .checkpoint = 1000,
-          .last_index = UINT64_MAX,
-          .files = {{"CURRENT", 16, 0}, {"000012.sst", 40961, UINT64_MAX}}};
+  return {
+      .labels = {{"group", "my group"}, {"lineage", std::string("\0\xff%\n", 4)}, {"empty", ""}},
+      .checkpoint = 1000,
+      .last_index = UINT64_MAX,
+      .files = {{"CURRENT", 16, 0}, {"000012.sst", 40961, UINT64_MAX}}};
 }
 
 absl::StatusCode CodeOf(const std::string& text) {
@@ -28,9 +27,8 @@ absl::StatusCode CodeOf(const std::string& text) {
 
 // Returns `body` with a valid checksum.
 std::string Signed(const std::string& body) {
-  return absl::StrCat(
-      body, "end ",
-      absl::StrFormat("%016x", XXH3_64bits(body.data(), body.size())), "\n");
+  return absl::StrCat(body, "end ", absl::StrFormat("%016x", XXH3_64bits(body.data(), body.size())),
+                      "\n");
 }
 
 TEST(BackupManifest, ReadsWhatItWrote) {
@@ -74,8 +72,7 @@ TEST(BackupManifest, EveryChangedByteAndEveryShorterTextIsRefused) {
 TEST(BackupManifest, DistinguishesAForeignFileFromADamagedOne) {
   EXPECT_EQ(CodeOf(""), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(CodeOf("something"), absl::StatusCode::kFailedPrecondition);
-  EXPECT_EQ(CodeOf(Signed("vigil-backup 2\n")),
-            absl::StatusCode::kFailedPrecondition);
+  EXPECT_EQ(CodeOf(Signed("vigil-backup 2\n")), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(CodeOf("vigil-backup 1\n"), absl::StatusCode::kDataLoss);
 }
 
@@ -84,28 +81,27 @@ TEST(BackupManifest, RefusesOtherTextsThanItsOwn) {
   const std::string head = "vigil-backup 1\n";
   const std::string tail = "checkpoint 1\nlast 2\n";
   ASSERT_EQ(CodeOf(Signed(head + tail)), absl::StatusCode::kOk);
-  for (const std::string& body :
-       {head,
-        head + "checkpoint 1\n",
-        head + "last 2\ncheckpoint 1\n",
-        head + tail + tail,
-        head + "checkpoint +1\nlast 2\n",
-        head + "checkpoint 18446744073709551616\nlast 2\n",
-        head + tail + "\n",
-        head + tail + "x",
-        head + tail + "unknown line\n",
-        head + "label b 1\nlabel a 1\n" + tail,
-        head + "label a 1\nlabel a 1\n" + tail,
-        head + "label %zz 1\n" + tail,
-        head + "label %4 1\n" + tail,
-        head + "label %41 1\n" + tail,
-        head + tail + "file ../x 1 0000000000000000\n",
-        head + tail + "file .. 1 0000000000000000\n",
-        head + tail + "file  1 0000000000000000\n",
-        head + tail + "file a%00b 1 0000000000000000\n",
-        head + tail + "file a 1 0\n",
-        head + tail + "file a 1\n",
-        head + tail + "file a 1 0x00000000000000\n"}) {
+  for (const std::string& body : {head,
+                                  head + "checkpoint 1\n",
+                                  head + "last 2\ncheckpoint 1\n",
+                                  head + tail + tail,
+                                  head + "checkpoint +1\nlast 2\n",
+                                  head + "checkpoint 18446744073709551616\nlast 2\n",
+                                  head + tail + "\n",
+                                  head + tail + "x",
+                                  head + tail + "unknown line\n",
+                                  head + "label b 1\nlabel a 1\n" + tail,
+                                  head + "label a 1\nlabel a 1\n" + tail,
+                                  head + "label %zz 1\n" + tail,
+                                  head + "label %4 1\n" + tail,
+                                  head + "label %41 1\n" + tail,
+                                  head + tail + "file ../x 1 0000000000000000\n",
+                                  head + tail + "file .. 1 0000000000000000\n",
+                                  head + tail + "file  1 0000000000000000\n",
+                                  head + tail + "file a%00b 1 0000000000000000\n",
+                                  head + tail + "file a 1 0\n",
+                                  head + tail + "file a 1\n",
+                                  head + tail + "file a 1 0x00000000000000\n"}) {
     EXPECT_EQ(CodeOf(Signed(body)), absl::StatusCode::kDataLoss) << body;
   }
 }

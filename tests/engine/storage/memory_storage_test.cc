@@ -10,29 +10,24 @@ namespace {
 
 class MemoryBench final : public StorageDisk {
  public:
-  std::unique_ptr<Storage> Open() override {
-    return std::make_unique<MemoryStorage>(disk_);
-  }
+  std::unique_ptr<Storage> Open() override { return std::make_unique<MemoryStorage>(disk_); }
 
  private:
   std::shared_ptr<MemoryDisk> disk_ = std::make_shared<MemoryDisk>();
 };
 
-INSTANTIATE_TEST_SUITE_P(Memory, StorageContract, ::testing::Values([] {
-                           return std::make_unique<MemoryBench>();
-                         }));
+INSTANTIATE_TEST_SUITE_P(Memory, StorageContract,
+                         ::testing::Values([] { return std::make_unique<MemoryBench>(); }));
 
 class MemoryDiskTest : public ::testing::Test {
  protected:
   void Append(uint64_t index, bool sync) {
-    ASSERT_TRUE(
-        storage_->AppendLog(index, index, SetRecords(index, index), sync).ok());
+    ASSERT_TRUE(storage_->AppendLog(index, index, SetRecords(index, index), sync).ok());
   }
   uint64_t last() const { return disk_->Read().present.last_index(); }
 
   std::shared_ptr<MemoryDisk> disk_ = std::make_shared<MemoryDisk>();
-  std::unique_ptr<MemoryStorage> storage_ =
-      std::make_unique<MemoryStorage>(disk_);
+  std::unique_ptr<MemoryStorage> storage_ = std::make_unique<MemoryStorage>(disk_);
 };
 
 TEST_F(MemoryDiskTest, KilledProcessLosesNothing) {

@@ -31,8 +31,8 @@ class StorageDisk {
 // Of a staged snapshot.
 inline constexpr uint64_t kSeed = 77;
 
-class StorageContract : public ::testing::TestWithParam<
-                            std::function<std::unique_ptr<StorageDisk>()>> {
+class StorageContract
+    : public ::testing::TestWithParam<std::function<std::unique_ptr<StorageDisk>()>> {
  protected:
   StorageContract() : disk_(GetParam()()), storage_(disk_->Open()) {}
 
@@ -42,8 +42,7 @@ class StorageContract : public ::testing::TestWithParam<
   }
 
   void Append(uint64_t first, uint64_t last) {
-    ASSERT_TRUE(
-        storage_->AppendLog(first, last, SetRecords(first, last), false).ok());
+    ASSERT_TRUE(storage_->AppendLog(first, last, SetRecords(first, last), false).ok());
   }
 
   void StageLog(uint64_t first, uint64_t last) {
@@ -53,11 +52,9 @@ class StorageContract : public ::testing::TestWithParam<
   using State = std::map<std::string, uint64_t>;  // key to version
 
   // Replaces the snapshot by one of these blobs.
-  void Checkpoint(uint64_t begin, uint64_t end,
-                  const std::vector<std::string>& blobs = {}) {
+  void Checkpoint(uint64_t begin, uint64_t end, const std::vector<std::string>& blobs = {}) {
     ASSERT_TRUE(storage_->BeginStaging(begin, kSeed).ok());
-    for (const std::string& blob : blobs)
-      ASSERT_TRUE(storage_->StageEntries(blob).ok());
+    for (const std::string& blob : blobs) ASSERT_TRUE(storage_->StageEntries(blob).ok());
     ASSERT_TRUE(storage_->CommitCheckpoint(end).ok());
   }
   void CheckpointAndTrim(uint64_t index, uint64_t bytes_kept) {
@@ -67,13 +64,11 @@ class StorageContract : public ::testing::TestWithParam<
 
   State LoadSnapshot(uint64_t begin, uint64_t end) {
     State state;
-    const absl::Status s =
-        storage_->LoadSnapshot(begin, end, [&](std::string_view blob) {
-          const std::vector<EncodedRecord> entries = *DecodeRecords(blob);
-          for (const auto& [entry, bytes] : entries)
-            state[std::string(entry.key)] = entry.index;
-          return absl::OkStatus();
-        });
+    const absl::Status s = storage_->LoadSnapshot(begin, end, [&](std::string_view blob) {
+      const std::vector<EncodedRecord> entries = *DecodeRecords(blob);
+      for (const auto& [entry, bytes] : entries) state[std::string(entry.key)] = entry.index;
+      return absl::OkStatus();
+    });
     EXPECT_TRUE(s.ok()) << s;
     return state;
   }
@@ -107,8 +102,7 @@ TEST_P(StorageContract, NewOneIsEmpty) {
   const Loaded loaded = Load();
   EXPECT_TRUE(loaded.state.empty());
   EXPECT_EQ(loaded.last, 0u);
-  EXPECT_EQ(storage_->ReadLog(1, 100).status().code(),
-            absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(storage_->ReadLog(1, 100).status().code(), absl::StatusCode::kOutOfRange);
 }
 
 TEST_P(StorageContract, KeepsMeta) {
@@ -116,8 +110,7 @@ TEST_P(StorageContract, KeepsMeta) {
   ASSERT_TRUE(storage_->WriteMeta("vote", "1").ok());
   ASSERT_TRUE(storage_->WriteMeta("vote", "2").ok());
   Reopen();
-  EXPECT_EQ(*storage_->ReadMeta(),
-            (MetaMap{{"promise", std::string("a\0b", 3)}, {"vote", "2"}}));
+  EXPECT_EQ(*storage_->ReadMeta(), (MetaMap{{"promise", std::string("a\0b", 3)}, {"vote", "2"}}));
 }
 
 TEST_P(StorageContract, KeepsTheLog) {
@@ -148,8 +141,7 @@ TEST_P(StorageContract, ReadsTheLogFromEveryIndex) {
   }
   EXPECT_EQ(storage_->ReadLog(5, 1 << 20)->last, 30u);
   for (const uint64_t absent : {0, 31, 1000}) {
-    EXPECT_EQ(storage_->ReadLog(absent, 100).status().code(),
-              absl::StatusCode::kOutOfRange);
+    EXPECT_EQ(storage_->ReadLog(absent, 100).status().code(), absl::StatusCode::kOutOfRange);
   }
 }
 
@@ -157,8 +149,8 @@ TEST_P(StorageContract, LoadsTheNewestSnapshotAndTheLogAfterIt) {
   Append(1, 10);
   Append(11, 20);
   Checkpoint(5, 5, {SetRecord(3, "gone", "v")});
-  const std::vector<std::string> blobs = {
-      SetRecord(7, "a", "v") + SetRecord(14, "b", "v"), SetRecord(2, "c", "v")};
+  const std::vector<std::string> blobs = {SetRecord(7, "a", "v") + SetRecord(14, "b", "v"),
+                                          SetRecord(2, "c", "v")};
   Checkpoint(12, 15, {blobs[0], "", blobs[1]});
   SnapshotSums sums;
   for (const std::string& blob : blobs) sums.Add(blob);
@@ -204,11 +196,7 @@ TEST_P(StorageContract, ReplacesTheTailOfTheLog) {
     uint64_t checkpoint;
     uint64_t last;  // last index of the new log
   };
-  for (const Case& c : {Case{14, 8, 25},
-                        {10, 10, 25},
-                        {20, 12, 21},
-                        {29, 29, 29},
-                        {14, 14, 16}}) {
+  for (const Case& c : {Case{14, 8, 25}, {10, 10, 25}, {20, 12, 21}, {29, 29, 29}, {14, 14, 16}}) {
     storage_.reset();
     disk_ = GetParam()();
     storage_ = disk_->Open();
@@ -244,8 +232,7 @@ TEST_P(StorageContract, ReplacesTheTailAgainAndAgain) {
   };
   Append(1, 10);
   Append(11, 30);
-  for (const Case& c :
-       {Case{20, 40}, {35, 50}, {36, 60}, {8, 25}, {22, 24}, {23, 70}}) {
+  for (const Case& c : {Case{20, 40}, {35, 50}, {36, 60}, {8, 25}, {22, 24}, {23, 70}}) {
     const uint64_t middle = (c.common + 1 + c.last) / 2;
     ASSERT_TRUE(storage_->BeginTail(c.common).ok());
     StageLog(c.common + 1, middle);
@@ -300,8 +287,7 @@ TEST_P(StorageContract, LoadPassesACallbacksErrorOn) {
   Checkpoint(5, 5, {SetRecord(5, "a", "v")});
   const absl::Status no = absl::DataLossError("no");
   EXPECT_EQ(storage_->LoadLog([&](const LogSlice&) { return no; }), no);
-  EXPECT_EQ(storage_->LoadSnapshot(0, 1, [&](std::string_view) { return no; }),
-            no);
+  EXPECT_EQ(storage_->LoadSnapshot(0, 1, [&](std::string_view) { return no; }), no);
 }
 
 TEST_P(StorageContract, KeepsItsHashSeedUntilItGetsAnotherSnapshot) {
@@ -320,15 +306,13 @@ TEST_P(StorageContract, KeepsItsHashSeedUntilItGetsAnotherSnapshot) {
 TEST_P(StorageContract, KnowsItsSize) {
   EXPECT_EQ(storage_->size().log_bytes, 0u);
   const auto blob = std::ssize(SetRecords(1001, 1010));
-  const auto expect = [&](int64_t snapshot_bytes, int64_t blobs,
-                          int64_t replayed) {
+  const auto expect = [&](int64_t snapshot_bytes, int64_t blobs, int64_t replayed) {
     for (int round = 0; round < 2; ++round) {
       const StorageRoom room = storage_->MeasureRoom();
       EXPECT_EQ(room.snapshot_bytes, snapshot_bytes);
       EXPECT_EQ(room.log_bytes, blobs * blob);
       EXPECT_EQ(room.replay_bytes, replayed * blob);
-      EXPECT_EQ(storage_->size().log_bytes,
-                static_cast<uint64_t>(blobs * blob));
+      EXPECT_EQ(storage_->size().log_bytes, static_cast<uint64_t>(blobs * blob));
       Reopen();
     }
   };
@@ -348,10 +332,8 @@ TEST_P(StorageContract, TrimsTheLogToItsNewestBytes) {
   const size_t blob = SetRecords(901, 910).size();
   CheckpointAndTrim(1000, 5 * blob);
   for (int round = 0; round < 2; ++round) {
-    EXPECT_EQ(storage_->ReadLog(940, 10).status().code(),
-              absl::StatusCode::kOutOfRange);
-    EXPECT_TRUE(storage_->ReadLog(951, 10).ok())
-        << "within the newest five blobs";
+    EXPECT_EQ(storage_->ReadLog(940, 10).status().code(), absl::StatusCode::kOutOfRange);
+    EXPECT_TRUE(storage_->ReadLog(951, 10).ok()) << "within the newest five blobs";
     EXPECT_EQ(storage_->ReadLog(951, 1 << 20)->last, 1000u);
     Reopen();
   }
@@ -392,8 +374,7 @@ TEST_P(StorageContract, CommitsAStagedGeneration) {
   for (int round = 0; round < 2; ++round) {
     EXPECT_EQ(storage_->checkpoint(), 100u);
     EXPECT_EQ(storage_->snapshot().end_index, 110u);
-    EXPECT_EQ(*storage_->ReadMeta(),
-              (MetaMap{{"kept", "k"}, {"lineage", "l"}}));
+    EXPECT_EQ(*storage_->ReadMeta(), (MetaMap{{"kept", "k"}, {"lineage", "l"}}));
     const Loaded loaded = Load();
     EXPECT_EQ(loaded.state, (State{{"new", 90}}));
     EXPECT_EQ(loaded.first, 101u);

@@ -16,8 +16,7 @@ namespace vigil::engine {
 
 class StoredPages {
  public:
-  explicit StoredPages(size_t page_bytes_max = 64,
-                       size_t max_value_bytes = 1 << 20)
+  explicit StoredPages(size_t page_bytes_max = 64, size_t max_value_bytes = 1 << 20)
       : bench_({.max_key_bytes = 0,
                 .max_value_bytes = max_value_bytes,
                 .page_bytes_max = page_bytes_max},
@@ -46,9 +45,7 @@ class StoredPages {
   // Empty: there is no such page.
   std::string Get(uint64_t number) {
     std::string page;
-    WithPage(number, [&](Draft& draft, const KeyRef& key) {
-      page = draft.Read(key).value;
-    });
+    WithPage(number, [&](Draft& draft, const KeyRef& key) { page = draft.Read(key).value; });
     return page;
   }
   void Set(uint64_t number, std::string_view page) {
@@ -67,11 +64,9 @@ class StoredPages {
  private:
   static constexpr uint64_t kId = 1;
 
-  void WithPage(uint64_t number,
-                absl::FunctionRef<void(Draft&, const KeyRef&)> use) {
+  void WithPage(uint64_t number, absl::FunctionRef<void(Draft&, const KeyRef&)> use) {
     bench_.With([&](Workspace& workspace) {
-      use(workspace.draft(),
-          workspace.Locate(PageDatabaseOf(0), PageKey(kId, number)));
+      use(workspace.draft(), workspace.Locate(PageDatabaseOf(0), PageKey(kId, number)));
       return true;
     });
   }

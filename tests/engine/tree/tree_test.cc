@@ -34,16 +34,12 @@ class TreeTest : public testing::TestWithParam<size_t> {
   // Some are empty, and some larger than a page.
   std::string Text() {
     const uint64_t n = random_.Uniform(600);
-    return n == 0 ? ""
-                  : std::string(n % 50 == 0 ? 300 : n % 7, 'x') +
-                        std::to_string(n);
+    return n == 0 ? "" : std::string(n % 50 == 0 ? 300 : n % 7, 'x') + std::to_string(n);
   }
   // It grows in the first half of the steps, and shrinks in the second.
-  bool Grows(int step) {
-    return random_.Uniform(10) < (step < kSteps / 2 ? 9u : 2u);
-  }
-  static Pairs Read(const Tree& tree, uint64_t begin = 0,
-                    uint64_t end = UINT64_MAX, bool reverse = false) {
+  bool Grows(int step) { return random_.Uniform(10) < (step < kSteps / 2 ? 9u : 2u); }
+  static Pairs Read(const Tree& tree, uint64_t begin = 0, uint64_t end = UINT64_MAX,
+                    bool reverse = false) {
     Pairs pairs;
     tree.Visit(begin, end, reverse, [&](const Element& each) {
       pairs.emplace_back(each.key, each.value);
@@ -81,13 +77,10 @@ TEST_P(TreeTest, ByRankItIsAVector) {
   Pairs model;
   for (int step = 0; step < kSteps && !HasFailure(); ++step) {
     With(TreeOrder::kRank, [&](Tree& tree) {
-      const size_t places[] = {0, model.size(),
-                               random_.Uniform(model.size() + 1)};
+      const size_t places[] = {0, model.size(), random_.Uniform(model.size() + 1)};
       const size_t at = places[random_.Uniform(3)];
-      const size_t end =
-          std::min<size_t>(model.size(), at + random_.Uniform(8));
-      EXPECT_EQ(Read(tree, at, end, step % 2),
-                Pairs(model.begin() + at, model.begin() + end));
+      const size_t end = std::min<size_t>(model.size(), at + random_.Uniform(8));
+      EXPECT_EQ(Read(tree, at, end, step % 2), Pairs(model.begin() + at, model.begin() + end));
       if (at < model.size() && step % 5 == 0) {
         tree.Assign(at, model[at].second = Text());
       } else if (Grows(step)) {
@@ -108,15 +101,13 @@ TEST_P(TreeTest, ByKeyOrHashItIsAMap) {
     for (int step = 0; step < kSteps && !HasFailure(); ++step) {
       With(order, [&](Tree& tree) {
         const std::string key = Text(), value = Text();
-        EXPECT_EQ(tree.Find(key).value_or("none"),
-                  model.contains(key) ? model[key] : "none");
+        EXPECT_EQ(tree.Find(key).value_or("none"), model.contains(key) ? model[key] : "none");
         if (order == TreeOrder::kKey) {
           EXPECT_EQ(static_cast<int64_t>(tree.LowerBound(key)),
                     std::distance(model.begin(), model.lower_bound(key)));
         }
         if (Grows(step)) {
-          EXPECT_EQ(tree.Put(key, value),
-                    model.insert_or_assign(key, value).second);
+          EXPECT_EQ(tree.Put(key, value), model.insert_or_assign(key, value).second);
         } else {
           EXPECT_EQ(tree.Erase(key), model.erase(key) == 1);
         }
@@ -133,14 +124,12 @@ TEST_P(TreeTest, ByKeyOrHashItIsAMap) {
 TEST_P(TreeTest, AScanSeesAllThatStayWhilePagesSplitAndMerge) {
   With(TreeOrder::kHash, [&](Tree& tree) {
     std::set<std::string> unseen;
-    for (int i = 0; i < 100; ++i)
-      tree.Put(*unseen.insert("stays" + std::to_string(i)).first);
+    for (int i = 0; i < 100; ++i) tree.Put(*unseen.insert("stays" + std::to_string(i)).first);
     uint64_t cursor = 0;
     int calls = 0;
     do {
-      cursor = tree.Scan(cursor, 1, [&](const Element& each) {
-        unseen.erase(std::string(each.key));
-      });
+      cursor =
+          tree.Scan(cursor, 1, [&](const Element& each) { unseen.erase(std::string(each.key)); });
       ++calls;
       for (int i = 0; i < 100; ++i) {
         if (calls / 10 % 2 == 0) {
@@ -162,8 +151,8 @@ TEST_P(TreeTest, AMissingPageFailsTheOperation) {
   uint64_t first = Head::kFirstPage;
   while (stored_.Get(first).empty()) ++first;
   stored_.Set(first, "");
-  EXPECT_TRUE(absl::IsDataLoss(stored_.With(
-      [](Pages& pages, RuleRun&) { Read(Tree(pages, 0, TreeOrder::kRank)); })));
+  EXPECT_TRUE(absl::IsDataLoss(
+      stored_.With([](Pages& pages, RuleRun&) { Read(Tree(pages, 0, TreeOrder::kRank)); })));
 }
 
 TEST_P(TreeTest, TheDifferenceOfTwoPagesTurnsOneIntoTheOther) {
@@ -171,8 +160,7 @@ TEST_P(TreeTest, TheDifferenceOfTwoPagesTurnsOneIntoTheOther) {
   for (int step = 0; step < kSteps; ++step) {
     std::string next = page.substr(0, 1000);
     for (uint64_t edits = random_.Uniform(3); edits > 0; --edits)
-      next.replace(random_.Uniform(next.size() + 1), random_.Uniform(12),
-                   Text());
+      next.replace(random_.Uniform(next.size() + 1), random_.Uniform(12), Text());
     std::string patch = EncodePatch(1, {});
     std::string in_place = page;
     Patch::ForEachDifference(in_place, next, [&](const Patch::Edit& edit) {

@@ -19,8 +19,8 @@ class BatchTest : public ::testing::Test {
   using Strings = std::vector<std::string>;
 
   absl::Status Decide(const std::vector<Mutation>& mutations) {
-    const absl::Status status = write_.Run(
-        {.rule = internal::kBatchRule, .value = CommandsOf(mutations)});
+    const absl::Status status =
+        write_.Run({.rule = internal::kBatchRule, .value = CommandsOf(mutations)});
     results_ = write_.outcome.As<BatchResult>().results;
     return status;
   }
@@ -33,24 +33,19 @@ class BatchTest : public ::testing::Test {
   std::vector<OperationResult> results_;
 };
 
-Mutation Set(std::string_view key, std::string_view value,
-             uint8_t database = 0) {
+Mutation Set(std::string_view key, std::string_view value, uint8_t database = 0) {
   return {.database = database, .key = key, .value = value};
 }
 Mutation Increment(std::string_view key) {
   return {.kind = Kind::kIncrement, .key = key, .delta = 1};
 }
-Mutation Delete(std::string_view key) {
-  return {.kind = Kind::kDelete, .key = key};
-}
+Mutation Delete(std::string_view key) { return {.kind = Kind::kDelete, .key = key}; }
 Mutation Rename(std::string_view from, std::string_view to) {
   return {.kind = Kind::kRename, .key = from, .value = to};
 }
 
 TEST_F(BatchTest, EachSeesThoseBeforeItAndAKeyHasOneEffect) {
-  ASSERT_TRUE(
-      Decide({Set("n", "1"), Set("other", "x"), Increment("n"), Increment("n")})
-          .ok());
+  ASSERT_TRUE(Decide({Set("n", "1"), Set("other", "x"), Increment("n"), Increment("n")}).ok());
   EXPECT_EQ(Effects(), (Strings{"0/n=3", "0/other=x"}));
   EXPECT_EQ(results_[3].integer, 3);
 }
@@ -81,8 +76,7 @@ TEST_F(BatchTest, OneConditionThatDoesNotHoldTakesAllWithIt) {
 
 TEST_F(BatchTest, SoDoesOneThatFails) {
   Store("text", "abc");
-  EXPECT_EQ(Decide({Set("a", "1"), Increment("text")}).code(),
-            absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(Decide({Set("a", "1"), Increment("text")}).code(), absl::StatusCode::kInvalidArgument);
 }
 
 TEST_F(BatchTest, ConditionsAreOnWhatTheBatchHasMadeOfAKey) {
@@ -107,8 +101,7 @@ TEST_F(BatchTest, RenameMovesValueAndExpiry) {
   ASSERT_TRUE(Decide({Rename("a", "b")}).ok());
   EXPECT_EQ(Effects(), (Strings{"0/a deleted", "0/b=v until 5000"}));
   ASSERT_TRUE(Decide({Rename("a", "c"), Rename("c", "d")}).ok());
-  EXPECT_EQ(Effects(),
-            (Strings{"0/a deleted", "0/c deleted", "0/d=v until 5000"}));
+  EXPECT_EQ(Effects(), (Strings{"0/a deleted", "0/c deleted", "0/d=v until 5000"}));
 }
 
 TEST_F(BatchTest, RenameToItselfChangesNothing) {
@@ -130,8 +123,7 @@ TEST_F(BatchTest, TheConditionsOfARenameAreOnTheNewName) {
 }
 
 TEST_F(BatchTest, NothingToChangeIsAnEmptyBatch) {
-  ASSERT_TRUE(
-      Decide({Delete("none"), {.kind = Kind::kCheck, .key = "k"}}).ok());
+  ASSERT_TRUE(Decide({Delete("none"), {.kind = Kind::kCheck, .key = "k"}}).ok());
   EXPECT_TRUE(Effects().empty());
   EXPECT_FALSE(results_[0].applied);
   EXPECT_TRUE(results_[1].applied);
@@ -142,15 +134,11 @@ TEST_F(BatchTest, StopsBuildingValuesThatNoRecordCanHold) {
   const std::string_view keys = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOP";
   std::vector<Mutation> mutations;
   for (size_t i = 0; i < keys.size(); ++i) {
-    mutations.push_back({.kind = Kind::kSetRange,
-                         .key = keys.substr(i, 1),
-                         .value = "x",
-                         .offset = 99});
+    mutations.push_back(
+        {.kind = Kind::kSetRange, .key = keys.substr(i, 1), .value = "x", .offset = 99});
   }
-  EXPECT_EQ(
-      Decide(mutations),
-      TooLargeError("operation 34: the write changes at least 3535 bytes; "
-                    "allowed: 3464. Nothing was applied; split it"));
+  EXPECT_EQ(Decide(mutations), TooLargeError("operation 34: the write changes at least 3535 bytes; "
+                                             "allowed: 3464. Nothing was applied; split it"));
   for (Mutation& mutation : mutations) mutation.key = "a";
   EXPECT_TRUE(Decide(mutations).ok()) << "a key counts once";
 }

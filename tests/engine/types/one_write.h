@@ -26,8 +26,8 @@ class OneWrite : private Clock {
     while (bench.last_index() < kVersion) {
       bench.With([&](Workspace& workspace) {
         for (const auto& [name, state] : present) {
-          workspace.draft().Put(workspace.Locate({name.second, {name.first}}),
-                                state.value, state.expires_at, state.type);
+          workspace.draft().Put(workspace.Locate({name.second, {name.first}}), state.value,
+                                state.expires_at, state.type);
         }
         return true;
       });
@@ -53,8 +53,7 @@ class OneWrite : private Clock {
     std::string text = absl::StrCat(effect.database, "/").append(effect.key);
     if (effect.type == RecordType::kDelete) return text + " deleted";
     text.append("=").append(effect.value);
-    if (effect.expires_at != WallTime{})
-      absl::StrAppend(&text, " until ", effect.expires_at.ms);
+    if (effect.expires_at != WallTime{}) absl::StrAppend(&text, " until ", effect.expires_at.ms);
     return text;
   }
   MonoTime Mono() const override { return {1}; }

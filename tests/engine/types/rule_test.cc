@@ -29,24 +29,23 @@ TEST(Signature, RefusesWhatItDoesNotDescribe) {
     const char* signature;
     std::string arguments;
     bool fits;
-  } kCases[] = {
-      {"", "", true},
-      {"", TupleOf(0), false},
-      {"is", TupleOf(-1), true},
-      {"is", TupleOf(-1, "a"), true},
-      {"is", TupleOf(-1, "a", 0), false},
-      {"b", TupleOf(2), false},
-      {"2", TupleOf(2), true},
-      {"2", TupleOf(3), false},
-      {"2", TupleOf(-1), false},
-      {"((i)s)b", TupleOf(false, true), true},
-      {"((i)s)b", TupleOf(true, std::optional(5), "a", true), true},
-      {"[sd]i", TupleOf(list, 5), true},
-      {"[sd]", TupleOf(list, 5), false},
-      {"[i]", TupleOf(true, 5, Added{7, added}, false), false},
-      {"[i{7:b}]", TupleOf(true, 5, Added{7, added}, true, 6, false), true},
-      {"[i{7:b}]", TupleOf(true, 5, Added{8, added}, false), false},
-      {"i{7:}", TupleOf(5, Added{7, added}), false}};
+  } kCases[] = {{"", "", true},
+                {"", TupleOf(0), false},
+                {"is", TupleOf(-1), true},
+                {"is", TupleOf(-1, "a"), true},
+                {"is", TupleOf(-1, "a", 0), false},
+                {"b", TupleOf(2), false},
+                {"2", TupleOf(2), true},
+                {"2", TupleOf(3), false},
+                {"2", TupleOf(-1), false},
+                {"((i)s)b", TupleOf(false, true), true},
+                {"((i)s)b", TupleOf(true, std::optional(5), "a", true), true},
+                {"[sd]i", TupleOf(list, 5), true},
+                {"[sd]", TupleOf(list, 5), false},
+                {"[i]", TupleOf(true, 5, Added{7, added}, false), false},
+                {"[i{7:b}]", TupleOf(true, 5, Added{7, added}, true, 6, false), true},
+                {"[i{7:b}]", TupleOf(true, 5, Added{8, added}, false), false},
+                {"i{7:}", TupleOf(5, Added{7, added}), false}};
   for (const auto& each : kCases) {
     EXPECT_EQ(FitsSignature(each.arguments, each.signature), each.fits)
         << "case " << &each - kCases;
@@ -58,26 +57,21 @@ TEST(Signature, OfEachRuleFitsTheRandomCallsOfTheModels) {
   CallMaker maker(random, 0, 1);
   for (int i = 0; i < 5000; ++i) {
     const MadeCall call = maker.Next({1000});
-    ASSERT_EQ(CheckArguments(RequestOf(call.mutation()).command()),
-              absl::OkStatus())
+    ASSERT_EQ(CheckArguments(RequestOf(call.mutation()).command()), absl::OkStatus())
         << call.Text();
   }
 }
 
 TEST(Signature, IsCheckedForEachCommandOfABatch) {
   const auto check = [](const std::string& commands) {
-    return CheckArguments({.rule = internal::kBatchRule, .value = commands})
-        .code();
+    return CheckArguments({.rule = internal::kBatchRule, .value = commands}).code();
   };
-  const std::string known =
-      TupleOf(internal::SetRequest("k", "v", {}).command());
+  const std::string known = TupleOf(internal::SetRequest("k", "v", {}).command());
   const int added = 1;
   EXPECT_EQ(check(known + known), absl::StatusCode::kOk);
-  EXPECT_EQ(check(known + TupleOf(Added{7, added}) + known),
-            absl::StatusCode::kUnimplemented);
+  EXPECT_EQ(check(known + TupleOf(Added{7, added}) + known), absl::StatusCode::kUnimplemented);
   internal::Request longer({.rule = "string.append"}, 1);
-  EXPECT_EQ(check(known + TupleOf(longer.command())),
-            absl::StatusCode::kUnimplemented);
+  EXPECT_EQ(check(known + TupleOf(longer.command())), absl::StatusCode::kUnimplemented);
 }
 
 TEST(Rules, NoneReadsOrReplacesAHeadOfALaterVersion) {
@@ -87,33 +81,28 @@ TEST(Rules, NoneReadsOrReplacesAHeadOfALaterVersion) {
   };
   internal::Request requests[] = {
       internal::Request({.rule = "hash.get", .key = {"later"}}, "field"),
-      internal::Request({.rule = "hash.set", .key = {"later"}}, false, true,
-                        "f", "v"),
+      internal::Request({.rule = "hash.set", .key = {"later"}}, false, true, "f", "v"),
       internal::SetRequest("later", "v", {}),
       internal::DeleteRequest("later", {}),
       internal::RenameRequest("later", "string", {}),
       internal::RenameRequest("string", "later", {}),
-      with_key(internal::Request({.rule = "key.copy", .key = {"later"}}),
-               "new"),
-      with_key(internal::Request({.rule = "set.store_union", .key = {"later"}}),
-               "none")};
+      with_key(internal::Request({.rule = "key.copy", .key = {"later"}}), "new"),
+      with_key(internal::Request({.rule = "set.store_union", .key = {"later"}}), "none")};
   SmallBuffer<64> encoded;
   Head{}.EncodeTo(encoded);
   const std::string known(encoded.view());
   const int added = 1;
   const std::string field = TupleOf(Added{7, added});
-  for (const std::string& head : {known, known + field, field + known,
-                                  known + TupleOf(1), known + TupleOf(0)}) {
+  for (const std::string& head :
+       {known, known + field, field + known, known + TupleOf(1), known + TupleOf(0)}) {
     for (internal::Request& request : requests) {
       OneWrite write({});
       write.present[{0, "later"}] = {.value = head, .type = ValueType::kHash};
-      write.present[{0, "string"}] = {
-          .value = "any bytes at all, which are no head"};
+      write.present[{0, "string"}] = {.value = "any bytes at all, which are no head"};
       const absl::Status status = write.Run(request.command());
       SCOPED_TRACE(FindRule(request.command().rule)->name);
-      EXPECT_EQ(status.code(), head == known
-                                   ? absl::StatusCode::kOk
-                                   : absl::StatusCode::kUnimplemented);
+      EXPECT_EQ(status.code(),
+                head == known ? absl::StatusCode::kOk : absl::StatusCode::kUnimplemented);
       EXPECT_TRUE(head == known || write.effects.empty());
     }
   }

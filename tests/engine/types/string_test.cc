@@ -23,21 +23,18 @@ KeyState Present(std::string_view value, WallTime expires_at = {}) {
 
 struct Decided {
   StatusCode code = StatusCode::kOk;
-  std::string
-      effect;  // "set VALUE", "set VALUE until TIME", "delete" or "none"
+  std::string effect;  // "set VALUE", "set VALUE until TIME", "delete" or "none"
   MutationResult result;
 };
 
-Decided Do(const Mutation& mutation, const KeyState& present,
-           const WriteLimits& limits = kLimits) {
+Decided Do(const Mutation& mutation, const KeyState& present, const WriteLimits& limits = kLimits) {
   OneWrite write(limits);
   if (present.exists) write.present[{0, "k"}] = present;
   Decided decided{write.Run(RequestOf(mutation).command()).code(), "none",
                   ResultOf(mutation, write.outcome.tuple.view())};
   for (const std::string& effect : write.effects) {
-    decided.effect = effect.ends_with(" deleted")
-                         ? "delete"
-                         : "set " + effect.substr(effect.find('=') + 1);
+    decided.effect =
+        effect.ends_with(" deleted") ? "delete" : "set " + effect.substr(effect.find('=') + 1);
   }
   return decided;
 }
@@ -52,14 +49,10 @@ TEST(Conditions, Table) {
     bool on_absent;
     bool on_present;  // version 7
   } table[] = {
-      {Existence::kAny, {}, true, true},
-      {Existence::kAbsent, {}, true, false},
-      {Existence::kPresent, {}, false, true},
-      {Existence::kAny, 0, true, false},  // 0: no such key
-      {Existence::kAny, 7, false, true},
-      {Existence::kAny, 6, false, false},
-      {Existence::kAbsent, 7, false, false},
-      {Existence::kPresent, 7, false, true},
+      {Existence::kAny, {}, true, true},      {Existence::kAbsent, {}, true, false},
+      {Existence::kPresent, {}, false, true}, {Existence::kAny, 0, true, false},  // 0: no such key
+      {Existence::kAny, 7, false, true},      {Existence::kAny, 6, false, false},
+      {Existence::kAbsent, 7, false, false},  {Existence::kPresent, 7, false, true},
   };
   for (const auto& row : table) {
     Mutation mutation{.key = "k", .value = "new"};
@@ -124,32 +117,22 @@ TEST(StringRules, ExpireByCondition) {
     int64_t next;
     bool applies;
   } table[] = {
-      {ExpireIf::kAlways, 0, 5000, true},
-      {ExpireIf::kAlways, 5000, 0, true},
-      {ExpireIf::kAlways, 0, 0, false},
-      {ExpireIf::kNoExpiry, 0, 5000, true},
-      {ExpireIf::kNoExpiry, 4000, 5000, false},
-      {ExpireIf::kHasExpiry, 0, 5000, false},
-      {ExpireIf::kHasExpiry, 4000, 5000, true},
-      {ExpireIf::kHasExpiry, 4000, 0, true},
-      {ExpireIf::kGreater, 4000, 5000, true},
-      {ExpireIf::kGreater, 5000, 4000, false},
-      {ExpireIf::kGreater, 4000, 0, true},
-      {ExpireIf::kGreater, 0, 5000, false},
-      {ExpireIf::kLess, 4000, 5000, false},
-      {ExpireIf::kLess, 5000, 4000, true},
-      {ExpireIf::kLess, 0, 5000, true},
-      {ExpireIf::kLess, 5000, 0, false},
+      {ExpireIf::kAlways, 0, 5000, true},       {ExpireIf::kAlways, 5000, 0, true},
+      {ExpireIf::kAlways, 0, 0, false},         {ExpireIf::kNoExpiry, 0, 5000, true},
+      {ExpireIf::kNoExpiry, 4000, 5000, false}, {ExpireIf::kHasExpiry, 0, 5000, false},
+      {ExpireIf::kHasExpiry, 4000, 5000, true}, {ExpireIf::kHasExpiry, 4000, 0, true},
+      {ExpireIf::kGreater, 4000, 5000, true},   {ExpireIf::kGreater, 5000, 4000, false},
+      {ExpireIf::kGreater, 4000, 0, true},      {ExpireIf::kGreater, 0, 5000, false},
+      {ExpireIf::kLess, 4000, 5000, false},     {ExpireIf::kLess, 5000, 4000, true},
+      {ExpireIf::kLess, 0, 5000, true},         {ExpireIf::kLess, 5000, 0, false},
   };
   for (const auto& row : table) {
     Mutation expire{.kind = Kind::kExpire, .key = "k"};
     expire.expires_at = {row.next};
     expire.expire_if = row.condition;
     const Decided decided = Do(expire, Present("v", {row.present}));
-    const std::string until =
-        row.next == 0 ? "" : " until " + std::to_string(row.next);
-    EXPECT_EQ(decided.result.applied, row.applies)
-        << row.present << " to " << row.next;
+    const std::string until = row.next == 0 ? "" : " until " + std::to_string(row.next);
+    EXPECT_EQ(decided.result.applied, row.applies) << row.present << " to " << row.next;
     EXPECT_EQ(decided.effect, row.applies ? "set v" + until : "none");
     EXPECT_EQ(Do(expire, kAbsent).effect, "none");
     EXPECT_FALSE(Do(expire, kAbsent).result.applied);
@@ -161,9 +144,8 @@ TEST(StringRules, ExpireAtTheTimeThatIsSetAppliesAndTakesNoRecord) {
     ExpireIf condition;
     bool applies;
   } table[] = {
-      {ExpireIf::kAlways, true},    {ExpireIf::kNoExpiry, false},
-      {ExpireIf::kHasExpiry, true}, {ExpireIf::kGreater, false},
-      {ExpireIf::kLess, false},
+      {ExpireIf::kAlways, true},   {ExpireIf::kNoExpiry, false}, {ExpireIf::kHasExpiry, true},
+      {ExpireIf::kGreater, false}, {ExpireIf::kLess, false},
   };
   for (const auto& row : table) {
     Mutation expire{.kind = Kind::kExpire, .key = "k"};
@@ -220,16 +202,15 @@ TEST(StringRules, Increment) {
     Mutation mutation{.kind = Kind::kIncrement, .key = "k"};
     mutation.delta = row.delta;
     const Decided decided =
-        Do(mutation,
-           row.before == nullptr ? kAbsent : Present(row.before, {9000}));
+        Do(mutation, row.before == nullptr ? kAbsent : Present(row.before, {9000}));
     EXPECT_EQ(decided.code, row.code) << row.before;
     if (row.code != StatusCode::kOk) {
       EXPECT_EQ(decided.effect, "none");
       continue;
     }
     EXPECT_EQ(decided.result.integer, row.after);
-    EXPECT_EQ(decided.effect, "set " + std::to_string(row.after) +
-                                  (row.before == nullptr ? "" : " until 9000"))
+    EXPECT_EQ(decided.effect,
+              "set " + std::to_string(row.after) + (row.before == nullptr ? "" : " until 9000"))
         << "the expiry stays";
   }
 }
@@ -279,12 +260,10 @@ TEST(StringRules, IncrementFloat) {
   for (const auto& row : table) {
     Mutation mutation{.kind = Kind::kIncrementFloat, .key = "k"};
     mutation.delta_float = row.delta;
-    const Decided decided =
-        Do(mutation, row.before == nullptr ? kAbsent : Present(row.before));
+    const Decided decided = Do(mutation, row.before == nullptr ? kAbsent : Present(row.before));
     EXPECT_EQ(decided.code, row.code) << row.before;
-    EXPECT_EQ(decided.effect, row.code == StatusCode::kOk
-                                  ? std::string("set ") + row.after
-                                  : "none");
+    EXPECT_EQ(decided.effect,
+              row.code == StatusCode::kOk ? std::string("set ") + row.after : "none");
     if (row.code == StatusCode::kOk) {
       EXPECT_EQ(decided.result.real, std::stod(row.after));
     }
@@ -294,10 +273,8 @@ TEST(StringRules, IncrementFloat) {
 // Regression test: a sum could be longer than max_value_bytes.
 TEST(StringRules, ASumIsNoLongerThanAnyOtherValue) {
   for (const Kind kind : {Kind::kIncrement, Kind::kIncrementFloat}) {
-    const Mutation mutation{
-        .kind = kind, .key = "k", .delta = 1, .delta_float = 1};
-    EXPECT_EQ(Do(mutation, Present("99"), {1, 2}).code,
-              StatusCode::kInvalidArgument);
+    const Mutation mutation{.kind = kind, .key = "k", .delta = 1, .delta_float = 1};
+    EXPECT_EQ(Do(mutation, Present("99"), {1, 2}).code, StatusCode::kInvalidArgument);
     EXPECT_EQ(Do(mutation, Present("98"), {1, 2}).code, StatusCode::kOk);
   }
 }
@@ -316,23 +293,19 @@ TEST(StringRules, AppendAndSetRange) {
       {Kind::kAppend, 0, "cd", "ab", StatusCode::kOk, "set abcd", 4},
       {Kind::kAppend, 0, "cd", nullptr, StatusCode::kOk, "set cd", 2},
       {Kind::kAppend, 0, "", nullptr, StatusCode::kOk, "set ", 0},
-      {Kind::kAppend, 0, std::string(19, 'x'), "ab",
-       StatusCode::kInvalidArgument, "none", 0},
+      {Kind::kAppend, 0, std::string(19, 'x'), "ab", StatusCode::kInvalidArgument, "none", 0},
       {Kind::kSetRange, 1, "XY", "abcd", StatusCode::kOk, "set aXYd", 4},
       {Kind::kSetRange, 3, "XY", "abcd", StatusCode::kOk, "set abcXY", 5},
-      {Kind::kSetRange, 3, "X", nullptr, StatusCode::kOk, "set " + zeros + "X",
-       4},
+      {Kind::kSetRange, 3, "X", nullptr, StatusCode::kOk, "set " + zeros + "X", 4},
       {Kind::kSetRange, 9, "", "abcd", StatusCode::kOk, "none", 4},
       {Kind::kSetRange, 9, "", nullptr, StatusCode::kOk, "none", 0},
-      {Kind::kSetRange, 19, "X", "a", StatusCode::kOk,
-       "set a" + std::string(18, '\0') + "X", 20},
+      {Kind::kSetRange, 19, "X", "a", StatusCode::kOk, "set a" + std::string(18, '\0') + "X", 20},
       {Kind::kSetRange, 20, "X", "a", StatusCode::kInvalidArgument, "none", 0},
   };
   for (const auto& row : table) {
     Mutation mutation{.kind = row.kind, .key = "k", .value = row.value};
     mutation.offset = row.offset;
-    const Decided decided =
-        Do(mutation, row.before == nullptr ? kAbsent : Present(row.before));
+    const Decided decided = Do(mutation, row.before == nullptr ? kAbsent : Present(row.before));
     EXPECT_EQ(decided.code, row.code) << row.value << " at " << row.offset;
     EXPECT_EQ(decided.effect, row.effect);
     if (row.code == StatusCode::kOk) {
@@ -348,15 +321,11 @@ TEST(StringRules, KeysAndValuesHaveTheirLimits) {
   const auto valid = [](const Mutation& mutation) {
     return Do(mutation, Present("v")).code == StatusCode::kOk;
   };
-  EXPECT_TRUE(
-      valid({.key = ten, .value = std::string_view(twenty_one).substr(1)}));
+  EXPECT_TRUE(valid({.key = ten, .value = std::string_view(twenty_one).substr(1)}));
   EXPECT_TRUE(valid({.key = ""}));
   EXPECT_FALSE(valid({.key = eleven}));
   EXPECT_FALSE(valid({.key = "k", .value = twenty_one}));
-  EXPECT_FALSE(valid({.kind = Kind::kSetRange,
-                      .key = "k",
-                      .value = "v",
-                      .offset = UINT64_MAX}));
+  EXPECT_FALSE(valid({.kind = Kind::kSetRange, .key = "k", .value = "v", .offset = UINT64_MAX}));
   EXPECT_TRUE(valid({.kind = Kind::kSetRange, .key = "k", .offset = 21}));
   EXPECT_TRUE(valid({.kind = Kind::kRename, .key = "k", .value = ten}));
   EXPECT_FALSE(valid({.kind = Kind::kRename, .key = "k", .value = eleven}));

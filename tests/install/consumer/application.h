@@ -42,8 +42,7 @@ struct Product {
 
 extern vigil::Cache<Product> products;
 absl::StatusOr<Product> ReadProduct(std::string_view id);
-absl::StatusOr<std::map<std::string, Product>> ReadProducts(
-    const std::vector<std::string>& ids);
+absl::StatusOr<std::map<std::string, Product>> ReadProducts(const std::vector<std::string>& ids);
 void BeginReadProduct(std::string_view id, vigil::Done<Product> done);
 void UpdateProduct(std::string_view id);
 

@@ -6,29 +6,25 @@ namespace vigil::model::branches {
 namespace {
 
 // It follows `other`, or waits until it can do so as a newcomer.
-bool Yields(const Model& model, const State& state, int node, int other,
-            Nodes side) {
+bool Yields(const Model& model, const State& state, int node, int other, Nodes side) {
   const Outlook outlook(model, state, node, side);
   const Epoch theirs = state.LastOf(other).branch.recovery;
-  return outlook.StandingMaster() == other ||
-         (theirs > state.LastOf(node).branch.recovery &&
-          outlook.configuration().branch.recovery == theirs);
+  return outlook.StandingMaster() == other || (theirs > state.LastOf(node).branch.recovery &&
+                                               outlook.configuration().branch.recovery == theirs);
 }
 
 bool HasMutualYield(const Model& model, const State& state) {
   const Nodes all = model.scope.all();
   const auto may_yield = [&](int node, int other) {
     for (Nodes side = 1; side <= all; ++side) {
-      if (Has(side, node) && Has(side, other) &&
-          Yields(model, state, node, other, side))
+      if (Has(side, node) && Has(side, other) && Yields(model, state, node, other, side))
         return true;
     }
     return false;
   };
   for (int a = 0; a < model.scope.nodes; ++a) {
     for (int b = 0; b < a; ++b) {
-      if (state.nodes[a].master && state.nodes[b].master && may_yield(a, b) &&
-          may_yield(b, a))
+      if (state.nodes[a].master && state.nodes[b].master && may_yield(a, b) && may_yield(b, a))
         return true;
     }
   }
@@ -45,20 +41,17 @@ void MoveLog(State& state, int node, uint8_t last) {
   const bool was_strict = state.LastOf(node).mode == Mode::kStrict;
   for (int i = self.last; !state.Holds(last, i); i = state.records[i].parent) {
     const Record& record = state.records[i];
-    if (was_strict && record.mode == Mode::kStrict && record.committed &&
-        !record.excused)
+    if (was_strict && record.mode == Mode::kStrict && record.committed && !record.excused)
       state.violation = Violation::kStrictWriteDropped;
   }
   for (int i = self.last; !state.Holds(last, i); i = state.records[i].parent)
-    loses |=
-        state.records[i].committed && !(state.records[i].excused && to == from);
+    loses |= state.records[i].committed && !(state.records[i].excused && to == from);
   self.last = last;
   if (!self.steady) return;
   // To an approved takeover, or to the group that its own unclean election has left.
-  const bool may_yield =
-      to.recovery == from.recovery
-          ? to.leap < from.leap
-          : to.recovery > from.recovery && state.witnessed == 0;
+  const bool may_yield = to.recovery == from.recovery
+                             ? to.leap < from.leap
+                             : to.recovery > from.recovery && state.witnessed == 0;
   if (loses && !may_yield) state.violation = Violation::kQuorumOverwritten;
   if (to == from) return;
   for (Node& each : state.nodes) each.steady = false;
@@ -69,13 +62,11 @@ void MoveLog(State& state, int node, uint8_t last) {
 void Excuse(const Scope& scope, State& state, int chosen) {
   for (int i = 1; i < state.size; ++i) {
     Record& record = state.records[i];
-    const Nodes holders = state.Where(scope.all(), [&](int node) {
-      return state.Holds(state.nodes[node].last, i);
-    });
-    if (record.committed && record.branch == state.LastOf(chosen).branch &&
-        !Has(holders, chosen))
-      record.excused |= record.mode != Mode::kStrict ||
-                        (state.IdentitiesOf(holders) & record.members) == 0;
+    const Nodes holders =
+        state.Where(scope.all(), [&](int node) { return state.Holds(state.nodes[node].last, i); });
+    if (record.committed && record.branch == state.LastOf(chosen).branch && !Has(holders, chosen))
+      record.excused |=
+          record.mode != Mode::kStrict || (state.IdentitiesOf(holders) & record.members) == 0;
   }
 }
 
@@ -83,22 +74,18 @@ Violation Check(const Model& model, const State& state) {
   if (state.violation != Violation::kNone) return state.violation;
   for (int i = 1; i < state.size; ++i) {
     const Record& record = state.records[i];
-    if (model.scope.strict && record.branch != Branch{})
-      return Violation::kStrictBranch;
+    if (model.scope.strict && record.branch != Branch{}) return Violation::kStrictBranch;
     for (int j = 1; j < state.size; ++j) {
       const Record& other = state.records[j];
       // The handshake compares logs by their positions alone.
-      if (i != j && record.position() == other.position())
-        return Violation::kTwoContents;
+      if (i != j && record.position() == other.position()) return Violation::kTwoContents;
       // So a quorum write is lost only with its whole branch.
-      if (record.committed && !record.excused &&
-          other.branch == record.branch && other.epoch > record.epoch &&
-          !state.Holds(j, i))
+      if (record.committed && !record.excused && other.branch == record.branch &&
+          other.epoch > record.epoch && !state.Holds(j, i))
         return Violation::kLostWrite;
     }
   }
-  return HasMutualYield(model, state) ? Violation::kMutualYield
-                                      : Violation::kNone;
+  return HasMutualYield(model, state) ? Violation::kMutualYield : Violation::kNone;
 }
 
 std::string_view ToString(Violation violation) {

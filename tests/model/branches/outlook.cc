@@ -5,21 +5,17 @@
 
 namespace vigil::model::branches {
 
-Outlook::Outlook(const Model& model, const State& state, int self, Nodes reach,
-                 bool restarted)
+Outlook::Outlook(const Model& model, const State& state, int self, Nodes reach, bool restarted)
     : model_(model),
       state_(state),
       self_(state.nodes[self]),
       own_(state.LastOf(self)),
       restarted_(restarted),
-      strict_(own_.mode == Mode::kStrict &&
-              (own_.members & self_.identity) != 0) {
+      strict_(own_.mode == Mode::kStrict && (own_.members & self_.identity) != 0) {
   if (self_.steady)
-    reach |= state.Where(model.scope.all(),
-                         [&](int i) { return state.nodes[i].steady; });
+    reach |= state.Where(model.scope.all(), [&](int i) { return state.nodes[i].steady; });
   const Nodes remain = state.Where(reach, [&](int i) {
-    return state.nodes[i].formed &&
-           state.LastOf(i).branch.leap <= own_.branch.leap;
+    return state.nodes[i].formed && state.LastOf(i).branch.leap <= own_.branch.leap;
   });
   keeps_quorum_ = (own_.members & self_.identity) != 0 &&
                   IsCommitQuorum(own_.members, state.IdentitiesOf(remain));
@@ -34,36 +30,30 @@ Outlook::Outlook(const Model& model, const State& state, int self, Nodes reach,
   };
   for (int i = 0; i < kNodes; ++i) {
     const Record& theirs = state.LastOf(i);
-    if (Has(reachable_, i) && IsOurs(theirs) &&
-        rank(theirs) > rank(*configuration_))
+    if (Has(reachable_, i) && IsOurs(theirs) && rank(theirs) > rank(*configuration_))
       configuration_ = &theirs;
   }
   counted_ = state.Where(reachable_, [&](int i) {
-    return (configuration_->members & state.nodes[i].identity) != 0 &&
-           !IsExpelled(i);
+    return (configuration_->members & state.nodes[i].identity) != 0 && !IsExpelled(i);
   });
 }
 
 // "A node gives way to a provisional master if it names that address too and has seen no master,
 // or if that master has a quorum and the node has none."
 bool Outlook::Accepts(int node) const {
-  if (strict_ || !model_.scope.has_initial_master() ||
-      !state_.nodes[node].master)
-    return false;
+  if (strict_ || !model_.scope.has_initial_master() || !state_.nodes[node].master) return false;
   return (state_.HasCommitted(node) && !keeps_quorum_) ||
-         (node == kInitialMaster &&
-          (restarted_ || model_.flaw == Flaw::kInitialMasterAlwaysWins));
+         (node == kInitialMaster && (restarted_ || model_.flaw == Flaw::kInitialMasterAlwaysWins));
 }
 
 // "A node whose history lacks the takeover ignores all nodes that have it, as long as C of its
 // own members lack it, too."
 bool Outlook::IsRivalLeap(Epoch leap) const {
-  if (leap <= own_.branch.leap || leap == self_.promise ||
-      leap == accepted_leap_ || model_.flaw == Flaw::kNoRivals)
+  if (leap <= own_.branch.leap || leap == self_.promise || leap == accepted_leap_ ||
+      model_.flaw == Flaw::kNoRivals)
     return false;
   if (strict_) return keeps_quorum_ || model_.flaw != Flaw::kStrictObeysLeap;
-  return keeps_quorum_ ||
-         (model_.scope.has_initial_master() && self_.last != 0);
+  return keeps_quorum_ || (model_.scope.has_initial_master() && self_.last != 0);
 }
 
 bool Outlook::IsRival(int node) const {
@@ -73,14 +63,12 @@ bool Outlook::IsRival(int node) const {
   // "A node whose log says strict never gives way to a takeover."
   if (strict_ && model_.flaw != Flaw::kStrictGivesWay) return true;
   // "It does not give way while the witnesses agree on another master."
-  return self_.steady && state_.witnessed != 0 &&
-         (theirs.members & state_.witnessed) == 0 &&
+  return self_.steady && state_.witnessed != 0 && (theirs.members & state_.witnessed) == 0 &&
          model_.flaw != Flaw::kWitnessedMasterYields;
 }
 
 bool Outlook::IsOurs(const Record& theirs) const {
-  return (own_.members & self_.identity) == 0 ||
-         theirs.branch.recovery > own_.branch.recovery ||
+  return (own_.members & self_.identity) == 0 || theirs.branch.recovery > own_.branch.recovery ||
          (theirs.members & own_.members) != 0;
 }
 
@@ -89,8 +77,7 @@ bool Outlook::IsExpelled(int node) const {
   const Record& theirs = state_.LastOf(node);
   const Identities identity = state_.nodes[node].identity;
   const Epoch recovery = configuration_->branch.recovery;
-  if (theirs.branch.recovery >= recovery || (theirs.members & identity) == 0)
-    return false;
+  if (theirs.branch.recovery >= recovery || (theirs.members & identity) == 0) return false;
   if ((configuration_->members & identity) == 0) return true;
   return theirs.epoch > recovery && model_.flaw != Flaw::kOlderRecoveryCounts;
 }
@@ -117,8 +104,8 @@ Epoch Outlook::NewestLeap() const {
 bool Outlook::Obeys(int leader, Epoch leap) const {
   if (model_.flaw == Flaw::kRivalFences) return true;
   const Nodes members = NodesOf(configuration_->members);
-  return Has(members, leader) && (members & NodesOf(self_.identity)) != 0 &&
-         !IsExpelled(leader) && !IsRivalLeap(leap);
+  return Has(members, leader) && (members & NodesOf(self_.identity)) != 0 && !IsExpelled(leader) &&
+         !IsRivalLeap(leap);
 }
 
 }  // namespace vigil::model::branches

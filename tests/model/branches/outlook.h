@@ -12,8 +12,7 @@ class Outlook {
  public:
   // A steady node also reaches the other steady ones. `restarted`: it has seen no master
   // since its start. The references outlive it.
-  Outlook(const Model& model, const State& state, int self, Nodes reach,
-          bool restarted = false);
+  Outlook(const Model& model, const State& state, int self, Nodes reach, bool restarted = false);
 
   // In reach, and no rivals.
   Nodes reachable() const { return reachable_; }

@@ -30,8 +30,7 @@ Nodes LevelWith(const State& state, int master) {
 
 void Commit(State& state, int master) {
   Record& last = state.records[state.nodes[master].last];
-  last.committed |= IsCommitQuorum(
-      last.members, state.IdentitiesOf(LevelWith(state, master)));
+  last.committed |= IsCommitQuorum(last.members, state.IdentitiesOf(LevelWith(state, master)));
 }
 
 // `record`: the last one of `master`, with what is to change.
@@ -118,13 +117,10 @@ class Rules {
       return;
     for (const Mode mode : {Mode::kStrict, Mode::kChanging, Mode::kAvailable}) {
       const bool is_next = is_changing != (mode == Mode::kChanging);
-      if (mode == last.mode ||
-          !(is_next || model_.flaw == Flaw::kModeInOneRecord))
-        continue;
-      State& next =
-          Add(master, mode == Mode::kStrict     ? "records the strict mode"
-                      : mode == Mode::kChanging ? "begins to change the mode"
-                                                : "records the available mode");
+      if (mode == last.mode || !(is_next || model_.flaw == Flaw::kModeInOneRecord)) continue;
+      State& next = Add(master, mode == Mode::kStrict     ? "records the strict mode"
+                                : mode == Mode::kChanging ? "begins to change the mode"
+                                                          : "records the available mode");
       --next.left.mode_records;
       Record record = last;
       record.mode = mode;
@@ -142,8 +138,7 @@ class Rules {
       if (!Has(side, node) || !Has(side, master)) continue;
       if (Outlook(model_, state_, node, side).StandingMaster() == master ||
           (may_have_restarted &&
-           Outlook(model_, state_, node, side, /*restarted=*/true)
-                   .StandingMaster() == master))
+           Outlook(model_, state_, node, side, /*restarted=*/true).StandingMaster() == master))
         return true;
     }
     return false;
@@ -151,8 +146,8 @@ class Rules {
 
   void Follow(int node) {
     for (int master = 0; master < scope_.nodes; ++master) {
-      if (!state_.nodes[master].master ||
-          Has(LevelWith(state_, master), node) || !IsPointedTo(node, master))
+      if (!state_.nodes[master].master || Has(LevelWith(state_, master), node) ||
+          !IsPointedTo(node, master))
         continue;
       State& next = Add(node, "follows", Only(master));
       Node& self = next.nodes[node];
@@ -165,28 +160,21 @@ class Rules {
   }
 
   bool IsQuorumOf(int master, Nodes side) const {
-    return state_.nodes[master].master &&
-           (side & ~LevelWith(state_, master)) == 0 &&
-           IsCommitQuorum(state_.LastOf(master).members,
-                          state_.IdentitiesOf(side));
+    return state_.nodes[master].master && (side & ~LevelWith(state_, master)) == 0 &&
+           IsCommitQuorum(state_.LastOf(master).members, state_.IdentitiesOf(side));
   }
 
   // The newcomers of `side` get votes, perhaps in place of a member. Both records at once.
   void ChangeMembers(int master, Nodes side) {
     const Identities before = state_.LastOf(master).members;
     const Identities present = state_.IdentitiesOf(side);
-    if (state_.left.changes == 0 || (present & ~before) == 0 ||
-        Steady(side) != 0)
-      return;
+    if (state_.left.changes == 0 || (present & ~before) == 0 || Steady(side) != 0) return;
     for (int leaves = 0; leaves < scope_.nodes; ++leaves) {
-      const Nodes members =
-          (NodesOf(before) | side) & ~(leaves == master ? 0 : Only(leaves));
+      const Nodes members = (NodesOf(before) | side) & ~(leaves == master ? 0 : Only(leaves));
       const Nodes absent = members & ~side;
       Record record = state_.LastOf(master);
-      record.members = state_.IdentitiesOf(members & side) |
-                       (before & (absent | absent << kNodes));
-      if (record.members == before || !IsCommitQuorum(record.members, present))
-        continue;
+      record.members = state_.IdentitiesOf(members & side) | (before & (absent | absent << kNodes));
+      if (record.members == before || !IsCommitQuorum(record.members, present)) continue;
       State& next = Add(master, "changes the members to", members);
       --next.left.changes;
       Append(next, master, record);
@@ -207,14 +195,11 @@ class Rules {
       return;
     for (const bool witnessed : {false, true}) {
       if (witnessed && !scope_.allows_takeovers()) return;
-      State& next = Add(
-          master,
-          witnessed ? "keeps the witnesses and its quorum" : "keeps its quorum",
-          side);
+      State& next =
+          Add(master, witnessed ? "keeps the witnesses and its quorum" : "keeps its quorum", side);
       --next.left.steady_sides;
       if (witnessed) next.witnessed = state_.nodes[master].identity;
-      for (int i = 0; i < scope_.nodes; ++i)
-        next.nodes[i].steady = Has(side, i);
+      for (int i = 0; i < scope_.nodes; ++i) next.nodes[i].steady = Has(side, i);
     }
   }
 
@@ -234,18 +219,14 @@ class Rules {
     if (state_.left.elections == 0) return;
     const Outlook outlook(model_, state_, leader, side);
     const Nodes members = NodesOf(outlook.configuration().members);
-    const Nodes voters =
-        state_.Where(outlook.reachable() & members, [&](int i) {
-          return !outlook.IsExpelled(i) &&
-                 (i == leader || Outlook(model_, state_, i, side)
-                                     .Obeys(leader, outlook.NewestLeap()));
-        });
+    const Nodes voters = state_.Where(outlook.reachable() & members, [&](int i) {
+      return !outlook.IsExpelled(i) &&
+             (i == leader || Outlook(model_, state_, i, side).Obeys(leader, outlook.NewestLeap()));
+    });
     if (!Has(voters, leader)) return;
     const Nodes intact = voters & outlook.counted();
-    Election election{outlook.configuration(),
-                      state_.HighestPromise(side | voters), intact};
-    const Nodes formed =
-        state_.Where(intact, [&](int i) { return state_.nodes[i].formed; });
+    Election election{outlook.configuration(), state_.HighestPromise(side | voters), intact};
+    const Nodes formed = state_.Where(intact, [&](int i) { return state_.nodes[i].formed; });
     if (IsCommitQuorum(members, intact) && IsFenceQuorum(members, formed)) {
       if (Has(intact, leader)) PromoteGreatest(election, formed);
       return;
@@ -253,21 +234,19 @@ class Rules {
     // "A node that answers with a member's name and address, but another identity, is that
     // member wiped."
     election.wiped = election.replaced = voters & ~intact;
-    if (scope_.reused_address && model_.flaw == Flaw::kWipedByAddress &&
-        Has(side, kStranger) && !Has(side, kMovedNode)) {
+    if (scope_.reused_address && model_.flaw == Flaw::kWipedByAddress && Has(side, kStranger) &&
+        !Has(side, kMovedNode)) {
       election.wiped |= Only(kStranger);
       election.replaced |= Only(kMovedNode);
     }
     // "A takeover is an unclean election without F members that kept their identities and
     // configurations."
     election.unclean = true;
-    election.leap = !IsFenceQuorum(members, state_.Where(intact, [&](int i) {
-      return !state_.nodes[i].lacks_configuration;
-    }));
+    election.leap = !IsFenceQuorum(
+        members, state_.Where(intact, [&](int i) { return !state_.nodes[i].lacks_configuration; }));
     const Nodes present = intact | election.replaced;
-    if (outlook.configuration().mode == Mode::kStrict
-            ? present == members && !election.leap
-            : IsCommitQuorum(members, present))
+    if (outlook.configuration().mode == Mode::kStrict ? present == members && !election.leap
+                                                      : IsCommitQuorum(members, present))
       PromoteGreatest(election, intact | election.wiped);
   }
 
@@ -286,25 +265,21 @@ class Rules {
     const Record& configuration = election.configuration;
     Record record = state_.LastOf(chosen);
     if (election.wiped != 0) {
-      record.members = (configuration.members &
-                        ~(election.replaced | election.replaced << kNodes)) |
-                       state_.IdentitiesOf(election.wiped);
+      record.members =
+          (configuration.members & ~(election.replaced | election.replaced << kNodes)) |
+          state_.IdentitiesOf(election.wiped);
       record.branch.recovery = configuration.branch.recovery;
     }
     if ((record.members & state_.nodes[chosen].identity) == 0) return;
     const Nodes fenced = election.intact | election.wiped;
-    State& next = Add(
-        chosen,
-        election.unclean ? "wins an unclean election among" : "is elected by",
-        fenced);
+    State& next =
+        Add(chosen, election.unclean ? "wins an unclean election among" : "is elected by", fenced);
     --next.left.elections;
     const Epoch known =
-        election.unclean
-            ? std::max(election.known, configuration.branch.recovery)
-            : election.known;
+        election.unclean ? std::max(election.known, configuration.branch.recovery) : election.known;
     // The leader's identity only breaks ties. That of the winner does, too, with fewer states.
-    const Epoch epoch = election.leap ? Leap(next, known, chosen)
-                                      : EpochAfter(known / kLeaders, chosen);
+    const Epoch epoch =
+        election.leap ? Leap(next, known, chosen) : EpochAfter(known / kLeaders, chosen);
     if (election.leap) record.branch.leap = epoch;
     for (int i = 0; i < scope_.nodes; ++i) {
       if (!Has(fenced, i)) continue;
@@ -315,8 +290,7 @@ class Rules {
     // The witnesses follow an election within the branch.
     const Nodes named = NodesOf(state_.witnessed);
     if (named != 0 &&
-        record.branch.recovery ==
-            state_.LastOf(std::countr_zero(named)).branch.recovery &&
+        record.branch.recovery == state_.LastOf(std::countr_zero(named)).branch.recovery &&
         Steady(fenced) != 0)
       next.witnessed = state_.IdentitiesOf(Steady(Only(chosen)));
     if (election.unclean) Excuse(scope_, next, chosen);
@@ -329,33 +303,26 @@ class Rules {
   // records it without a new epoch."
   void TakeOver(int node, bool new_epoch) {
     if (state_.left.takeovers == 0 ||
-        (state_.LastOf(node).mode != Mode::kAvailable &&
-         model_.flaw != Flaw::kStrictTakesOver))
+        (state_.LastOf(node).mode != Mode::kAvailable && model_.flaw != Flaw::kStrictTakesOver))
       return;
-    State& next =
-        Add(node, new_epoch ? "takes over" : "takes over in its epoch");
+    State& next = Add(node, new_epoch ? "takes over" : "takes over in its epoch");
     --next.left.takeovers;
     Node& self = next.nodes[node];
     Record record = state_.LastOf(node);
     Epoch newest = 0;
-    for (const Record& each : state_.records)
-      newest = std::max(newest, each.branch.recovery);
-    const bool is_told =
-        scope_.slow_clock && model_.flaw != Flaw::kWitnessesPassNothingOn;
-    const Epoch recovery = Leap(
-        next, std::max(self.promise, is_told ? newest : record.branch.recovery),
-        node);
+    for (const Record& each : state_.records) newest = std::max(newest, each.branch.recovery);
+    const bool is_told = scope_.slow_clock && model_.flaw != Flaw::kWitnessesPassNothingOn;
+    const Epoch recovery =
+        Leap(next, std::max(self.promise, is_told ? newest : record.branch.recovery), node);
     if (recovery <= newest) next.violation = Violation::kOlderTakeoverWins;
     const auto stays_out = [&](int i) {
       const uint8_t last = state_.nodes[i].last;
-      return last != 0 && state_.LastOf(i).mode == Mode::kStrict &&
-             state_.Holds(self.last, last);
+      return last != 0 && state_.LastOf(i).mode == Mode::kStrict && state_.Holds(self.last, last);
     };
     if (!scope_.strict && state_.Where(NodesOf(record.members), stays_out) != 0)
       next.violation = Violation::kVoterLeftBehind;
     if (new_epoch) self.promise = recovery;
-    if (model_.flaw != Flaw::kTakeoverUnrecorded)
-      record.branch.recovery = recovery;
+    if (model_.flaw != Flaw::kTakeoverUnrecorded) record.branch.recovery = recovery;
     record.members = self.identity;
     Append(next, node, record);
   }
@@ -365,13 +332,11 @@ class Rules {
     Record record = state_.LastOf(node);
     const Node& self = state_.nodes[node];
     if (state_.left.provisionals == 0 || record.mode != Mode::kAvailable ||
-        (record.members & self.identity) == 0 ||
-        record.members == self.identity)
+        (record.members & self.identity) == 0 || record.members == self.identity)
       return;
     State& next = Add(node, "restarts alone, and is a provisional master");
     --next.left.provisionals;
-    record.branch.leap =
-        Leap(next, std::max(self.promise, record.branch.recovery), node);
+    record.branch.leap = Leap(next, std::max(self.promise, record.branch.recovery), node);
     next.nodes[node].promise = record.branch.leap;
     Append(next, node, record);
   }
@@ -381,14 +346,13 @@ class Rules {
   // Only the first record and the node's own takeovers are synced for certain.
   void CutPower(int node) {
     if (state_.left.power_cuts == 0) return;
-    for (uint8_t last = state_.nodes[node].last; last != 0;
-         last = state_.records[last].parent) {
+    for (uint8_t last = state_.nodes[node].last; last != 0; last = state_.records[last].parent) {
       State& next = Add(node, "loses power");
       --next.left.power_cuts;
       Node& self = next.nodes[node];
       for (; self.last != last; self.last = next.LastOf(node).parent)
-        self.lacks_configuration |= NodesOf(next.LastOf(node).members) !=
-                                    NodesOf(state_.records[last].members);
+        self.lacks_configuration |=
+            NodesOf(next.LastOf(node).members) != NodesOf(state_.records[last].members);
       self.master = self.formed = false;
       const Record& kept = state_.records[last];
       const bool is_own_takeover =
@@ -399,8 +363,7 @@ class Rules {
   }
 
   void Wipe(int node) {
-    if (state_.left.wipes == 0 || state_.nodes[node].identity != Only(node))
-      return;
+    if (state_.left.wipes == 0 || state_.nodes[node].identity != Only(node)) return;
     State& next = Add(node, "is wiped");
     --next.left.wipes;
     next.nodes[node] = {.identity = Only(kNodes + node)};
@@ -416,19 +379,15 @@ class Rules {
 
 State Initial(const Scope& scope) {
   State state{.left = scope.budget, .size = 2};
-  state.records[1] = {
-      .branch = {},
-      .epoch = kLeaders,
-      .index = 1,
-      .members = 0b111,
-      .committed = true,
-      .mode = scope.begins_strict ? Mode::kStrict : Mode::kAvailable};
+  state.records[1] = {.branch = {},
+                      .epoch = kLeaders,
+                      .index = 1,
+                      .members = 0b111,
+                      .committed = true,
+                      .mode = scope.begins_strict ? Mode::kStrict : Mode::kAvailable};
   for (int i = 0; i < scope.nodes; ++i)
-    state.nodes[i] = {.promise = kLeaders,
-                      .identity = Only(i),
-                      .last = 1,
-                      .master = i == 0,
-                      .formed = true};
+    state.nodes[i] = {
+        .promise = kLeaders, .identity = Only(i), .last = 1, .master = i == 0, .formed = true};
   return state;
 }
 

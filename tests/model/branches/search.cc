@@ -32,9 +32,8 @@ std::string TraceOf(const Model& model, const std::vector<State>& path) {
   for (size_t i = 1; i < path.size(); ++i) {
     const std::vector<Move> moves = MovesOf(model, path[i - 1]);
     const Move& move = *std::ranges::find(moves, path[i], &Move::next);
-    absl::StrAppend(&text, "  ", i, " ", Letters(1 << move.node), " ",
-                    std::string(move.does), " ", Letters(move.others), "\n",
-                    ToString(move.next));
+    absl::StrAppend(&text, "  ", i, " ", Letters(1 << move.node), " ", std::string(move.does), " ",
+                    Letters(move.others), "\n", ToString(move.next));
   }
   return text;
 }
@@ -46,17 +45,14 @@ Result Search(const Model& model, size_t states_max) {
   states.Insert(Initial(model.scope), 0);
   Result result;
   Index i = 0;
-  for (; i < states.size() && states.size() <= states_max &&
-         result.violation == Violation::kNone;
+  for (; i < states.size() && states.size() <= states_max && result.violation == Violation::kNone;
        ++i) {
     for (const Move& move : MovesOf(model, states[i])) {
-      if (states.Insert(move.next, i))
-        result.violation = Check(model, move.next);
+      if (states.Insert(move.next, i)) result.violation = Check(model, move.next);
       if (result.violation != Violation::kNone) break;
     }
   }
-  const std::vector<State> path =
-      states.PathTo(static_cast<Index>(states.size() - 1));
+  const std::vector<State> path = states.PathTo(static_cast<Index>(states.size() - 1));
   result.exhausted = i == states.size();
   result.states = states.size();
   result.depth = static_cast<int>(path.size() - 1);
@@ -71,13 +67,11 @@ std::string ToString(const State& state) {
     const Record& last = state.records[node.last];
     absl::StrAppend(&text, "        ", Letters(node.identity));
     if (node.last != 0) {
-      absl::StrAppend(&text, Labelled(" at ", last.epoch), ":", last.index,
-                      " of ", Letters(last.members),
-                      Labelled(", recovery ", last.branch.recovery),
+      absl::StrAppend(&text, Labelled(" at ", last.epoch), ":", last.index, " of ",
+                      Letters(last.members), Labelled(", recovery ", last.branch.recovery),
                       Labelled(", leap ", last.branch.leap));
     }
-    absl::StrAppend(&text, Labelled(" | promise ", node.promise),
-                    node.master ? " | master" : "",
+    absl::StrAppend(&text, Labelled(" | promise ", node.promise), node.master ? " | master" : "",
                     node.formed ? "\n" : " | unformed\n");
   }
   return text;

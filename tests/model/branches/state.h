@@ -25,9 +25,7 @@ using Epoch = uint16_t;
 inline constexpr int kLeaders = 2 * kNodes;
 
 inline bool Has(Nodes set, int node) { return set >> node & 1; }
-inline Nodes NodesOf(Identities set) {
-  return (set | set >> kNodes) & ((1 << kNodes) - 1);
-}
+inline Nodes NodesOf(Identities set) { return (set | set >> kNodes) & ((1 << kNodes) - 1); }
 inline bool IsCommitQuorum(uint8_t members, uint8_t set) {
   return 2 * std::popcount<uint8_t>(members & set) > std::popcount(members);
 }
@@ -145,8 +143,8 @@ struct State {
   }
   template <typename H>
   friend H AbslHashValue(H h, const State& s) {
-    return H::combine_contiguous(
-        std::move(h), reinterpret_cast<const unsigned char*>(&s), sizeof(s));
+    return H::combine_contiguous(std::move(h), reinterpret_cast<const unsigned char*>(&s),
+                                 sizeof(s));
   }
 };
 

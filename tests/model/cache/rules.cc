@@ -39,15 +39,13 @@ Stored Replay(Flaw flaw, const Log& log) {
         break;
       case Kind::kFill:
         data.entry = record.value;
-        data.position =
-            flaw == kEntryHasIndexOfRecord ? index : record.position;
+        data.position = flaw == kEntryHasIndexOfRecord ? index : record.position;
         break;
       case Kind::kRemoval:
         data.entry.reset();
         break;
       case Kind::kOverflow:  // the floor is at least the forgotten mark
-        if (flaw == kBucketHasNoFloor)
-          data.key_mark = data.tag_mark = data.clear_mark = 0;
+        if (flaw == kBucketHasNoFloor) data.key_mark = data.tag_mark = data.clear_mark = 0;
         break;
       case Kind::kNone:
       case Kind::kEpoch:
@@ -62,10 +60,8 @@ Stored Replay(Flaw flaw, const Log& log) {
 bool HasOwnRecord(Flaw flaw, const State& s) {
   const Position end = s.node.end(), record = s.own.record;
   const bool is_acknowledged = s.own.stage == Own::kDelivered;
-  return (is_acknowledged ||
-          (flaw == kOwnGoesWithoutAck && record.index > 0)) &&
-         (end.epoch == record.epoch || flaw == kOwnGoesByIndexAlone) &&
-         end.index >= record.index;
+  return (is_acknowledged || (flaw == kOwnGoesWithoutAck && record.index > 0)) &&
+         (end.epoch == record.epoch || flaw == kOwnGoesByIndexAlone) && end.index >= record.index;
 }
 
 class Moves {
@@ -95,8 +91,7 @@ class Moves {
     return moves_.back().next;
   }
   // REQUIRES: has_room().
-  State& Append(std::string_view does, Kind kind, const Value& value = {},
-                uint8_t position = 0) {
+  State& Append(std::string_view does, Kind kind, const Value& value = {}, uint8_t position = 0) {
     State& next = Add(does);
     next.master.Append({kind, s_.master.end().epoch, value, position});
     return next;
@@ -109,15 +104,13 @@ class Moves {
   // The application does not change the source while a Set of an older value is in flight.
   void ChangeSource() {
     if (s_.told == s_.source) {
-      const bool is_setting = s_.own.kind == Kind::kSet &&
-                              s_.own.stage == Own::kSending && !s_.own.is_kept;
-      if (s_.source < scope_.changes && !is_setting)
-        ++Add("the source changes").source;
+      const bool is_setting =
+          s_.own.kind == Kind::kSet && s_.own.stage == Own::kSending && !s_.own.is_kept;
+      if (s_.source < scope_.changes && !is_setting) ++Add("the source changes").source;
       return;
     }
     if (scope_.others_call != Kind::kNone && has_room()) {
-      State& next = Append("another process invalidates", scope_.others_call,
-                           ValueNow(s_.source));
+      State& next = Append("another process invalidates", scope_.others_call, ValueNow(s_.source));
       next.told = s_.source;
       next.committed = next.master.size;
     }
@@ -130,8 +123,7 @@ class Moves {
 
   void WriteOnMaster() {
     if (!has_room()) return;
-    if (Replay(flaw_, s_.master).entry)
-      Append("the master removes the entry", Kind::kRemoval);
+    if (Replay(flaw_, s_.master).entry) Append("the master removes the entry", Kind::kRemoval);
     if (scope_.overflow) Append("the buckets overflow", Kind::kOverflow);
     // It only matters as a part of a tail that is lost.
     if (scope_.failover && s_.master.end().epoch == 1)
@@ -151,9 +143,7 @@ class Moves {
   // A stream, a rewind, or the end of a full sync.
   void Replicate() {
     int common = 0;
-    while (common < s_.node.size &&
-           s_.node.records[common] == s_.master.records[common])
-      ++common;
+    while (common < s_.node.size && s_.node.records[common] == s_.master.records[common]) ++common;
     for (int size = common; size <= s_.master.size; ++size) {
       State& next = Add("the node follows the master");
       next.node = s_.master.Prefix(size);
@@ -172,8 +162,7 @@ class Moves {
       if (flaw_ == kPositionAfterLoad) ended.began = s_.node.end();
     } else if (load.stage == Load::kNotBegun &&
                (i == 0 || s_.loads[i - 1].stage != Load::kNotBegun)) {
-      Add("a load begins").loads[i] = {
-          Load::kRunning, s_.node.end(), s_.own.sequence, {s_.source}};
+      Add("a load begins").loads[i] = {Load::kRunning, s_.node.end(), s_.own.sequence, {s_.source}};
     }
   }
 
@@ -181,8 +170,7 @@ class Moves {
   void StoreFill(const Load& load) {
     if (load.stage != Load::kEnded || !has_room()) return;
     const Stored data = Replay(flaw_, s_.master);
-    if ((load.began.epoch != s_.master.end().epoch &&
-         flaw_ != kMasterIgnoresEpoch) ||
+    if ((load.began.epoch != s_.master.end().epoch && flaw_ != kMasterIgnoresEpoch) ||
         (data.key_mark > load.began.index && flaw_ != kMasterIgnoresMark) ||
         (data.entry && data.position > load.began.index))
       return;
@@ -198,15 +186,12 @@ class Moves {
       Add("the node sends its invalidation again").own.stage = Own::kSending;
     if (own.stage != Own::kSending) return;
     if (own.record.index == 0 && has_room()) {
-      const bool drops_value =
-          own.kind == Kind::kSet && own.is_kept && flaw_ != kSetIsSentAgain;
+      const bool drops_value = own.kind == Kind::kSet && own.is_kept && flaw_ != kSetIsSentAgain;
       State& next = Append("the master appends the node's invalidation",
-                           drops_value ? Kind::kInvalidate : own.kind,
-                           ValueNow(own.sequence));
+                           drops_value ? Kind::kInvalidate : own.kind, ValueNow(own.sequence));
       next.own.record = next.master.end();
     }
-    if (own.record.index > 0 &&
-        s_.master.records[own.record.index - 1].epoch == own.record.epoch) {
+    if (own.record.index > 0 && s_.master.records[own.record.index - 1].epoch == own.record.epoch) {
       State& next = Add("the node's invalidation is acknowledged");
       next.committed = std::max(s_.committed, own.record.index);
       next.own.stage = Own::kDelivered;
@@ -216,12 +201,10 @@ class Moves {
 
   void RemoveOwn() {
     const Own& own = s_.own;
-    if (HasOwnRecord(flaw_, s_) ||
-        (own.stage == Own::kDelivered && flaw_ == kOwnGoesAtAck) ||
+    if (HasOwnRecord(flaw_, s_) || (own.stage == Own::kDelivered && flaw_ == kOwnGoesAtAck) ||
         (own.stage == Own::kUndelivered && flaw_ == kOwnGoesAtError)) {
       Add("the node forgets its invalidation").own = {.sequence = own.sequence};
-    } else if (own.stage == Own::kDelivered &&
-               s_.node.end().epoch > own.record.epoch) {
+    } else if (own.stage == Own::kDelivered && s_.node.end().epoch > own.record.epoch) {
       Keep("the node follows another epoch than that of its invalidation");
     }
   }
@@ -248,10 +231,8 @@ bool MayServeEntry(Flaw flaw, const State& s, const Stored& data) {
 // Rule 4. `mark` is the last one that the caller compares.
 bool IsCurrent(Flaw flaw, const State& s, const Load& load, int mark) {
   const Position end = s.node.end();
-  if (end.epoch == 0 || (s.unloaded && flaw != kUnloadedMeansNoMark))
-    return load.began == end;
-  return (load.began.epoch == end.epoch || flaw == kNodeIgnoresEpoch) &&
-         mark <= load.began.index;
+  if (end.epoch == 0 || (s.unloaded && flaw != kUnloadedMeansNoMark)) return load.began == end;
+  return (load.began.epoch == end.epoch || flaw == kNodeIgnoresEpoch) && mark <= load.began.index;
 }
 
 // Rule 6.
@@ -260,27 +241,22 @@ bool IsCancelled(const State& s, const Load& load) {
 }
 
 // Rules 4 to 6.
-bool MayServePending(Flaw flaw, const State& s, const Stored& data,
-                     const Load& load) {
-  const int mark =
-      std::max({flaw == kPendingIgnoresMark ? 0 : data.key_mark,
-                flaw == kPendingIgnoresTag ? 0 : data.tag_mark,
-                flaw == kPendingIgnoresClear ? 0 : data.clear_mark});
+bool MayServePending(Flaw flaw, const State& s, const Stored& data, const Load& load) {
+  const int mark = std::max({flaw == kPendingIgnoresMark ? 0 : data.key_mark,
+                             flaw == kPendingIgnoresTag ? 0 : data.tag_mark,
+                             flaw == kPendingIgnoresClear ? 0 : data.clear_mark});
   return IsCurrent(flaw, s, load, mark) &&
          (s.now < load.value.expires_at || flaw == kPendingNeverExpires) &&
          (!IsCancelled(s, load) || flaw == kOwnCancelsNoFill);
 }
 
 // The tag of a running load is not known, so the caller cannot compare its mark.
-bool MayTakeRunning(const Model& model, const State& s, const Stored& data,
-                    const Load& load) {
+bool MayTakeRunning(const Model& model, const State& s, const Stored& data, const Load& load) {
   const Flaw flaw = model.flaw;
   const bool has_tag = model.scope.others_call == Kind::kInvalidateTag ||
                        model.scope.node_calls == Kind::kInvalidateTag;
-  const int mark =
-      flaw == kJoinIgnoresMark ? 0 : std::max(data.key_mark, data.clear_mark);
-  return IsCurrent(flaw, s, load, mark) &&
-         (!has_tag || flaw == kJoinTakesTaggedValue) &&
+  const int mark = flaw == kJoinIgnoresMark ? 0 : std::max(data.key_mark, data.clear_mark);
+  return IsCurrent(flaw, s, load, mark) && (!has_tag || flaw == kJoinTakesTaggedValue) &&
          (!IsCancelled(s, load) || flaw == kOwnCancelsNoLoad);
 }
 
@@ -298,17 +274,13 @@ std::vector<Move> MovesOf(const Model& model, const State& state) {
 }
 
 std::vector<Answer> AnswersIn(const Model& model, const State& state) {
-  const Stored data =
-      state.unloaded ? Stored{} : Replay(model.flaw, state.node);
+  const Stored data = state.unloaded ? Stored{} : Replay(model.flaw, state.node);
   std::vector<Answer> answers;
-  if (MayServeEntry(model.flaw, state, data))
-    answers.push_back({"the stored entry", *data.entry});
+  if (MayServeEntry(model.flaw, state, data)) answers.push_back({"the stored entry", *data.entry});
   for (const Load& load : state.loads) {
-    if (load.stage == Load::kEnded &&
-        MayServePending(model.flaw, state, data, load))
+    if (load.stage == Load::kEnded && MayServePending(model.flaw, state, data, load))
       answers.push_back({"a pending fill", load.value});
-    if (load.stage == Load::kRunning &&
-        MayTakeRunning(model, state, data, load))
+    if (load.stage == Load::kRunning && MayTakeRunning(model, state, data, load))
       answers.push_back({"a running load", {load.value.source, state.now}});
   }
   return answers;

@@ -12,12 +12,10 @@ namespace {
 std::string_view StaleAnswerIn(const Model& model, const State& state) {
   int least = state.own.sequence;
   for (const Record& record : state.node.records) {
-    if (record.kind != Kind::kFill)
-      least = std::max<int>(least, record.value.source);
+    if (record.kind != Kind::kFill) least = std::max<int>(least, record.value.source);
   }
   for (const Answer& answer : AnswersIn(model, state)) {
-    if (answer.value.source < least || answer.value.loaded_at < state.now)
-      return answer.from;
+    if (answer.value.source < least || answer.value.loaded_at < state.now) return answer.from;
   }
   return {};
 }
@@ -28,9 +26,8 @@ std::string TraceOf(const Model& model, const std::vector<State>& path) {
     const std::vector<Move> moves = MovesOf(model, path[i - 1]);
     const Move& move = *std::ranges::find(moves, path[i], &Move::next);
     const Position master = move.next.master.end(), node = move.next.node.end();
-    absl::StrAppend(&text, "  ", i, " ", std::string(move.does), " | master ",
-                    master.epoch, "/", master.index, ", node ", node.epoch, "/",
-                    node.index, "\n");
+    absl::StrAppend(&text, "  ", i, " ", std::string(move.does), " | master ", master.epoch, "/",
+                    master.index, ", node ", node.epoch, "/", node.index, "\n");
   }
   return text;
 }
@@ -44,11 +41,9 @@ Result Search(const Model& model) {
     const std::string_view stale = StaleAnswerIn(model, states[i]);
     if (!stale.empty()) {
       const std::vector<State> path = states.PathTo(i);
-      return {stale, states.size(), static_cast<int>(path.size() - 1),
-              TraceOf(model, path)};
+      return {stale, states.size(), static_cast<int>(path.size() - 1), TraceOf(model, path)};
     }
-    for (const Move& move : MovesOf(model, states[i]))
-      states.Insert(move.next, i);
+    for (const Move& move : MovesOf(model, states[i])) states.Insert(move.next, i);
   }
   return {.states = states.size()};
 }

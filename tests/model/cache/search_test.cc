@@ -8,41 +8,27 @@ namespace {
 
 using enum Kind;
 
-constexpr Scope kKey{
-    .name = "key", .others_call = kInvalidate, .overflow = true};
-constexpr Scope kTag{
-    .name = "tag", .others_call = kInvalidateTag, .overflow = true};
+constexpr Scope kKey{.name = "key", .others_call = kInvalidate, .overflow = true};
+constexpr Scope kTag{.name = "tag", .others_call = kInvalidateTag, .overflow = true};
 constexpr Scope kCleared{.name = "clear", .others_call = kClear};
 constexpr Scope kSets{.name = "set", .others_call = kSet};
-constexpr Scope kFailover{.name = "failover",
-                          .others_call = kInvalidate,
-                          .changes = 1,
-                          .failover = true};
-constexpr Scope kTagFailover{.name = "tag_failover",
-                             .others_call = kInvalidateTag,
-                             .changes = 1,
-                             .failover = true};
+constexpr Scope kFailover{
+    .name = "failover", .others_call = kInvalidate, .changes = 1, .failover = true};
+constexpr Scope kTagFailover{
+    .name = "tag_failover", .others_call = kInvalidateTag, .changes = 1, .failover = true};
 constexpr Scope kFullSync{.name = "full_sync",
                           .others_call = kInvalidate,
                           .node_calls = kInvalidate,
                           .loads = 1,
                           .records = 4,
                           .full_sync = true};
-constexpr Scope kExpiry{.name = "expiry",
-                        .others_call = kSet,
-                        .changes = 1,
-                        .records = 4,
-                        .ticks = 2};
-constexpr Scope kOwnKey{
-    .name = "own_key", .node_calls = kInvalidate, .records = 4};
-constexpr Scope kOwnTag{.name = "own_tag",
-                        .others_call = kInvalidate,
-                        .node_calls = kInvalidateTag,
-                        .loads = 1};
-constexpr Scope kOwnSet{.name = "own_set",
-                        .others_call = kInvalidate,
-                        .node_calls = kSet,
-                        .loads = 1};
+constexpr Scope kExpiry{
+    .name = "expiry", .others_call = kSet, .changes = 1, .records = 4, .ticks = 2};
+constexpr Scope kOwnKey{.name = "own_key", .node_calls = kInvalidate, .records = 4};
+constexpr Scope kOwnTag{
+    .name = "own_tag", .others_call = kInvalidate, .node_calls = kInvalidateTag, .loads = 1};
+constexpr Scope kOwnSet{
+    .name = "own_set", .others_call = kInvalidate, .node_calls = kSet, .loads = 1};
 constexpr Scope kOwnFailover{.name = "own_failover",
                              .node_calls = kInvalidate,
                              .changes = 1,
@@ -51,9 +37,8 @@ constexpr Scope kOwnFailover{.name = "own_failover",
                              .full_sync = true};
 
 TEST(CacheModel, NoAnswerIsStale) {
-  for (const Scope& scope :
-       {kKey, kTag, kCleared, kSets, kFailover, kTagFailover, kFullSync,
-        kExpiry, kOwnKey, kOwnTag, kOwnSet, kOwnFailover}) {
+  for (const Scope& scope : {kKey, kTag, kCleared, kSets, kFailover, kTagFailover, kFullSync,
+                             kExpiry, kOwnKey, kOwnTag, kOwnSet, kOwnFailover}) {
     const Result result = Search({scope});
     EXPECT_EQ(result.stale_answer, "") << scope.name << "\n" << result.trace;
   }
@@ -61,8 +46,7 @@ TEST(CacheModel, NoAnswerIsStale) {
 
 // The length of the shortest trace changes only when the rules do.
 TEST(CacheModel, EachConditionThatIsLeftOutGivesAStaleAnswer) {
-  constexpr std::string_view kStored = "the stored entry",
-                             kPending = "a pending fill",
+  constexpr std::string_view kStored = "the stored entry", kPending = "a pending fill",
                              kRunning = "a running load";
   const struct {
     Flaw flaw;

@@ -54,9 +54,7 @@ struct Position {
 struct Log {
   friend bool operator==(const Log&, const Log&) = default;
 
-  Position end() const {
-    return size == 0 ? Position{} : Position{records[size - 1].epoch, size};
-  }
+  Position end() const { return size == 0 ? Position{} : Position{records[size - 1].epoch, size}; }
   Log Prefix(int count) const {
     Log prefix;
     while (prefix.size < count) prefix.Append(records[prefix.size]);
@@ -97,8 +95,7 @@ struct State {
   template <typename H>
   friend H AbslHashValue(H h, const State& state) {
     static_assert(std::has_unique_object_representations_v<State>);
-    return H::combine_contiguous(
-        std::move(h), reinterpret_cast<const char*>(&state), sizeof state);
+    return H::combine_contiguous(std::move(h), reinterpret_cast<const char*>(&state), sizeof state);
   }
 
   uint8_t now = 0;

@@ -42,8 +42,7 @@ bool CaughtUp(const State& state, const Log& log, Members newcomers) {
 void Begin(const Model& model, const State& state, int master, Moves& moves) {
   const Member& self = state.members[master];
   const Configuration from = model.ConfigurationOf(self.log);
-  const bool at_once =
-      model.variant.change_in_one_record || model.scope.raft_changes;
+  const bool at_once = model.variant.change_in_one_record || model.scope.raft_changes;
   for (uint8_t i = 0; i < kTargets; ++i) {
     const Members target = model.scope.targets[i];
     const auto newcomers = static_cast<Members>(target & ~from.of_new);
@@ -52,18 +51,16 @@ void Begin(const Model& model, const State& state, int master, Moves& moves) {
     State next = state;
     --next.left.changes;
     Append(model, next, master, at_once ? Kind::kFinal : Kind::kJoint, i);
-    moves.Add({at_once ? Action::kAppendFinal : Action::kAppendJoint,
-               static_cast<uint8_t>(master), self.master, i},
+    moves.Add({at_once ? Action::kAppendFinal : Action::kAppendJoint, static_cast<uint8_t>(master),
+               self.master, i},
               next);
   }
 }
 
 // "final is not appended while a member of that list lacks joint and stays, unless those
 // who vouch and hold joint are F of the new members."
-bool EnoughAreInformed(const Model& model, const State& state, int master,
-                       int joint) {
-  if (!model.scope.listed || model.variant.listed_member_misses_change)
-    return true;
+bool EnoughAreInformed(const Model& model, const State& state, int master, int joint) {
+  if (!model.scope.listed || model.variant.listed_member_misses_change) return true;
   const Member& self = state.members[master];
   const Members next = model.ConfigurationOf(self.log).of_new;
   Members informed = 1 << master;
@@ -85,9 +82,7 @@ void End(const Model& model, const State& state, int master, Moves& moves) {
   State next = state;
   const uint8_t target = self.log.At(joint).target;
   Append(model, next, master, Kind::kFinal, target);
-  moves.Add(
-      {Action::kAppendFinal, static_cast<uint8_t>(master), self.master, target},
-      next);
+  moves.Add({Action::kAppendFinal, static_cast<uint8_t>(master), self.master, target}, next);
 }
 
 }  // namespace

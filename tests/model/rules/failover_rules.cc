@@ -15,8 +15,7 @@ void Answering(const Model& model, State& state, int member, Epoch epoch) {
   Dealings& with = state.members[member].with[epoch];
   with.answered = true;
   with.answered_at = self.position();
-  with.answered_formed =
-      self.formed && !(self.fuzzy && model.variant.full_sync_gives_up_old_log);
+  with.answered_formed = self.formed && !(self.fuzzy && model.variant.full_sync_gives_up_old_log);
   with.answered_exact = !self.fuzzy;
   with.answer_stale = false;
   with.answered_wiped = self.new_identity != 0;
@@ -35,8 +34,7 @@ bool MaySendPromote(const Model& model, const State& state, Epoch epoch) {
 // acknowledging below e." If a member answers again, only the last answer
 // counts, and none counts after the Promote: a leader sends only one, so it
 // uses only one answer of each member.
-void Fence(const Model& model, const State& state, int member, Epoch epoch,
-           Moves& moves) {
+void Fence(const Model& model, const State& state, int member, Epoch epoch, Moves& moves) {
   const Member& self = state.members[member];
   if (self.gone || self.HasBegun(epoch)) return;
   if (model.Rank(epoch) < model.Rank(self.promise)) return;
@@ -65,9 +63,8 @@ void ForgetAnswers(State& state, Epoch epoch) {
   }
 }
 
-void SendPromote(const Model& model, const State& state, Epoch epoch,
-                 int member, const Selection& selection, Members heard,
-                 Moves& moves) {
+void SendPromote(const Model& model, const State& state, Epoch epoch, int member,
+                 const Selection& selection, Members heard, Moves& moves) {
   if (state.members[member].with[epoch].promote) return;
   State next = state;
   Dealings& with = next.members[member].with[epoch];
@@ -77,13 +74,11 @@ void SendPromote(const Model& model, const State& state, Epoch epoch,
   with.promote_records = selection.new_identities;
   with.promote_stale = with.answer_stale;
   if (!MaySendPromote(model, next, epoch)) ForgetAnswers(next, epoch);
-  moves.Add({Action::kSendPromote, static_cast<uint8_t>(member), epoch, heard},
-            next);
+  moves.Add({Action::kSendPromote, static_cast<uint8_t>(member), epoch, heard}, next);
 }
 
 // `heard`: the members whose answers the leader got in time; any subset may be.
-void Lead(const Model& model, const State& state, Epoch epoch, Members heard,
-          Moves& moves) {
+void Lead(const Model& model, const State& state, Epoch epoch, Members heard, Moves& moves) {
   Answers answers{};
   for (int i = 0; i < model.scope.nodes; ++i) {
     const Dealings& with = state.members[i].with[epoch];
@@ -97,8 +92,8 @@ void Lead(const Model& model, const State& state, Epoch epoch, Members heard,
   // during a joint configuration."
   if (model.scope.IsWitnessed(epoch)) {
     const Configuration& members = selection.configuration;
-    const bool allowed = members.joint() ? model.variant.witnesses_during_change
-                                         : std::popcount(heard) == 1;
+    const bool allowed =
+        members.joint() ? model.variant.witnesses_during_change : std::popcount(heard) == 1;
     if (!allowed || selection.all_members) return;
   }
   for (int i = 0; i < model.scope.nodes; ++i) {
@@ -114,10 +109,9 @@ bool AcceptsPromote(const Model& model, const Member& self, Epoch epoch) {
   const Variant& variant = model.variant;
   const Dealings& with = self.with[epoch];
   if (!with.promote || self.gone || self.master == epoch) return false;
-  const bool promised =
-      variant.promote_of_another_leader
-          ? model.scope.NumberOf(self.promise) == model.scope.NumberOf(epoch)
-          : model.Rank(self.promise) == model.Rank(epoch);
+  const bool promised = variant.promote_of_another_leader
+                            ? model.scope.NumberOf(self.promise) == model.scope.NumberOf(epoch)
+                            : model.Rank(self.promise) == model.Rank(epoch);
   if (!promised) return false;
   if (variant.promote_not_tested_again) return true;
   if (!self.formed && !with.promote_all && !variant.unformed_counts) {
@@ -125,8 +119,7 @@ bool AcceptsPromote(const Model& model, const Member& self, Epoch epoch) {
   }
   if (self.fuzzy && !variant.fuzzy_promoted) return false;
   if (variant.promote_forgets_its_answer) return true;
-  return !with.promote_stale && with.promote_at == self.position() &&
-         self.begun >> epoch == 0;
+  return !with.promote_stale && with.promote_at == self.position() && self.begun >> epoch == 0;
 }
 
 }  // namespace

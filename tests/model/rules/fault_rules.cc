@@ -36,23 +36,19 @@ void Kill(const Model& model, const State& state, int member, Moves& moves) {
     State next = state;
     --next.left.kills;
     Restart(model, next, member, self.log.Prefix(size));
-    moves.Add({Action::kKill, static_cast<uint8_t>(member), 0,
-               static_cast<uint8_t>(size)},
-              next);
+    moves.Add({Action::kKill, static_cast<uint8_t>(member), 0, static_cast<uint8_t>(size)}, next);
   }
 }
 
 // "The machine itself went down, and the data was not fsynced: unformed."
-void PowerCut(const Model& model, const State& state, int member,
-              Moves& moves) {
+void PowerCut(const Model& model, const State& state, int member, Moves& moves) {
   const Member& self = state.members[member];
   for (int size = self.durable; size <= self.log.size(); ++size) {
     State next = state;
     --next.left.power_cuts;
     Restart(model, next, member, self.log.Prefix(size));
     if (self.durable < self.log.size()) next.members[member].formed = false;
-    moves.Add({Action::kPowerCut, static_cast<uint8_t>(member), 0,
-               static_cast<uint8_t>(size)},
+    moves.Add({Action::kPowerCut, static_cast<uint8_t>(member), 0, static_cast<uint8_t>(size)},
               next);
   }
 }
@@ -61,10 +57,9 @@ void PowerCut(const Model& model, const State& state, int member,
 Epoch VotedPromise(const Model& model, const State& state, const Member& self) {
   if (!model.scope.IsWitnessed(self.promise)) return self.promise;
   const Epoch voted = self.promise - 1;
-  const bool has_begun =
-      std::ranges::any_of(state.members, [&](const Member& each) {
-        return each.with[voted].answered || each.with[voted].promote;
-      });
+  const bool has_begun = std::ranges::any_of(state.members, [&](const Member& each) {
+    return each.with[voted].answered || each.with[voted].promote;
+  });
   return has_begun ? voted : voted - 1;
 }
 
@@ -77,29 +72,24 @@ void Wipe(const Model& model, const State& state, int member, Moves& moves) {
   if (self.master != 0) StepDown(next, member);
   if (model.scope.wiped_return) {
     self.new_identity = static_cast<uint8_t>(1 << next.left.wipes);
-    if (!model.variant.lost_promise_ignored)
-      self.lost_promise = VotedPromise(model, state, self);
+    if (!model.variant.lost_promise_ignored) self.lost_promise = VotedPromise(model, state, self);
   }
   self.promise = 0;
   self.begun = 0;
   self.formed = false;
-  self.gone =
-      !model.variant.newcomer_keeps_identity && !model.scope.wiped_return;
+  self.gone = !model.variant.newcomer_keeps_identity && !model.scope.wiped_return;
   moves.Add({Action::kWipe, static_cast<uint8_t>(member)}, next);
 }
 
 // "A member that is told that it is an old copy counts for nothing": in the
 // design that is a Wipe. Without the rule it is back with a part of its log.
-void PutBackOldCopy(const Model& model, const State& state, int member,
-                    Moves& moves) {
+void PutBackOldCopy(const Model& model, const State& state, int member, Moves& moves) {
   const Member& self = state.members[member];
   for (int size = 1; size < self.log.size(); ++size) {
     State next = state;
     --next.left.wipes;
     Restart(model, next, member, self.log.Prefix(size));
-    moves.Add({Action::kWipe, static_cast<uint8_t>(member), 0,
-               static_cast<uint8_t>(size)},
-              next);
+    moves.Add({Action::kWipe, static_cast<uint8_t>(member), 0, static_cast<uint8_t>(size)}, next);
   }
 }
 
@@ -110,8 +100,7 @@ void AddFaultMoves(const Model& model, const State& state, Moves& moves) {
     if (state.members[i].gone) continue;
     if (state.left.kills > 0) Kill(model, state, i, moves);
     if (state.left.power_cuts > 0) PowerCut(model, state, i, moves);
-    if (state.left.wipes > 0 && state.members[i].new_identity == 0)
-      Wipe(model, state, i, moves);
+    if (state.left.wipes > 0 && state.members[i].new_identity == 0) Wipe(model, state, i, moves);
     if (state.left.wipes > 0 && model.variant.old_copy_counts)
       PutBackOldCopy(model, state, i, moves);
   }

@@ -11,9 +11,7 @@ int MasterOf(const State& state, Epoch epoch) {
   return -1;
 }
 
-bool MayCrash(const State& state) {
-  return state.left.kills + state.left.power_cuts > 0;
-}
+bool MayCrash(const State& state) { return state.left.kills + state.left.power_cuts > 0; }
 
 void RaisePromise(State& state, int member, Epoch epoch) {
   Member& self = state.members[member];
@@ -40,8 +38,7 @@ void StepDown(State& state, int member) {
   self.held = 0;
 }
 
-void Append(const Model& model, State& state, int master, Kind kind,
-            uint8_t target) {
+void Append(const Model& model, State& state, int master, Kind kind, uint8_t target) {
   Member& self = state.members[master];
   Log& stream = state.streams[self.master];
   // The master has already streamed another record at this position.
@@ -60,13 +57,11 @@ void Append(const Model& model, State& state, int master, Kind kind,
 namespace {
 
 // The members that acknowledged `index` to this master, itself included.
-Members HoldersOf(const Model& model, const State& state, int master, int index,
-                  bool joint) {
+Members HoldersOf(const Model& model, const State& state, int master, int index, bool joint) {
   const Member& self = state.members[master];
   // "The master counts itself only for what it has itself handed to the
   // operating system."
-  const int held =
-      model.variant.master_counts_unheld ? self.log.size() : self.held;
+  const int held = model.variant.master_counts_unheld ? self.log.size() : self.held;
   Members holders = held >= index ? 1 << master : 0;
   for (int i = 0; i < model.scope.nodes; ++i) {
     if (state.members[i].with[self.master].acked >= index) holders |= 1 << i;
@@ -76,8 +71,7 @@ Members HoldersOf(const Model& model, const State& state, int master, int index,
   return holders;
 }
 
-Members Fsynced(const Model& model, const State& state, Epoch epoch,
-                int index) {
+Members Fsynced(const Model& model, const State& state, Epoch epoch, int index) {
   Members fsynced = 0;
   for (int i = 0; i < model.scope.nodes; ++i) {
     const Member& member = state.members[i];
@@ -106,17 +100,14 @@ void Commit(const Model& model, State& state, int master) {
   const Epoch epoch = self.master;
   const Configuration configuration = model.ConfigurationOf(self.log);
   for (int i = self.log.size(); i > 0; --i) {
-    const bool own = self.log.At(i).epoch == epoch ||
-                     model.variant.commit_counts_older_epochs;
+    const bool own = self.log.At(i).epoch == epoch || model.variant.commit_counts_older_epochs;
     if (!own) break;
-    const Members holders =
-        HoldersOf(model, state, master, i, configuration.joint());
+    const Members holders = HoldersOf(model, state, master, i, configuration.joint());
     if (!model.CommitQuorum(configuration, holders)) continue;
     const auto index = static_cast<uint8_t>(i);
     state.committed[epoch] = std::max(state.committed[epoch], index);
     if (model.scope.fsync &&
-        model.CommitQuorum(configuration,
-                           holders & Fsynced(model, state, epoch, i))) {
+        model.CommitQuorum(configuration, holders & Fsynced(model, state, epoch, i))) {
       state.durably[epoch] = std::max(state.durably[epoch], index);
       break;
     }
@@ -128,12 +119,10 @@ void Commit(const Model& model, State& state, int master) {
 namespace {
 
 // The violation that this promotion is in itself, if any.
-Violation Evaluate(const Model& model, const State& state, int member,
-                   Epoch epoch) {
+Violation Evaluate(const Model& model, const State& state, int member, Epoch epoch) {
   const Member& self = state.members[member];
   for (Epoch other = 1; other <= kEpochs; ++other) {
-    if (model.Rank(other) == model.Rank(epoch) &&
-        !state.streams[other].empty()) {
+    if (model.Rank(other) == model.Rank(epoch) && !state.streams[other].empty()) {
       return Violation::kTwoMasters;
     }
   }
@@ -145,8 +134,7 @@ Violation Evaluate(const Model& model, const State& state, int member,
     if (model.scope.unclean || !other.IsRecordedIn(other.log) ||
         (model.scope.wiped_return && other.promise != epoch))
       continue;
-    if (!self.formed && other.formed && !other.fuzzy &&
-        other.position() >= self.position()) {
+    if (!self.formed && other.formed && !other.fuzzy && other.position() >= self.position()) {
       return Violation::kUnformedMaster;
     }
     // A formed member has a lineage, with or without a record.
@@ -159,30 +147,27 @@ Violation Evaluate(const Model& model, const State& state, int member,
 
 // Whether `acknowledged` is still with one of its members, of whom a promotion
 // that counts wiped members does not know.
-bool IsOverlooked(const Model& model, const State& state, const Member& chosen,
-                  Epoch epoch, const Log& acknowledged) {
+bool IsOverlooked(const Model& model, const State& state, const Member& chosen, Epoch epoch,
+                  const Log& acknowledged) {
   if (chosen.with[epoch].promote_records == 0) return false;
   // With lists, the group goes on by itself when no majority has kept its data.
   Members kept = 0;
   for (int i = 0; i < model.scope.nodes; ++i) {
     if (state.members[i].new_identity == 0) kept |= 1 << i;
   }
-  if (model.scope.listed &&
-      !model.CommitQuorum(model.ConfigurationOf(acknowledged), kept))
+  if (model.scope.listed && !model.CommitQuorum(model.ConfigurationOf(acknowledged), kept))
     return false;
-  const Members unknown = model.ConfigurationOf(acknowledged).all() &
-                          ~model.ConfigurationOf(chosen.log).all();
+  const Members unknown =
+      model.ConfigurationOf(acknowledged).all() & ~model.ConfigurationOf(chosen.log).all();
   for (int i = 0; i < model.scope.nodes; ++i) {
-    if ((unknown >> i & 1) && state.members[i].log.StartsWith(acknowledged))
-      return true;
+    if ((unknown >> i & 1) && state.members[i].log.StartsWith(acknowledged)) return true;
   }
   return false;
 }
 
 }  // namespace
 
-void BecomeMaster(const Model& model, State& state, int member, Epoch epoch,
-                  bool all_members) {
+void BecomeMaster(const Model& model, State& state, int member, Epoch epoch, bool all_members) {
   Member& self = state.members[member];
   state.violation = Evaluate(model, state, member, epoch);
   if (state.violation != Violation::kNone) return;
@@ -201,8 +186,7 @@ void BecomeMaster(const Model& model, State& state, int member, Epoch epoch,
   self.formed = true;
   self.fuzzy = false;
   self.kept = {};
-  Append(model, state, member, Kind::kEpochRecord,
-         self.with[epoch].promote_records);
+  Append(model, state, member, Kind::kEpochRecord, self.with[epoch].promote_records);
 }
 
 }  // namespace vigil::model

@@ -18,8 +18,7 @@ void RaisePromise(State& state, int member, Epoch epoch);
 void StepDown(State& state, int member);
 
 // Appends a record to the log of `master`, and to the stream of its epoch.
-void Append(const Model& model, State& state, int master, Kind kind,
-            uint8_t target = 0);
+void Append(const Model& model, State& state, int master, Kind kind, uint8_t target = 0);
 
 // Advances the commit position of the master as far as the rules allow.
 void Commit(const Model& model, State& state, int master);
@@ -28,8 +27,7 @@ void Commit(const Model& model, State& state, int master);
 // acknowledged, "except after the all-members rule, which lists what may be missing;
 // never for kQuorumDurable." So `all_members` excuses the writes that it lost,
 // unless wiped members have hidden from it a member that still has them.
-void BecomeMaster(const Model& model, State& state, int member, Epoch epoch,
-                  bool all_members);
+void BecomeMaster(const Model& model, State& state, int member, Epoch epoch, bool all_members);
 
 }  // namespace vigil::model
 

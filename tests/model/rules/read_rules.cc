@@ -11,8 +11,7 @@ namespace {
 Position GreatestCommit(const State& state) {
   for (Epoch epoch = kEpochs; epoch > 0; --epoch) {
     const int committed = state.Acknowledged(epoch);
-    if (committed > 0)
-      return state.streams[epoch].Prefix(committed).LastPosition();
+    if (committed > 0) return state.streams[epoch].Prefix(committed).LastPosition();
   }
   return {};
 }
@@ -34,9 +33,7 @@ void Arrives(const Model& model, const State& state, int master, Moves& moves) {
     if (!self.reader) {
       State begun = state;
       BeginRound(begun, master);
-      moves.Add(
-          {Action::kBeginRound, static_cast<uint8_t>(master), self.master},
-          begun);
+      moves.Add({Action::kBeginRound, static_cast<uint8_t>(master), self.master}, begun);
       return;
     }
   } else {
@@ -45,10 +42,8 @@ void Arrives(const Model& model, const State& state, int master, Moves& moves) {
   --next.left.reads;
   next.reading = true;
   next.read_must_see = GreatestCommit(state);
-  if (model.scope.replicas_commit)
-    next.read_saw = static_cast<uint8_t>(self.log.size());
-  moves.Add({Action::kReadArrives, static_cast<uint8_t>(master), self.master},
-            next);
+  if (model.scope.replicas_commit) next.read_saw = static_cast<uint8_t>(self.log.size());
+  moves.Add({Action::kReadArrives, static_cast<uint8_t>(master), self.master}, next);
 }
 
 // "Counting formed members whose promise is exactly this epoch."
@@ -63,8 +58,7 @@ void Confirm(const State& state, int member, Epoch epoch, Moves& moves) {
 }
 
 // "What was read must be at or below the commit position of this epoch."
-void AnswerReads(const Model& model, const State& state, int master,
-                 Moves& moves) {
+void AnswerReads(const Model& model, const State& state, int master, Moves& moves) {
   const Member& self = state.members[master];
   Members confirmed = 0;
   for (int i = 0; i < kMembers; ++i) {
@@ -79,9 +73,8 @@ void AnswerReads(const Model& model, const State& state, int master,
   if (shown < state.read_saw && !model.variant.read_at_masters_commit) return;
   if (model.variant.read_beyond_commit) shown = self.log.size();
   const Position must = state.read_must_see;
-  const bool sees =
-      must.index() <= shown &&
-      (must.index() == 0 || self.log.At(must.index()).epoch == must.epoch());
+  const bool sees = must.index() <= shown &&
+                    (must.index() == 0 || self.log.At(must.index()).epoch == must.epoch());
   State next = state;
   if (!sees) next.violation = Violation::kStaleRead;
   next.committed[self.master] = static_cast<uint8_t>(shown);
@@ -92,9 +85,9 @@ void AnswerReads(const Model& model, const State& state, int master,
     member.reader = false;
     member.confirmed = false;
   }
-  moves.Add({Action::kAnswerRead, static_cast<uint8_t>(master), self.master,
-             static_cast<uint8_t>(shown)},
-            next);
+  moves.Add(
+      {Action::kAnswerRead, static_cast<uint8_t>(master), self.master, static_cast<uint8_t>(shown)},
+      next);
 }
 
 }  // namespace

@@ -7,8 +7,7 @@ bool Has(Members set, int member) { return set >> member & 1; }
 
 class Selector {
  public:
-  Selector(const Model& model, const Answers& answers)
-      : model_(model), answers_(answers) {}
+  Selector(const Model& model, const Answers& answers) : model_(model), answers_(answers) {}
 
   template <typename Condition>
   Members Where(Members among, Condition condition) const {
@@ -25,8 +24,7 @@ class Selector {
   Position GreatestOf(Members among) const {
     Position greatest;
     for (int i = 0; i < kMembers; ++i) {
-      if (Has(among, i) && answers_[i].given &&
-          !Reaches(greatest, answers_[i].position)) {
+      if (Has(among, i) && answers_[i].given && !Reaches(greatest, answers_[i].position)) {
         greatest = answers_[i].position;
       }
     }
@@ -34,17 +32,15 @@ class Selector {
   }
 
   bool Reaches(Position position, Position other) const {
-    return model_.variant.position_by_index_only
-               ? position.index() >= other.index()
-               : position >= other;
+    return model_.variant.position_by_index_only ? position.index() >= other.index()
+                                                 : position >= other;
   }
 
   // "A memory-only member in mid-sync counts towards F with its last exact
   // position but cannot be promoted, and the chosen one must be at or above."
   Members ExactAt(Members among, Position greatest) const {
     return Where(among, [&](const Answer& answer) {
-      return (answer.exact || model_.variant.fuzzy_promoted) &&
-             Reaches(answer.position, greatest);
+      return (answer.exact || model_.variant.fuzzy_promoted) && Reaches(answer.position, greatest);
     });
   }
 
@@ -55,8 +51,7 @@ class Selector {
 
 }  // namespace
 
-Selection Select(const Model& model, const State& state,
-                 const Answers& answers) {
+Selection Select(const Model& model, const State& state, const Answers& answers) {
   const Selector selector(model, answers);
   const Variant& variant = model.variant;
   constexpr Members kEverybody = (1 << kMembers) - 1;
@@ -85,16 +80,14 @@ Selection Select(const Model& model, const State& state,
   }
 
   // "Unformed nodes do not count towards F."
-  const Members formed = selector.Where(intact, [&](const Answer& answer) {
-    return answer.formed || variant.unformed_counts;
-  });
+  const Members formed = selector.Where(
+      intact, [&](const Answer& answer) { return answer.formed || variant.unformed_counts; });
   // One of two is enough to fence, but commits only with the other's new identity.
-  const bool needs_wiped = (intact | wiped) == all &&
-                           !model.CommitQuorum(selection.configuration, intact);
+  const bool needs_wiped =
+      (intact | wiped) == all && !model.CommitQuorum(selection.configuration, intact);
   if (model.FenceQuorum(selection.configuration, formed) && !needs_wiped) {
     // "Replies of newcomers neither count nor raise the greatest position."
-    const Position greatest =
-        selector.GreatestOf(variant.newcomers_count ? kEverybody : formed);
+    const Position greatest = selector.GreatestOf(variant.newcomers_count ? kEverybody : formed);
     selection.eligible = selector.ExactAt(formed, greatest);
     return selection;
   }
@@ -105,16 +98,13 @@ Selection Select(const Model& model, const State& state,
   // majority, and F members that have kept their identities."
   const Members given = intact | wiped;
   const bool unclean =
-      model.scope.unclean &&
-      model.CommitQuorum(selection.configuration, given) &&
-      model.FenceQuorum(selection.configuration,
-                        variant.unclean_counts_wiped ? given : intact);
+      model.scope.unclean && model.CommitQuorum(selection.configuration, given) &&
+      model.FenceQuorum(selection.configuration, variant.unclean_counts_wiped ? given : intact);
   // "Wiped members count only beside F members that kept their identities, or if
   // they were opened with exactly these members."
-  const bool vouched =
-      model.FenceQuorum(selection.configuration, intact) ||
-      (model.scope.listed && !variant.lists_vouch_for_nothing) ||
-      variant.wiped_majority_counts;
+  const bool vouched = model.FenceQuorum(selection.configuration, intact) ||
+                       (model.scope.listed && !variant.lists_vouch_for_nothing) ||
+                       variant.wiped_majority_counts;
   if (!(given == all && vouched) && !unclean) return selection;
   if (variant.all_members_rule_for_unformed_only && formed != 0) {
     return selection;
@@ -124,8 +114,7 @@ Selection Select(const Model& model, const State& state,
   const Position greatest = selector.GreatestOf(given);
   const Members holders = selector.ExactAt(given, greatest);
   const bool formed_only = variant.formed_before_greatest && formed != 0;
-  selection.eligible =
-      (holders & formed) != 0 || formed_only ? holders & formed : holders;
+  selection.eligible = (holders & formed) != 0 || formed_only ? holders & formed : holders;
   return selection;
 }
 

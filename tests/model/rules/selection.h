@@ -20,14 +20,13 @@ struct Answer {
 using Answers = std::array<Answer, kMembers>;
 
 struct Selection {
-  Members eligible = 0;      // any of them may be promoted
-  bool all_members = false;  // by the all-members rule, or an unclean election
+  Members eligible = 0;        // any of them may be promoted
+  bool all_members = false;    // by the all-members rule, or an unclean election
   uint8_t new_identities = 0;  // to be recorded
   Configuration configuration;
 };
 
-Selection Select(const Model& model, const State& state,
-                 const Answers& answers);
+Selection Select(const Model& model, const State& state, const Answers& answers);
 
 }  // namespace vigil::model
 

@@ -13,11 +13,9 @@ uint8_t Narrow(int value) { return static_cast<uint8_t>(value); }
 // "The master pauses its writes, and sends no Fence before its whole log is
 // committed." The fencing and the promotion are those of any failover. From now
 // on every write counts as acknowledged at kQuorum, whatever its Ack was.
-void HandOver(const Model& model, const State& state, int master,
-              Moves& moves) {
+void HandOver(const Model& model, const State& state, int master, Moves& moves) {
   const Member& self = state.members[master];
-  if (state.committed[self.master] < self.log.size() &&
-      !model.variant.handover_without_drain) {
+  if (state.committed[self.master] < self.log.size() && !model.variant.handover_without_drain) {
     return;
   }
   State next = state;
@@ -26,11 +24,9 @@ void HandOver(const Model& model, const State& state, int master,
   moves.Add({Action::kHandOver, Narrow(master), self.master}, next);
 }
 
-void MasterMoves(const Model& model, const State& state, int master,
-                 Moves& moves) {
+void MasterMoves(const Model& model, const State& state, int master, Moves& moves) {
   const Member& self = state.members[master];
-  if (model.scope.handovers && !self.drained)
-    HandOver(model, state, master, moves);
+  if (model.scope.handovers && !self.drained) HandOver(model, state, master, moves);
   const bool paused = self.drained && !model.variant.handover_without_pause;
   if (state.left.writes > 0 && !paused) {
     State next = state;
@@ -62,18 +58,15 @@ void Fsync(const Model& model, const State& state, int member, Moves& moves) {
 // May `self` take what the master of `epoch` sends?
 bool Listens(const Model& model, const Member& self, Epoch epoch) {
   if (self.gone || self.HasBegun(epoch)) return false;
-  const bool steps_down =
-      self.promise < epoch && !model.variant.data_raises_no_promise;
+  const bool steps_down = self.promise < epoch && !model.variant.data_raises_no_promise;
   if (self.master != 0 && !steps_down) return false;
-  return model.variant.replicas_ignore_epoch ||
-         model.Rank(self.promise) <= model.Rank(epoch);
+  return model.variant.replicas_ignore_epoch || model.Rank(self.promise) <= model.Rank(epoch);
 }
 
 // "Until its epoch record is committed, such a master streams only to the nodes of its
 // configuration." And a stream needs a Hello, so it does not begin after its master's end.
 bool IsFed(const Model& model, const State& state, int member, Epoch epoch) {
-  if (!model.scope.IsWitnessed(epoch) || state.committed[epoch] > 0)
-    return true;
+  if (!model.scope.IsWitnessed(epoch) || state.committed[epoch] > 0) return true;
   return MasterOf(state, epoch) >= 0 &&
          (model.ConfigurationOf(state.streams[epoch]).Names(member) ||
           model.variant.witnessed_feeds_newcomers);
@@ -83,23 +76,20 @@ bool IsFed(const Model& model, const State& state, int member, Epoch epoch) {
 // answer to this restart's own fresh nonce, up to the index that the master had
 // when it received that nonce." Of several such answers the earliest counts:
 // its index is the lowest. A formed member's Hello changes nothing.
-void Hello(const Model& model, const State& state, int member, Epoch epoch,
-           Moves& moves) {
+void Hello(const Model& model, const State& state, int member, Epoch epoch, Moves& moves) {
   const Member& self = state.members[member];
   const int master = MasterOf(state, epoch);
   if (master < 0 || self.with[epoch].formed_at != 0) return;
   if (self.formed && !model.variant.sync_without_nonce) return;
   State next = state;
   RaisePromise(next, member, epoch);
-  next.members[member].with[epoch].formed_at =
-      Narrow(state.members[master].log.size());
+  next.members[member].with[epoch].formed_at = Narrow(state.members[master].log.size());
   moves.Add({Action::kHello, Narrow(member), epoch}, next);
 }
 
 // The member now holds `log`, which is a prefix of the epoch's stream unless a
 // rule was broken. Updates the state accordingly.
-void Take(const Model& model, State& state, int member, Epoch epoch,
-          const Log& log) {
+void Take(const Model& model, State& state, int member, Epoch epoch, const Log& log) {
   Member& self = state.members[member];
   const Dealings& with = self.with[epoch];
   const int kept = std::min(CommonIndex(self.log, log), log.size());
@@ -129,20 +119,16 @@ void Acknowledge(const Model& model, State& state, int member, Epoch epoch) {
 
 // "If C is 2 ... The last configuration in its own log must name both as members, and
 // must not be joint."
-bool IsQuorumWithMaster(const Model& model, const State& state, int member,
-                        Epoch epoch) {
+bool IsQuorumWithMaster(const Model& model, const State& state, int member, Epoch epoch) {
   const Variant& variant = model.variant;
   const Member& self = state.members[member];
   const Configuration configuration = model.ConfigurationOf(self.log);
   if (configuration.joint() && !variant.replica_commits_in_joint) return false;
-  if (std::popcount(configuration.of_new) > 3 &&
-      !variant.replica_commits_of_four)
-    return false;
+  if (std::popcount(configuration.of_new) > 3 && !variant.replica_commits_of_four) return false;
   const bool named = configuration.Names(member) && self.IsRecordedIn(self.log);
   if (!named && !variant.newcomer_commits) return false;
   for (int i = 0; i < model.scope.nodes; ++i) {
-    if ((state.members[i].reported >> epoch & 1) && configuration.Names(i))
-      return true;
+    if ((state.members[i].reported >> epoch & 1) && configuration.Names(i)) return true;
   }
   return variant.replica_counts_removed_master;
 }
@@ -158,18 +144,15 @@ void Conclude(const Model& model, State& state, int member, Epoch epoch) {
   if (!IsQuorumWithMaster(model, state, member, epoch)) return;
   // "The master must have reported a commit in this epoch."
   if (!report.has_committed && !variant.replica_commits_first) return;
-  const int both_hold = variant.replica_counts_unheld
-                            ? self.log.size()
-                            : std::min<int>(self.log.size(), report.held);
-  if (both_hold > state.Acknowledged(epoch))
-    state.concluded[epoch] = Narrow(both_hold);
+  const int both_hold =
+      variant.replica_counts_unheld ? self.log.size() : std::min<int>(self.log.size(), report.held);
+  if (both_hold > state.Acknowledged(epoch)) state.concluded[epoch] = Narrow(both_hold);
 }
 
 // "Equal to the replica's position: continue. Else rewind", or a full sync. The
 // old log counts until the new one is exact, that is, until it has what the
 // master appended meanwhile, at least the epoch record.
-void Receive(const Model& model, const State& state, int member, Epoch epoch,
-             Moves& moves) {
+void Receive(const Model& model, const State& state, int member, Epoch epoch, Moves& moves) {
   const Member& self = state.members[member];
   const Log& stream = state.streams[epoch];
   const int common = CommonIndex(self.log, stream);
@@ -192,9 +175,7 @@ void Receive(const Model& model, const State& state, int member, Epoch epoch,
       State unheard = next;
       Conclude(model, unheard, member, epoch);
       if (unheard.concluded != next.concluded) {
-        moves.Add(
-            {Action::kReceiveUnheard, Narrow(member), epoch, Narrow(size)},
-            unheard);
+        moves.Add({Action::kReceiveUnheard, Narrow(member), epoch, Narrow(size)}, unheard);
       }
     }
     Acknowledge(model, next, member, epoch);

@@ -32,8 +32,7 @@ class AuthenticationTest : public testing::Test {
     proof.proof = ProofOfDialler(secrets, proof);
     return proof;
   }
-  absl::StatusOr<Authentication::Granted> Prove(const Proof& proof,
-                                                const Secrets& secrets,
+  absl::StatusOr<Authentication::Granted> Prove(const Proof& proof, const Secrets& secrets,
                                                 std::string_view peer = kPeer) {
     return b_.Prove(proof, peer, secrets, version_, kRandom, now_);
   }
@@ -59,16 +58,9 @@ TEST_F(AuthenticationTest, BothKnowTheSecret) {
 }
 
 TEST_F(AuthenticationTest, WhileASecretIsReplacedAllPairsOfNodesGetOn) {
-  const std::vector<Secrets> order = {{},
-                                      {"old", kOpenSecret},
-                                      {"old"},
-                                      {"old", "new"},
-                                      {"new", "old"},
-                                      {"new"},
-                                      {"newer", "new"},
-                                      {"newer"},
-                                      {kOpenSecret, "newer"},
-                                      {}};
+  const std::vector<Secrets> order = {
+      {},      {"old", kOpenSecret}, {"old"},   {"old", "new"},         {"new", "old"},
+      {"new"}, {"newer", "new"},     {"newer"}, {kOpenSecret, "newer"}, {}};
   for (size_t i = 0; i + 1 < order.size(); ++i) {
     for (const auto& [dials, dialled] :
          {std::pair(order[i], order[i + 1]), {order[i + 1], order[i]}}) {
@@ -85,8 +77,7 @@ TEST_F(AuthenticationTest, AWitnessIsNeitherAClientNorAMember) {
   const Secrets witness = {WitnessSecretOf("one")};
   const std::string pass = Prove(ProofWith(witness), {"one"}).value().pass;
   for (const Access needed : {kRead, kWrite, kAdmin, kMember, kWitness})
-    EXPECT_EQ(b_.Check(pass, kPeer, version_, now_, needed).ok(),
-              needed == kWitness);
+    EXPECT_EQ(b_.Check(pass, kPeer, version_, now_, needed).ok(), needed == kWitness);
   EXPECT_FALSE(CheckToken({{"admin", kAdmin}}, "admin", kWitness).ok());
   EXPECT_FALSE(Prove(ProofWith(witness), {"two"}).ok());
   EXPECT_FALSE(Prove(ProofWith({kOpenSecret}), {"one"}).ok());
@@ -95,11 +86,8 @@ TEST_F(AuthenticationTest, AWitnessIsNeitherAClientNorAMember) {
 TEST_F(AuthenticationTest, TheKeyOfAPasswordStandsForIt) {
   const std::string key = KeyOfSecret("redis-password=swordfish");
   EXPECT_THAT(key, testing::Not(HasSubstr("swordfish")));
-  EXPECT_TRUE(
-      Prove(ProofWith({"a", "b", "c", "redis-password=swordfish"}), {key})
-          .ok());
-  EXPECT_FALSE(
-      Prove(ProofWith({key, "one", "guess", "too", "many"}), {key}).ok());
+  EXPECT_TRUE(Prove(ProofWith({"a", "b", "c", "redis-password=swordfish"}), {key}).ok());
+  EXPECT_FALSE(Prove(ProofWith({key, "one", "guess", "too", "many"}), {key}).ok());
 }
 
 TEST_F(AuthenticationTest, AProofForAnEndpointHoldsOnlyThere) {
@@ -107,9 +95,8 @@ TEST_F(AuthenticationTest, AProofForAnEndpointHoldsOnlyThere) {
   proof.address = "10.0.0.2:7002";
   proof.proof = ProofOfDialler({"one"}, proof);
   for (const char* own : {"10.0.0.2:7002", "10.0.0.3:7002", ""})
-    EXPECT_EQ(
-        b_.Prove(proof, kPeer, {"one"}, version_, kRandom, now_, {}, own).ok(),
-        own == proof.address);
+    EXPECT_EQ(b_.Prove(proof, kPeer, {"one"}, version_, kRandom, now_, {}, own).ok(),
+              own == proof.address);
 }
 
 TEST_F(AuthenticationTest, WhoIsRefusedIsToldWhy) {
@@ -163,10 +150,8 @@ TEST_F(AuthenticationTest, WhoIsRefusedIsToldWhy) {
     Proof proof = ProofWith(c.dials);
     if (c.change) c.change(proof);
     const auto granted = Prove(proof, c.dialled);
-    EXPECT_EQ(granted.status().code(), absl::StatusCode::kUnauthenticated)
-        << c.what;
-    EXPECT_THAT(std::string(granted.status().message()), HasSubstr(c.why))
-        << c.what;
+    EXPECT_EQ(granted.status().code(), absl::StatusCode::kUnauthenticated) << c.what;
+    EXPECT_THAT(std::string(granted.status().message()), HasSubstr(c.why)) << c.what;
   }
 }
 
@@ -186,34 +171,27 @@ TEST_F(AuthenticationTest, APassIsGoodForItsConnectionVersionAndTime) {
   EXPECT_FALSE(b_.Check(pass, "ipv4:10.0.0.1:4712", version_, now_).ok());
   EXPECT_FALSE(b_.Check(pass, kPeer, version_ + 1, now_).ok());
   EXPECT_TRUE(b_.Check(pass, kPeer, version_, now_ + kPassValid).ok());
-  EXPECT_FALSE(
-      b_.Check(pass, kPeer, version_, now_ + kPassValid + absl::Nanoseconds(1))
-          .ok());
+  EXPECT_FALSE(b_.Check(pass, kPeer, version_, now_ + kPassValid + absl::Nanoseconds(1)).ok());
   const Authentication restarted("another key", kAddress);
   EXPECT_FALSE(restarted.Check(pass, kPeer, version_, now_).ok());
 }
 
 TEST_F(AuthenticationTest, AClientsPassGrantsItsAccessAndNoMore) {
-  const std::vector<ClientCredential> clients = {{"read", Access::kRead},
-                                                 {"write", Access::kWrite},
-                                                 {"admin", Access::kAdmin}};
+  const std::vector<ClientCredential> clients = {
+      {"read", Access::kRead}, {"write", Access::kWrite}, {"admin", Access::kAdmin}};
   for (const auto& [secret, access] : clients) {
     const Proof proof = ProofWith({secret});
-    const auto granted =
-        b_.Prove(proof, kPeer, {"one"}, version_, kRandom, now_, clients);
+    const auto granted = b_.Prove(proof, kPeer, {"one"}, version_, kRandom, now_, clients);
     ASSERT_TRUE(granted.ok()) << granted.status();
     EXPECT_TRUE(IsProofOfDialled({secret}, proof, granted->proof));
-    for (const Access needed :
-         {Access::kRead, Access::kWrite, Access::kAdmin, Access::kMember}) {
-      const auto code = needed <= access ? absl::StatusCode::kOk
-                                         : absl::StatusCode::kPermissionDenied;
-      EXPECT_EQ(b_.Check(granted->pass, kPeer, version_, now_, needed).code(),
-                code);
+    for (const Access needed : {Access::kRead, Access::kWrite, Access::kAdmin, Access::kMember}) {
+      const auto code =
+          needed <= access ? absl::StatusCode::kOk : absl::StatusCode::kPermissionDenied;
+      EXPECT_EQ(b_.Check(granted->pass, kPeer, version_, now_, needed).code(), code);
       EXPECT_EQ(CheckToken(clients, secret, needed).code(), code);
     }
   }
-  EXPECT_TRUE(
-      absl::IsUnauthenticated(CheckToken(clients, "one", Access::kRead)));
+  EXPECT_TRUE(absl::IsUnauthenticated(CheckToken(clients, "one", Access::kRead)));
 }
 
 TEST_F(AuthenticationTest, EachChangedByteOfAPassIsNoticed) {

@@ -20,8 +20,8 @@ class CertificateTest : public testing::Test {
  protected:
   absl::Status Verify(const TestAuthority::Issued& issued, Side side,
                       std::optional<std::string> host = std::nullopt) const {
-    return VerifyPeer({.certificate = issued.certificate, .chain = {}},
-                      ours_.certificate(), side, std::move(host));
+    return VerifyPeer({.certificate = issued.certificate, .chain = {}}, ours_.certificate(), side,
+                      std::move(host));
   }
 
   const TestAuthority ours_;
@@ -41,8 +41,7 @@ TEST_F(CertificateTest, TheExpiryIsTheEarliestEndThatTheNodeDependsOn) {
   const auto own = ours_.Issue("a", {.ends = absl::Minutes(30)});
   const auto client = ours_.Issue("a", {.ends = absl::Minutes(10)});
   const auto other = theirs_.Issue("x", {.ends = absl::Minutes(2)});
-  const TlsMaterial material{own.certificate, own.key,
-                             other.certificate + ours_.certificate(),
+  const TlsMaterial material{own.certificate, own.key, other.certificate + ours_.certificate(),
                              client.certificate, client.key};
   EXPECT_NEAR(minutes_left(material, false), 30, 5);
   EXPECT_NEAR(minutes_left(material, true), 10, 5);
@@ -64,19 +63,15 @@ TEST_F(CertificateTest, WhatIsNotBelievedIsNamed) {
   } cases[] = {
       {"of another", theirs_.Issue("x"), Side::kDials,
        "'CN=x': unable to get local issuer certificate"},
-      {"expired", ours_.Issue("x", {.ends = -absl::Minutes(1)}),
-       Side::kIsDialled, "'CN=x': certificate has expired"},
+      {"expired", ours_.Issue("x", {.ends = -absl::Minutes(1)}), Side::kIsDialled,
+       "'CN=x': certificate has expired"},
       {"not yet", ours_.Issue("x", {.begins = absl::Minutes(10)}), Side::kDials,
        "'CN=x': certificate is not yet valid"},
-      {"a client's only", ours_.Issue("x", {.use = "clientAuth"}),
-       Side::kIsDialled, "'CN=x': unsuit"},
-      {"a server's only", ours_.Issue("x", {.use = "serverAuth"}), Side::kDials,
+      {"a client's only", ours_.Issue("x", {.use = "clientAuth"}), Side::kIsDialled,
        "'CN=x': unsuit"},
+      {"a server's only", ours_.Issue("x", {.use = "serverAuth"}), Side::kDials, "'CN=x': unsuit"},
       {"none", {}, Side::kDials, "no certificate was shown"},
-      {"garbage",
-       {.certificate = "x", .key = {}},
-       Side::kDials,
-       "no certificate was shown"},
+      {"garbage", {.certificate = "x", .key = {}}, Side::kDials, "no certificate was shown"},
   };
   for (const auto& c : cases) {
     const absl::Status verdict = Verify(c.issued, c.side);
@@ -86,32 +81,28 @@ TEST_F(CertificateTest, WhatIsNotBelievedIsNamed) {
 }
 
 TEST_F(CertificateTest, TheHostIsOneOfItsNames) {
-  const auto a = ours_.Issue(
-      "a", {.for_whom = "IP:10.0.0.1,IP:fd00::1,DNS:a.shop,DNS:*.east.shop"});
-  for (const char* host :
-       {"10.0.0.1", "fd00::1", "a.shop", "A.shop", "b.east.shop"}) {
+  const auto a =
+      ours_.Issue("a", {.for_whom = "IP:10.0.0.1,IP:fd00::1,DNS:a.shop,DNS:*.east.shop"});
+  for (const char* host : {"10.0.0.1", "fd00::1", "a.shop", "A.shop", "b.east.shop"}) {
     EXPECT_TRUE(Verify(a, Side::kIsDialled, host).ok()) << host;
   }
   for (const char* host : {"10.0.0.2", "b.shop", "a", "east.shop", ""}) {
-    EXPECT_THAT(Why(Verify(a, Side::kIsDialled, host)),
-                HasSubstr("it is not for '"))
-        << host;
+    EXPECT_THAT(Why(Verify(a, Side::kIsDialled, host)), HasSubstr("it is not for '")) << host;
   }
 }
 
 TEST_F(CertificateTest, TheCommonNameIsNoHost) {
   const auto a = ours_.Issue("a.shop", {.for_whom = "IP:10.0.0.1"});
   EXPECT_TRUE(Verify(a, Side::kIsDialled, "10.0.0.1").ok());
-  EXPECT_THAT(Why(Verify(a, Side::kIsDialled, "a.shop")),
-              HasSubstr("it is not for 'a.shop'"));
+  EXPECT_THAT(Why(Verify(a, Side::kIsDialled, "a.shop")), HasSubstr("it is not for 'a.shop'"));
 }
 
 TEST_F(CertificateTest, OneOfSeveralAuthoritiesIsEnough) {
   const std::string both = ours_.certificate() + theirs_.certificate();
   for (const TestAuthority* authority : {&ours_, &theirs_}) {
     const auto issued = authority->Issue("a");
-    EXPECT_TRUE(VerifyPeer({.certificate = issued.certificate, .chain = {}},
-                           both, Side::kDials, std::nullopt)
+    EXPECT_TRUE(VerifyPeer({.certificate = issued.certificate, .chain = {}}, both, Side::kDials,
+                           std::nullopt)
                     .ok());
   }
 }
@@ -119,10 +110,9 @@ TEST_F(CertificateTest, OneOfSeveralAuthoritiesIsEnough) {
 TEST_F(CertificateTest, AnAuthorityWithADamagedPartIsNone) {
   std::string damaged = ours_.certificate() + theirs_.certificate();
   damaged[damaged.size() - 100] = '!';
-  EXPECT_FALSE(
-      VerifyPeer({.certificate = ours_.Issue("a").certificate, .chain = {}},
-                 damaged, Side::kDials, std::nullopt)
-          .ok());
+  EXPECT_FALSE(VerifyPeer({.certificate = ours_.Issue("a").certificate, .chain = {}}, damaged,
+                          Side::kDials, std::nullopt)
+                   .ok());
 }
 
 // gRPC, on the same thread, would take an old error for one of its own.
@@ -138,8 +128,7 @@ TEST_F(CertificateTest, NoErrorIsLeftToTheThread) {
 
 TEST_F(CertificateTest, AWeakKeyIsRefused) {
   const auto weak = ours_.Issue("a", {.curve = "P-192"});
-  EXPECT_THAT(Why(CheckMaterial(
-                  {weak.certificate, weak.key, ours_.certificate()}, true)),
+  EXPECT_THAT(Why(CheckMaterial({weak.certificate, weak.key, ours_.certificate()}, true)),
               HasSubstr("too weak"));
   EXPECT_THAT(Why(Verify(weak, Side::kDials)), HasSubstr("too weak"));
 }

@@ -19,16 +19,14 @@ Digest Sum(uint64_t sum, uint64_t keys = 1) {
 }
 
 // A digit of `sums` for each member, and then for each read replica; '-': it has no digest.
-CheckReport Judged(int members, std::string_view sums,
-                   const CheckReport& previous = {},
+CheckReport Judged(int members, std::string_view sums, const CheckReport& previous = {},
                    const std::set<NodeId>& unverified = {}) {
   Configuration group = Group(static_cast<int>(sums.size()));
   group.readers.assign(group.members.begin() + members, group.members.end());
   group.members.resize(static_cast<size_t>(members));
   Digests digests;
   for (size_t i = 0; i < sums.size(); ++i) {
-    if (sums[i] != '-')
-      digests[NodeId{i + 1}] = Sum(static_cast<uint64_t>(sums[i] - '0'));
+    if (sums[i] != '-') digests[NodeId{i + 1}] = Sum(static_cast<uint64_t>(sums[i] - '0'));
   }
   return Judge(group, 9, digests, unverified, previous);
 }
@@ -39,25 +37,22 @@ TEST(Verdict, AMajorityIsAQuorumOrElseMostCopiesAndAtLeastTwo) {
     const char* sums;
     std::optional<uint64_t> majority;
     const char* differing;
-  } kCases[] = {
-      {3, "111", 1, ""},       {3, "112", 1, "c"},      {3, "211", 1, "a"},
-      {3, "123", {}, "abc"},   {3, "12-", {}, "ab"},    {3, "1--", {}, ""},
-      {2, "12", {}, "ab"},     {4, "1122", {}, "abcd"}, {5, "11122", 1, "de"},
-      {5, "112--", {}, "abc"}, {3, "11222", 1, "cde"},  {3, "12-22", 2, "a"},
-      {3, "12-2", {}, "abd"},  {1, "122", 2, "a"},      {1, "12", {}, "ab"},
-      {1, "112", 1, "c"}};
+  } kCases[] = {{3, "111", 1, ""},       {3, "112", 1, "c"},      {3, "211", 1, "a"},
+                {3, "123", {}, "abc"},   {3, "12-", {}, "ab"},    {3, "1--", {}, ""},
+                {2, "12", {}, "ab"},     {4, "1122", {}, "abcd"}, {5, "11122", 1, "de"},
+                {5, "112--", {}, "abc"}, {3, "11222", 1, "cde"},  {3, "12-22", 2, "a"},
+                {3, "12-2", {}, "abd"},  {1, "122", 2, "a"},      {1, "12", {}, "ab"},
+                {1, "112", 1, "c"}};
   for (const auto& each : kCases) {
     const CheckReport report = Judged(each.members, each.sums);
     EXPECT_EQ(report.majority, each.majority) << each.sums;
-    EXPECT_EQ(absl::StrJoin(DifferingCopies(report), ""), each.differing)
-        << each.sums;
+    EXPECT_EQ(absl::StrJoin(DifferingCopies(report), ""), each.differing) << each.sums;
   }
 }
 
 TEST(Verdict, ACopyThatDiffersIsNotClearedByItsAbsence) {
   const CheckReport before = Judged(3, "112");
-  EXPECT_THAT(DifferingCopies(Judged(3, "11-", before)),
-              testing::ElementsAre("c"));
+  EXPECT_THAT(DifferingCopies(Judged(3, "11-", before)), testing::ElementsAre("c"));
   EXPECT_THAT(DifferingCopies(Judged(3, "111", before)), testing::IsEmpty());
 }
 
@@ -70,10 +65,8 @@ TEST(Verdict, AFreshCopyCountsOnlyIfNobodyIsLeftToContradictIt) {
 }
 
 TEST(Verdict, KeepsItsBytesAndHasNoMajorityIfALaterVersionWroteIt) {
-  const std::string bytes = EncodeVerdict({.index = 9,
-                                           .copies = {{"a", true, false, 3, 4}},
-                                           .majority = 5,
-                                           .keys = {{6, "k"}}});
+  const std::string bytes = EncodeVerdict(
+      {.index = 9, .copies = {{"a", true, false, 3, 4}}, .majority = 5, .keys = {{6, "k"}}});
   EXPECT_EQ(absl::BytesToHexString(bytes), "120201610200060800020a020c016b00");
   EXPECT_EQ(DecodeVerdict(bytes).majority, 5u);
   EXPECT_EQ(DecodeVerdict(bytes + '\x02').majority, std::nullopt);
@@ -90,8 +83,7 @@ TEST(SelfCheck, IsOutvotedOnlyByAMajorityAtTheIndexOfItsOwnDigest) {
   EXPECT_TRUE(outvoted(9, "11-")) << "its digest came too late for the master";
   EXPECT_FALSE(outvoted(8, "112"));
   EXPECT_FALSE(outvoted(9, "132"));
-  EXPECT_FALSE(outvoted(9, "221"))
-      << "the master's word about it does not count";
+  EXPECT_FALSE(outvoted(9, "221")) << "the master's word about it does not count";
 }
 
 TEST(SelfCheck, OnlyAFullSyncEndsTheDamage) {
@@ -114,8 +106,7 @@ class Checking : public testing::Test {
   Checking() {
     for (const char* name : {"b", "c"}) {
       master_.OnLinked(IdOf(name), now_);
-      master_.OnAck(IdOf(name), {.epoch = E(1), .held = 1, .formed = true},
-                    now_);
+      master_.OnAck(IdOf(name), {.epoch = E(1), .held = 1, .formed = true}, now_);
     }
   }
   // Returns whether a round has begun.
@@ -133,8 +124,7 @@ class Checking : public testing::Test {
     return true;
   }
   void Report(const char* sender, const char* of, const Digest& digest) {
-    check_.OnReport(IdOf(sender),
-                    {E(1), request_.round, IdOf(of), EncodeDigest(digest)});
+    check_.OnReport(IdOf(sender), {E(1), request_.round, IdOf(of), EncodeDigest(digest)});
   }
   // The sums of a, b and c; 0: no answer. Returns whether another round has begun.
   bool Answer(uint64_t a, uint64_t b, uint64_t c, uint64_t keys = 1) {
@@ -206,8 +196,7 @@ TEST_F(Checking, DoesNotWaitForEverForAReplicaNorLetsAnotherSpeakForIt) {
   Answer(1, 1, 0);
   EXPECT_EQ(report_.index, 0u);
   After(absl::Seconds(5));
-  EXPECT_EQ(ToString(report_),
-            "2 of 3 copies were compared at index 2, and none differs");
+  EXPECT_EQ(ToString(report_), "2 of 3 copies were compared at index 2, and none differs");
 }
 
 TEST_F(Checking, ARequestGetsACheckThatBeganAfterItOrAnError) {

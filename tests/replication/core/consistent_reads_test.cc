@@ -41,12 +41,8 @@ class MasterReads : public testing::Test {
     a.Receive(kLinkOfB, HelloOf("b"));
     a.Receive(kLinkOfC, HelloOf("c"));
   }
-  void Echo(LinkId link, uint64_t round, bool formed = true,
-            uint64_t held = 10) {
-    a.Receive(
-        link,
-        ReplicaAck{
-            .epoch = E(2), .held = held, .formed = formed, .round = round});
+  void Echo(LinkId link, uint64_t round, bool formed = true, uint64_t held = 10) {
+    a.Receive(link, ReplicaAck{.epoch = E(2), .held = held, .formed = formed, .round = round});
   }
   uint64_t AskRead() {
     a.now = At(70);
@@ -71,8 +67,7 @@ TEST_F(MasterReads, AnEchoThatIsUnformedOrOfAnotherEpochDoesNotCount) {
   const uint64_t round = AskRead();
   Echo(kLinkOfB, round, /*formed=*/false);
   EXPECT_EQ(a.Answer(kRead), nullptr);
-  a.Receive(kLinkOfC,
-            ReplicaAck{.epoch = E(1), .formed = true, .round = round});
+  a.Receive(kLinkOfC, ReplicaAck{.epoch = E(1), .formed = true, .round = round});
   EXPECT_EQ(a.Answer(kRead), nullptr);
 }
 
@@ -99,8 +94,7 @@ TEST_F(MasterReads, WhatWasSeenHasToBeCommittedInThisEpoch) {
   Echo(kLinkOfB, 0, true, /*held=*/11);
   EXPECT_EQ(a.Outcome(kCommit), ReadOutcome::kConfirmed);
   a.Step(CommitAsked{kCommit, E(1), 5, kForever});
-  EXPECT_EQ(a.Outcome(kCommit), ReadOutcome::kChanged)
-      << "of an epoch that is over";
+  EXPECT_EQ(a.Outcome(kCommit), ReadOutcome::kChanged) << "of an epoch that is over";
 }
 
 TEST_F(MasterReads, FailAtOnceWhenTheMasterIsIsolated) {
@@ -108,8 +102,7 @@ TEST_F(MasterReads, FailAtOnceWhenTheMasterIsIsolated) {
   a.TickAt(60'000);
   EXPECT_EQ(a.Outcome(kRead), ReadOutcome::kIsolated);
   a.Step(ReadAsked{kRead, kForever});
-  EXPECT_EQ(a.Outcome(kRead), ReadOutcome::kIsolated)
-      << "also the one that comes later";
+  EXPECT_EQ(a.Outcome(kRead), ReadOutcome::kIsolated) << "also the one that comes later";
 }
 
 TEST_F(MasterReads, AreToldWhenTheyAreLate) {
@@ -131,8 +124,7 @@ TEST_F(MasterReads, WhoGaveUpIsNotAnswered) {
 
 TEST_F(MasterReads, AReplicasReadIsToldTheLogsEndOfWhenItArrived) {
   a.Progress(15);
-  a.Receive(kLinkOfB,
-            ReplicaAck{.epoch = E(2), .held = 11, .formed = true, .read = 1});
+  a.Receive(kLinkOfB, ReplicaAck{.epoch = E(2), .held = 11, .formed = true, .read = 1});
   const auto* asked = Find<AskRound>(a.actions);
   ASSERT_NE(asked, nullptr);
   const uint64_t round = asked->round;
@@ -155,11 +147,9 @@ TEST(FirstMaster, AnswersWhoHasWaitedForIt) {
   ReadingMember a(fresh, 0);
   a.Step(ReadAsked{kRead, kForever});
   a.Fence(E(1));
-  ASSERT_EQ(a.Promote({.epoch = E(1),
-                       .nonce = kNonce,
-                       .all_members = true,
-                       .configuration = Group(1)}),
-            "");
+  ASSERT_EQ(
+      a.Promote({.epoch = E(1), .nonce = kNonce, .all_members = true, .configuration = Group(1)}),
+      "");
   a.Progress(2);
   EXPECT_EQ(a.Outcome(kRead), ReadOutcome::kConfirmed);
 }
@@ -172,11 +162,8 @@ class ReplicaReads : public testing::Test {
     b.Progress(12);
   }
   void ReceiveReadIndex(uint64_t read, uint64_t index, uint64_t commit = 11) {
-    b.FromUpstream(Records{.epoch = E(2),
-                           .commit = commit,
-                           .end = index,
-                           .read = read,
-                           .read_index = index});
+    b.FromUpstream(
+        Records{.epoch = E(2), .commit = commit, .end = index, .read = read, .read_index = index});
   }
 
   const History history = H({{1, 1}, {2, 11}});
@@ -262,8 +249,7 @@ TEST_F(ReplicaReads, ARecordIsNotThereUntilTheDataAreLoaded) {
 
 TEST_F(ReplicaReads, ARecordOfALaterEpochIsWaitedForOneThatWasReplacedIsLost) {
   b.Step(RecordAsked{40, E(3), 12, kForever});
-  EXPECT_EQ(b.Answer(40), nullptr)
-      << "this log may be the one that is replaced";
+  EXPECT_EQ(b.Answer(40), nullptr) << "this log may be the one that is replaced";
   b.Step(RecordAsked{kRecord, E(1), 12, kForever});
   EXPECT_EQ(b.Answer(kRecord), nullptr) << "epoch 2 has committed nothing";
   ReceiveReadIndex(0, 12, /*commit=*/11);

@@ -27,9 +27,7 @@ inline NodeId IdOf(std::string_view name) {
   return NodeId{static_cast<uint64_t>(name[0] - 'a' + 1)};
 }
 
-inline Epoch E(uint64_t number, NodeId leader = kLeader) {
-  return {number, leader};
-}
+inline Epoch E(uint64_t number, NodeId leader = kLeader) { return {number, leader}; }
 
 // {{1, 1}, {3, 120}}: epoch 1 from index 1, epoch 3 from index 120.
 inline History H(const std::vector<std::pair<uint64_t, uint64_t>>& entries) {
@@ -49,8 +47,7 @@ inline Configuration Group(int n) {
 }
 
 // A formed member of a group of three with this history and promise.
-inline MemberState Formed(const std::string& name, const History& history,
-                          const Epoch& promise) {
+inline MemberState Formed(const std::string& name, const History& history, const Epoch& promise) {
   return {.group = "g",
           .name = name,
           .id = IdOf(name),
@@ -66,8 +63,7 @@ inline MemberState Fresh(const std::string& name) {
   Configuration names = Group(3);
   names.version = 0;
   for (Member& member : names.members) member.id = NodeId{};
-  return {
-      .group = "g", .name = name, .id = IdOf(name), .configurations = names};
+  return {.group = "g", .name = name, .id = IdOf(name), .configurations = names};
 }
 
 // From the master of the last epoch of `history`, whose log ends at `target`.
@@ -97,8 +93,7 @@ const T* Find(const Actions& actions) {
 template <typename T>
 int Count(const Actions& actions) {
   int count = 0;
-  for (const Action& action : actions)
-    count += std::holds_alternative<T>(action);
+  for (const Action& action : actions) count += std::holds_alternative<T>(action);
   return count;
 }
 

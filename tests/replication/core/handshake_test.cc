@@ -13,11 +13,7 @@ namespace {
 MemberState MasterState() { return Formed("a", H({{1, 1}, {3, 20}}), E(3)); }
 
 HandshakeFacts FactsOf(const MemberState& state) {
-  return {.state = state,
-          .is_master = true,
-          .epoch = E(3),
-          .last_index = 30,
-          .log_holds_from = 1};
+  return {.state = state, .is_master = true, .epoch = E(3), .last_index = 30, .log_holds_from = 1};
 }
 
 Hello HelloOfB() {
@@ -40,17 +36,14 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
   const Case cases[] = {
       {"protocol 6 does not work", [](Hello& h, auto&) { h.protocol = 6; }},
       {"cannot be mixed", [](Hello& h, auto&) { h.protocol = kProtocol + 2; }},
-      {"knows 'b' at b:1, not at b:2",
-       [](Hello& h, auto&) { h.address = "b:2"; }},
+      {"knows 'b' at b:1, not at b:2", [](Hello& h, auto&) { h.address = "b:2"; }},
       {"group 'other'", [](Hello& h, auto&) { h.group = "other"; }},
       {"cannot follow itself", [](Hello& h, auto&) { h.id = IdOf("a"); }},
       {"not master", [](auto&, HandshakeFacts& f) { f.is_master = false; }},
       {"not master of epoch 2", [](Hello& h, auto&) { h.epoch = E(2); }},
-      {"not master of epoch 3",
-       [](Hello& h, auto&) { h.epoch = E(3, NodeId{1}); }},
+      {"not master of epoch 3", [](Hello& h, auto&) { h.epoch = E(3, NodeId{1}); }},
       {"another lineage", [](Hello& h, auto&) { h.lineage = Lineage{5}; }},
-      {"ends at 25 and had acknowledged 26",
-       [](auto&, HandshakeFacts& f) { f.acknowledged = 26; }},
+      {"ends at 25 and had acknowledged 26", [](auto&, HandshakeFacts& f) { f.acknowledged = 26; }},
   };
   for (const Case& c : cases) {
     const MemberState state = MasterState();
@@ -61,8 +54,7 @@ TEST(Handshake, RefusesWhoeverMayNotFollow) {
     const Refused* refused = std::get_if<Refused>(&answer);
     ASSERT_NE(refused, nullptr) << c.why;
     EXPECT_NE(refused->why.find(c.why), std::string::npos) << refused->why;
-    EXPECT_EQ(refused->promise, IsOfThisGroup(hello, state) ? E(3) : Epoch{})
-        << c.why;
+    EXPECT_EQ(refused->promise, IsOfThisGroup(hello, state) ? E(3) : Epoch{}) << c.why;
   }
 }
 
@@ -106,14 +98,10 @@ TEST(Handshake, AFullSyncGoesOnWithWhatIsStagedFromThisMaster) {
          h.history = H({{1, 1}, {2, 10}});
          f.log_holds_from = 1;
        }},
-      {"of an earlier epoch", false,
-       [](Hello& h, auto&) { h.staged->epoch = E(2); }},
-      {"of another leader's", false,
-       [](Hello& h, auto&) { h.staged->epoch = E(3, NodeId{1}); }},
-      {"the log is gone", false,
-       [](auto&, HandshakeFacts& f) { f.log_follows_staged = false; }},
-      {"ahead of the master", false,
-       [](Hello& h, auto&) { h.staged->last = 31; }},
+      {"of an earlier epoch", false, [](Hello& h, auto&) { h.staged->epoch = E(2); }},
+      {"of another leader's", false, [](Hello& h, auto&) { h.staged->epoch = E(3, NodeId{1}); }},
+      {"the log is gone", false, [](auto&, HandshakeFacts& f) { f.log_follows_staged = false; }},
+      {"ahead of the master", false, [](Hello& h, auto&) { h.staged->last = 31; }},
       {"nothing", false, [](Hello& h, auto&) { h.staged.reset(); }},
   };
   for (const Case& c : cases) {
@@ -156,8 +144,7 @@ TEST(Handshake, AnotherGroupIsNotToldThePromise) {
   const MemberState state = MasterState();
   Hello hello = HelloOfB();
   hello.group = "other";
-  EXPECT_EQ(std::get<Refused>(DecideHandshake(hello, FactsOf(state))).promise,
-            Epoch{});
+  EXPECT_EQ(std::get<Refused>(DecideHandshake(hello, FactsOf(state))).promise, Epoch{});
 }
 
 TEST(Handshake, ContinuesAPrefixRewindsATailAndSyncsTheRestInFull) {
@@ -174,27 +161,21 @@ TEST(Handshake, ContinuesAPrefixRewindsATailAndSyncsTheRestInFull) {
   };
   const Case cases[] = {
       {"level", kLineage, H({{1, 1}, {3, 20}}), 30, 1, kContinue, 30},
-      {"level, and nothing else is held", kLineage, H({{1, 1}, {3, 20}}), 30,
-       31, kContinue, 30},
+      {"level, and nothing else is held", kLineage, H({{1, 1}, {3, 20}}), 30, 31, kContinue, 30},
       {"behind", kLineage, H({{1, 1}, {3, 20}}), 25, 26, kContinue, 25},
       {"missed the epoch", kLineage, H({{1, 1}}), 19, 1, kContinue, 19},
-      {"welcomed to an epoch that left nothing", kLineage, H({{1, 1}, {2, 20}}),
-       19, 1, kContinue, 19},
+      {"welcomed to an epoch that left nothing", kLineage, H({{1, 1}, {2, 20}}), 19, 1, kContinue,
+       19},
       {"new", Lineage{}, {}, 0, 1, kContinue, 0},
       {"new, but the log's start is gone", Lineage{}, {}, 0, 2, kFull, 0},
       {"away for too long", kLineage, H({{1, 1}}), 5, 7, kFull, 5},
       {"the tail of an old master", kLineage, H({{1, 1}}), 22, 20, kRewind, 19},
-      {"the tail of a lost epoch", kLineage, H({{1, 1}, {2, 15}}), 18, 1,
-       kRewind, 14},
-      {"a tail, away for too long", kLineage, H({{1, 1}, {2, 15}}), 18, 16,
-       kFull, 14},
-      {"a tail that cannot be rewound", kLineage, H({{1, 1}, {2, 15}}), 18, 1,
-       kFull, 14, true},
-      {"no tail, whatever it can", kLineage, H({{1, 1}}), 19, 1, kContinue, 19,
-       true},
+      {"the tail of a lost epoch", kLineage, H({{1, 1}, {2, 15}}), 18, 1, kRewind, 14},
+      {"a tail, away for too long", kLineage, H({{1, 1}, {2, 15}}), 18, 16, kFull, 14},
+      {"a tail that cannot be rewound", kLineage, H({{1, 1}, {2, 15}}), 18, 1, kFull, 14, true},
+      {"no tail, whatever it can", kLineage, H({{1, 1}}), 19, 1, kContinue, 19, true},
       {"nothing in common", kLineage, H({{2, 1}}), 18, 1, kFull, 0},
-      {"ahead of the master in its own epoch", kLineage, H({{1, 1}, {3, 20}}),
-       31, 1, kRewind, 30},
+      {"ahead of the master in its own epoch", kLineage, H({{1, 1}, {3, 20}}), 31, 1, kRewind, 30},
       {"records without a history", kLineage, {}, 7, 1, kFull, 0},
   };
   for (const Case& c : cases) {
@@ -239,8 +220,7 @@ TEST(Handshake, WelcomesTheNextVersion) {
   const MemberState state = MasterState();
   Hello hello = HelloOfB();
   hello.protocol = kProtocol + 1;
-  EXPECT_TRUE(
-      std::holds_alternative<Welcome>(DecideHandshake(hello, FactsOf(state))));
+  EXPECT_TRUE(std::holds_alternative<Welcome>(DecideHandshake(hello, FactsOf(state))));
 }
 
 }  // namespace

@@ -14,9 +14,7 @@ ReplicaAck Held(uint64_t index, uint64_t epoch = 3) {
 }
 
 // "a", the master of epoch 3, which begins at index 20.
-MasterCore MasterOf(int members) {
-  return MasterCore(Group(members), IdOf("a"), E(3), 20, At(0));
-}
+MasterCore MasterOf(int members) { return MasterCore(Group(members), IdOf("a"), E(3), 20, At(0)); }
 
 TEST(MasterCore, CommitsWhatCMembersHold) {
   for (int n = 1; n <= 7; ++n) {
@@ -71,12 +69,11 @@ TEST(MasterCore, OnlyAcknowledgementsThatCountAreCounted) {
   unformed.formed = false;
   ReplicaAck other_leader = Held(25);
   other_leader.epoch = E(3, NodeId{1});
-  for (const Case& c : {Case{"of an older epoch", IdOf("b"), Held(25, 2)},
-                        Case{"of a newer epoch", IdOf("b"), Held(25, 4)},
-                        Case{"of another leader", IdOf("b"), other_leader},
-                        Case{"not formed", IdOf("b"), unformed},
-                        Case{"not a member", NodeId{99}, Held(25)},
-                        Case{"its own", IdOf("a"), Held(25)}}) {
+  for (const Case& c :
+       {Case{"of an older epoch", IdOf("b"), Held(25, 2)},
+        Case{"of a newer epoch", IdOf("b"), Held(25, 4)},
+        Case{"of another leader", IdOf("b"), other_leader}, Case{"not formed", IdOf("b"), unformed},
+        Case{"not a member", NodeId{99}, Held(25)}, Case{"its own", IdOf("a"), Held(25)}}) {
     MasterCore master = MasterOf(3);
     master.OnLocalHeld(25);
     EXPECT_FALSE(master.OnAck(c.from, c.ack, At(1))) << c.why;
@@ -156,8 +153,7 @@ TEST(MasterCore, TwoOthersHaveSyncedWithoutTheMaster) {
 TEST(MasterCore, KnowsWhatOfItsEpochIsNotCommitted) {
   MasterCore master(Group(3), IdOf("a"), E(3), 20, At(0), /*bytes=*/500);
   master.OnAppended(20, 510, At(0));
-  EXPECT_EQ(master.unreplicated(),
-            (UnreplicatedFrom{.index = 20, .bytes = 500}))
+  EXPECT_EQ(master.unreplicated(), (UnreplicatedFrom{.index = 20, .bytes = 500}))
       << "the record of the epoch is no write";
   master.OnAppended(22, 560, At(1));
   EXPECT_EQ(master.unreplicated(), (UnreplicatedFrom{20, 500, At(1)}));

@@ -45,8 +45,7 @@ class Changing : public testing::Test {
   void Holds(const std::string& name, uint64_t index) {
     Step(MessageReceived{
         .link = IdOf(name).value,
-        .message = ReplicaAck{
-            .epoch = E(2), .held = index, .durable = index, .formed = true}});
+        .message = ReplicaAck{.epoch = E(2), .held = index, .durable = index, .formed = true}});
   }
   void Ask(Kind kind, const std::string& name, const std::string& by = "") {
     Step(ChangeAsked{kAsked, {kind, name, by}, At(1000)});
@@ -241,8 +240,7 @@ TEST(InheritedChange, IsCompletedByTheNextMaster) {
   a.BecomeMaster();
   EXPECT_EQ(Find<AppendConfiguration>(a.actions), nullptr);
   a.Receive(2, HelloOf("b"));
-  const Actions& actions =
-      a.Receive(2, ReplicaAck{E(2), 11, 11, /*formed=*/true});
+  const Actions& actions = a.Receive(2, ReplicaAck{E(2), 11, 11, /*formed=*/true});
   EXPECT_TRUE((Precedes<Persist, AppendConfiguration>(actions)))
       << "on disk before it is in the log";
   const auto* persist = Find<Persist>(actions);
@@ -270,9 +268,7 @@ TEST_F(Changing, AWipedMemberThatIsAlwaysALittleBehindGetsItsPlaceBack) {
 class OnAutopilot : public Changing {
  protected:
   OnAutopilot() {
-    Step(
-        OptionsChanged{{.address = "a:1",
-                        .autopilot = {{absl::Seconds(1), absl::Seconds(10)}}}});
+    Step(OptionsChanged{{.address = "a:1", .autopilot = {{absl::Seconds(1), absl::Seconds(10)}}}});
     Settle();
   }
   // Time passes, and only these nodes acknowledge. Returns the members.
@@ -281,8 +277,7 @@ class OnAutopilot : public Changing {
       for (const std::string& name : up) Holds(name, a.last);
     }
     std::string names;
-    for (const Member& member : a->configuration().members)
-      names += member.name;
+    for (const Member& member : a->configuration().members) names += member.name;
     return names;
   }
   // Nodes "b" to "l" join one after the other. Returns the members, sorted, once they have settled.
@@ -303,8 +298,7 @@ class OnAutopilot : public Changing {
   // "a" to "d" are at the first site, "e" to "h" at the second, "i" to "l" at the third.
   static int SiteOf(const Hello& hello) { return (hello.name[0] - 'a') / 4; }
   bool IsWelcome(LinkId link, const Hello& hello) {
-    return std::holds_alternative<Welcome>(
-        Find<Feed>(a.Receive(link, hello))->answer);
+    return std::holds_alternative<Welcome>(Find<Feed>(a.Receive(link, hello))->answer);
   }
 
   int64_t ms_ = 0;
@@ -334,23 +328,18 @@ TEST_F(OnAutopilot, ANewNodeWaitsUntilAMemberThatHasJustLeftCountsAsDown) {
 }
 
 TEST_F(OnAutopilot, VotesSpreadOverZones) {
-  place_ = [](Hello& hello) {
-    hello.opened.zone = std::string(SiteOf(hello), 'z');
-  };
+  place_ = [](Hello& hello) { hello.opened.zone = std::string(SiteOf(hello), 'z'); };
   EXPECT_EQ(JoinTwelve(), "adefgij");
 }
 
 TEST_F(OnAutopilot, VotesSpreadOverHostsWithoutZones) {
   place_ = [](Hello& hello) {
-    hello.address =
-        absl::StrCat(std::string(1, "axy"[SiteOf(hello)]), ":", hello.id.value);
+    hello.address = absl::StrCat(std::string(1, "axy"[SiteOf(hello)]), ":", hello.id.value);
   };
   EXPECT_EQ(JoinTwelve(), "adefgij");
 }
 
-TEST_F(OnAutopilot, VotesStayIfNoSpareIsBetterPlaced) {
-  EXPECT_EQ(JoinTwelve(), "abcdefg");
-}
+TEST_F(OnAutopilot, VotesStayIfNoSpareIsBetterPlaced) { EXPECT_EQ(JoinTwelve(), "abcdefg"); }
 
 TEST_F(OnAutopilot, AMemberWithoutTheOptionKeepsItsVote) {
   place_ = [](Hello& hello) {
@@ -381,8 +370,7 @@ TEST_F(OnAutopilot, AChangeThatItWouldUndoIsRefused) {
   Ask(Kind::kAddReader, "c");
   ASSERT_EQ(answers_.size(), 2u);
   for (const absl::Status& answer : answers_)
-    EXPECT_NE(answer.message().find("the autopilot would"), std::string::npos)
-        << answer;
+    EXPECT_NE(answer.message().find("the autopilot would"), std::string::npos) << answer;
 }
 
 }  // namespace

@@ -76,8 +76,7 @@ TEST(ReadIndex, WhatAReplicaMayHaveWaitingIsBoundedAndNeverStarves) {
   ReadIndex rounds = Of(3);
   const uint64_t first = rounds.Ask(kReplica, 1, 100);
   uint64_t last = 0;
-  for (uint64_t read = 2; read <= 50; ++read)
-    last = rounds.Ask(kReplica, read, 100 + read);
+  for (uint64_t read = 2; read <= 50; ++read) last = rounds.Ask(kReplica, read, 100 + read);
   rounds.OnEcho(IdOf("b"), first);
   EXPECT_EQ(Taken(rounds, kReplica), std::vector<uint64_t>{1});
   rounds.OnEcho(IdOf("b"), last);

@@ -20,8 +20,7 @@ class Relaying : public testing::Test {
     b.Progress(12);
   }
 
-  const Actions& Follow(LinkId link, uint64_t last, bool chained = true,
-                        bool formed = true) {
+  const Actions& Follow(LinkId link, uint64_t last, bool chained = true, bool formed = true) {
     Hello hello = HelloOf("r");
     hello.position = {E(2), last};
     hello.history = history;
@@ -34,17 +33,12 @@ class Relaying : public testing::Test {
     return feed != nullptr && std::holds_alternative<Refused>(feed->answer);
   }
   void Ask(uint64_t read) {
-    b.Receive(
-        kLinkOfR,
-        ReplicaAck{.epoch = E(2), .held = 11, .formed = true, .read = read});
+    b.Receive(kLinkOfR, ReplicaAck{.epoch = E(2), .held = 11, .formed = true, .read = read});
   }
   // Delivers the master's answer to this replica's reads up to `read`.
   void ReceiveReadIndex(uint64_t read, uint64_t index) {
-    b.FromUpstream(Records{.epoch = E(2),
-                           .commit = 11,
-                           .end = index,
-                           .read = read,
-                           .read_index = index});
+    b.FromUpstream(
+        Records{.epoch = E(2), .commit = 11, .end = index, .read = read, .read_index = index});
   }
 
   const History history = H({{1, 1}, {2, 11}});

@@ -14,8 +14,7 @@ namespace {
 // log of "b" ends at 25. The test moves `last` as the engine would.
 class ReplicaTest : public testing::Test {
  protected:
-  explicit ReplicaTest(MemberState initial = Formed("b", H({{1, 1}, {3, 20}}),
-                                                    E(3)),
+  explicit ReplicaTest(MemberState initial = Formed("b", H({{1, 1}, {3, 20}}), E(3)),
                        uint64_t log_end = 25, const Options& with = {})
       : options(with), state(std::move(initial)), last(log_end) {
     Follow(master);
@@ -50,12 +49,8 @@ class ReplicaTest : public testing::Test {
     return welcome;
   }
   static Records Log(uint64_t first, uint64_t end) {
-    return {.epoch = E(3),
-            .first = first,
-            .last = end,
-            .records = "bytes",
-            .commit = 20,
-            .end = end};
+    return {
+        .epoch = E(3), .first = first, .last = end, .records = "bytes", .commit = 20, .end = end};
   }
 
   const Options options;
@@ -87,8 +82,7 @@ class NewReplica : public ReplicaTest {
 // does not have.
 class DivergedReplica : public ReplicaTest {
  protected:
-  DivergedReplica()
-      : ReplicaTest(Formed("b", H({{1, 1}, {2, 15}}), E(3)), 25) {}
+  DivergedReplica() : ReplicaTest(Formed("b", H({{1, 1}, {2, 15}}), E(3)), 25) {}
 
   Welcome Rewind() const {
     Welcome welcome = Continue();
@@ -223,8 +217,7 @@ class QuorumOfTwo : public ReplicaTest {
     records.held = by_master;
     return records;
   }
-  uint64_t CommitIn(const Configuration& group,
-                    const Records& records = Held(28)) {
+  uint64_t CommitIn(const Configuration& group, const Records& records = Held(28)) {
     last = 25;
     core.Stop("again", Cleared());
     state.configurations = group;
@@ -283,8 +276,7 @@ TEST_F(DivergedReplica, KeepsItsOldStateUntilTheNewOneIsExact) {
   ASSERT_TRUE((Precedes<KeepDropped, BeginStaging>(actions)));
   EXPECT_EQ(Find<KeepDropped>(actions)->after, 14u) << "15 to 25 are dropped";
   EXPECT_NE(Find<StageEntries>(Receive(Entries{"entries"})), nullptr);
-  EXPECT_EQ(Find<StageEntries>(Receive(EntriesEnd{33}))->floor, UINT64_MAX)
-      << "none will come";
+  EXPECT_EQ(Find<StageEntries>(Receive(EntriesEnd{33}))->floor, UINT64_MAX) << "none will come";
   EXPECT_NE(Find<StageLog>(Receive(Log(31, 32))), nullptr);
   EXPECT_EQ(Find<CommitStaging>(Tick(2)), nullptr) << "33 is not there yet";
   EXPECT_NE(Find<StageLog>(Receive(Log(33, 35))), nullptr);
@@ -349,8 +341,7 @@ TEST_F(DivergedReplica, AcknowledgesTheNewLogOnlyWhenToldWhereItEnds) {
 TEST_F(NewReplica, SaysWhatItHasReadOfAFullSyncWithoutATick) {
   Receive(Full());
   EXPECT_EQ(Find<SendAck>(Receive(Log(31, 33))), nullptr);
-  Receive(Entries{
-      std::string(SendWindow::kBytesMin / SendWindow::kSteps, 'e'), {}, 33});
+  Receive(Entries{std::string(SendWindow::kBytesMin / SendWindow::kSteps, 'e'), {}, 33});
   const SendAck* sent = Find<SendAck>(Receive(Log(34, 35)));
   ASSERT_NE(sent, nullptr);
   EXPECT_EQ(sent->ack.seen, 1u);
@@ -390,8 +381,7 @@ TEST_F(DivergedReplica, GoesOnWithAFullSyncWhoseStreamBroke) {
   EXPECT_NE(Find<StageEntries>(Receive(Entries{"more", begin, 35})), nullptr);
   Receive(EntriesEnd{35});
   EXPECT_NE(Find<StageLog>(Receive(Log(34, 39))), nullptr);
-  EXPECT_EQ(Find<CommitStaging>(Tick(2)), nullptr)
-      << "the master was at 40 at the second Hello";
+  EXPECT_EQ(Find<CommitStaging>(Tick(2)), nullptr) << "the master was at 40 at the second Hello";
   Receive(Log(40, 40));
   EXPECT_NE(Find<CommitStaging>(Tick(3)), nullptr);
   EXPECT_EQ(core.counters().full_syncs, 1u);
@@ -599,11 +589,8 @@ Configuration Changed() {
 
 TEST_F(ReplicaTest, AConfigurationIsOnDiskBeforeItsRecordIsApplied) {
   Receive(Continue());
-  MessageReceived event{.link = link,
-                        .message = Log(26, 28),
-                        .configurations = {{27, Changed()}}};
-  core.OnMessage(event, {.last = last, .held = last, .durable = last}, At(2),
-                 Cleared());
+  MessageReceived event{.link = link, .message = Log(26, 28), .configurations = {{27, Changed()}}};
+  core.OnMessage(event, {.last = last, .held = last, .durable = last}, At(2), Cleared());
   EXPECT_TRUE((Precedes<Persist, Apply>(actions)));
   EXPECT_EQ(state.configurations.At(26), Group(3)) << "not in the log yet";
   EXPECT_EQ(state.configurations.At(27), Changed());
@@ -613,11 +600,8 @@ TEST_F(ReplicaTest, AConfigurationThatTheWelcomeHadCostsNothing) {
   Welcome welcome = Continue();
   welcome.configurations.Append(27, Changed());
   Receive(welcome);
-  MessageReceived event{.link = link,
-                        .message = Log(26, 28),
-                        .configurations = {{27, Changed()}}};
-  core.OnMessage(event, {.last = last, .held = last, .durable = last}, At(2),
-                 Cleared());
+  MessageReceived event{.link = link, .message = Log(26, 28), .configurations = {{27, Changed()}}};
+  core.OnMessage(event, {.last = last, .held = last, .durable = last}, At(2), Cleared());
   EXPECT_EQ(Find<Persist>(actions), nullptr);
   EXPECT_NE(Find<Apply>(actions), nullptr);
 }
@@ -818,13 +802,11 @@ TEST_F(ReplicaTest, SyncsWhatItHoldsOfWhatItsMasterAsksFor) {
   ASSERT_TRUE((Precedes<Apply, RequestSync>(applied)));
   EXPECT_EQ(Find<RequestSync>(applied)->index, 28u);
   last = 28;
-  EXPECT_EQ(Find<RequestSync>(Receive(Records{.epoch = E(3), .sync = 28})),
-            nullptr)
+  EXPECT_EQ(Find<RequestSync>(Receive(Records{.epoch = E(3), .sync = 28})), nullptr)
       << "asked for already";
   EXPECT_EQ(Find<RequestSync>(Receive(Log(29, 29))), nullptr);
   last = 29;
-  const RequestSync* heartbeat =
-      Find<RequestSync>(Receive(Records{.epoch = E(3), .sync = 29}));
+  const RequestSync* heartbeat = Find<RequestSync>(Receive(Records{.epoch = E(3), .sync = 29}));
   ASSERT_NE(heartbeat, nullptr);
   EXPECT_EQ(heartbeat->index, 29u);
 }
@@ -866,8 +848,7 @@ TEST_F(UnformedReplica, IsFormedWhenItHoldsWhatItsMasterHadAtItsHello) {
   core.OnProgress({.last = 30, .held = 30, .durable = 0}, At(3), actions);
   EXPECT_TRUE(state.formed);
   ASSERT_TRUE((Precedes<SendAck, Persist>(actions)));
-  EXPECT_TRUE(std::get<SendAck>(actions.back()).ack.formed)
-      << "after it is on disk";
+  EXPECT_TRUE(std::get<SendAck>(actions.back()).ack.formed) << "after it is on disk";
 }
 
 TEST_F(NewReplica, TakesLineageHistoryAndMembersAndHasThemOnDisk) {
@@ -901,8 +882,7 @@ TEST_F(ReplicaTest, DoesNotFollowAGroupFromBeforeVersion04) {
   Receive(welcome);
   EXPECT_EQ(Find<Persist>(actions), nullptr);
   EXPECT_NE(Find<CloseLink>(actions), nullptr);
-  EXPECT_NE(core.refusal().find("Finish the upgrade with 0.4 first"),
-            std::string::npos);
+  EXPECT_NE(core.refusal().find("Finish the upgrade with 0.4 first"), std::string::npos);
 }
 
 TEST_F(ReplicaTest, StoppedInMidSyncItDropsWhatIsStaged) {

@@ -10,9 +10,7 @@ namespace {
 
 // "a" is the master of epoch 2, which begins at index 11.
 struct TestMaster : TestMember {
-  explicit TestMaster(const Options& options = {}) : TestMember("a", options) {
-    BecomeMaster();
-  }
+  explicit TestMaster(const Options& options = {}) : TestMember("a", options) { BecomeMaster(); }
   void Acked(LinkId link, uint64_t index) {
     Receive(link, ReplicaAck{E(2), index, index, /*formed=*/true});
   }
@@ -25,8 +23,7 @@ struct TestMaster : TestMember {
 struct TestReplica : TestMember {
   explicit TestReplica(bool full = false) : TestMember("a") {
     const History history = H({{1, 1}, {2, 11}});
-    Follow("b", full ? WelcomeOf(history, 30, 30, full)
-                     : WelcomeOf(history, 10, 12));
+    Follow("b", full ? WelcomeOf(history, 30, 30, full) : WelcomeOf(history, 10, 12));
   }
 };
 
@@ -93,11 +90,8 @@ TEST(Promise, AnotherGroupsHelloDoesNotRaiseIt) {
   core.Receive(1, Hello{.group = "other", .name = "b", .epoch = E(9)});
   EXPECT_EQ(core->state().promise, E(1));
   // A forgotten node of an older group with the same name.
-  core.Receive(2, Hello{.group = "g",
-                        .name = "b",
-                        .lineage = {5},
-                        .epoch = E(9),
-                        .position = {E(9), 7}});
+  core.Receive(
+      2, Hello{.group = "g", .name = "b", .lineage = {5}, .epoch = E(9), .position = {E(9), 7}});
   EXPECT_EQ(core->state().promise, E(1));
 }
 
@@ -129,19 +123,14 @@ TEST(Promotion, IsRefusedUnlessEverythingIsAsTheLeaderWasTold) {
     std::function<void(TestMember&, PromoteRequest&)> change;
   };
   const Case cases[] = {
-      {"its promise is",
-       [](TestMember&, PromoteRequest& r) { r.epoch = E(3); }},
-      {"its promise is",
-       [](TestMember&, PromoteRequest& r) { r.epoch = E(2, NodeId{1}); }},
+      {"its promise is", [](TestMember&, PromoteRequest& r) { r.epoch = E(3); }},
+      {"its promise is", [](TestMember&, PromoteRequest& r) { r.epoch = E(2, NodeId{1}); }},
       {"its promise is", [](TestMember& c, PromoteRequest&) { c.Fence(E(3)); }},
       {"it restarted", [](TestMember&, PromoteRequest& r) { r.nonce = 76; }},
-      {"it is at",
-       [](TestMember&, PromoteRequest& r) { r.position.index = 9; }},
-      {"it is at",
-       [](TestMember&, PromoteRequest& r) { r.position.epoch = E(2); }},
+      {"it is at", [](TestMember&, PromoteRequest& r) { r.position.index = 9; }},
+      {"it is at", [](TestMember&, PromoteRequest& r) { r.position.epoch = E(2); }},
       {"it is at", [](TestMember& c, PromoteRequest&) { c.Progress(12); }},
-      {"its storage failed",
-       [](TestMember& c, PromoteRequest&) { c.Step(StorageFailed{}); }},
+      {"its storage failed", [](TestMember& c, PromoteRequest&) { c.Step(StorageFailed{}); }},
   };
   for (const Case& c : cases) {
     TestMember core("a");
@@ -169,8 +158,7 @@ TEST(Promotion, HappensOnceInAnEpoch) {
 
 TEST(Promotion, OfAReplicaThatSawTheEpochIsRefused) {
   TestReplica core;
-  EXPECT_NE(core.Promote(core.RequestFor(E(2))).find("has that epoch"),
-            std::string::npos);
+  EXPECT_NE(core.Promote(core.RequestFor(E(2))).find("has that epoch"), std::string::npos);
 }
 
 TEST(Promotion, OfAnUnformedMemberNeedsAllMembers) {
@@ -195,8 +183,7 @@ TEST(Promotion, InMidSyncIsRefusedEvenWithAllMembers) {
 
 TEST(Promotion, WaitsUntilTheMemberHasLoadedItsData) {
   TestMember core("a");
-  core.Step(
-      LogProgressed{.last = 10, .held = 10, .durable = 10, .loading = true});
+  core.Step(LogProgressed{.last = 10, .held = 10, .durable = 10, .loading = true});
   ASSERT_TRUE(core.Fence(E(2)));
   EXPECT_FALSE(core.view().exact);
   const PromoteRequest request = core.RequestFor(E(2));
@@ -569,8 +556,7 @@ TEST(Following, AReplicaWithASlowHeartbeatAnswersAQuickOne) {
   core.Step(OptionsChanged{{.heartbeat = absl::Seconds(1)}});
   for (const int ms : {100, 200, 300}) {
     core.now = At(ms);
-    EXPECT_NE(Find<SendAck>(core.FromUpstream(Records{.epoch = E(2)})),
-              nullptr);
+    EXPECT_NE(Find<SendAck>(core.FromUpstream(Records{.epoch = E(2)})), nullptr);
   }
 }
 
@@ -578,10 +564,7 @@ TEST(Following, WhatALinkThatWasGivenUpStillBringsIsIgnored) {
   TestReplica core;
   const LinkId link = core.upstream();
   ASSERT_TRUE(core.Fence(E(3)));
-  EXPECT_TRUE(core.Receive(link, Records{.epoch = E(2),
-                                         .first = 11,
-                                         .last = 11,
-                                         .records = "late"})
+  EXPECT_TRUE(core.Receive(link, Records{.epoch = E(2), .first = 11, .last = 11, .records = "late"})
                   .empty());
   EXPECT_TRUE(core.Step(ApplyFailed{link, "late"}).empty());
   EXPECT_TRUE(core.Step(LinkClosed{link, "late"}).empty());

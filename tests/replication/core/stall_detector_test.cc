@@ -31,10 +31,9 @@ class WaitingMaster : public testing::Test {
     Acknowledge(name, 11);
   }
   void Acknowledge(const std::string& name, uint64_t held) {
-    master.Receive(links_[name], ReplicaAck{.epoch = E(2),
-                                            .held = held,
-                                            .formed = !needs_full_syncs,
-                                            .seen = seen});
+    master.Receive(
+        links_[name],
+        ReplicaAck{.epoch = E(2), .held = held, .formed = !needs_full_syncs, .seen = seen});
   }
   // The replicas in `dialling` dial again and again, and those in `waiting` only answer.
   void Pass(int seconds, const std::vector<std::string>& dialling,
@@ -95,8 +94,7 @@ TEST_F(WaitingMaster, GoesOnWhenARecordArrives) {
 }
 
 TEST_F(WaitingMaster, GivesALargeRecordMoreTime) {
-  master.Step(
-      LogProgressed{.last = 13, .held = 13, .durable = 13, .bytes = 256 << 20});
+  master.Step(LogProgressed{.last = 13, .held = 13, .durable = 13, .bytes = 256 << 20});
   Pass(200, {}, {"b", "c"});
   EXPECT_FALSE(master->is_stalled());
 }

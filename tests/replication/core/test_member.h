@@ -30,12 +30,10 @@ inline Hello HelloOf(const std::string& name, const Epoch& epoch = E(2)) {
 
 class TestMember {
  public:
-  TestMember(const MemberState& state, uint64_t end,
-             const Options& options = {.address = "here:1"})
+  TestMember(const MemberState& state, uint64_t end, const Options& options = {.address = "here:1"})
       : last(end), on_disk(state), core_(options, state, end, kNonce, 1) {}
   // A formed member whose log ends at (1, 10).
-  explicit TestMember(const std::string& name,
-                      const Options& options = {.address = "here:1"})
+  explicit TestMember(const std::string& name, const Options& options = {.address = "here:1"})
       : TestMember(Formed(name, H({{1, 1}}), E(1)), 10, options) {}
 
   const Actions& Step(Event event) {
@@ -43,8 +41,7 @@ class TestMember {
     if (Find<OpenGate>(actions) != nullptr)
       last += Find<OpenGate>(actions)->configuration_record.empty() ? 1 : 2;
     for (const Action& action : actions) {
-      if (const auto* persist = std::get_if<Persist>(&action))
-        on_disk = persist->state;
+      if (const auto* persist = std::get_if<Persist>(&action)) on_disk = persist->state;
     }
     return actions;
   }
@@ -59,9 +56,7 @@ class TestMember {
   const Actions& Receive(LinkId link, Message message) {
     return Step(MessageReceived{link, std::move(message), 1});
   }
-  const Actions& FromUpstream(Message message) {
-    return Receive(upstream(), std::move(message));
-  }
+  const Actions& FromUpstream(Message message) { return Receive(upstream(), std::move(message)); }
 
   bool Fence(const Epoch& epoch) {
     return Find<AnswerFence>(Step(FenceAsked{1, {epoch}}))->promised;

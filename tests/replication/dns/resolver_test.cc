@@ -48,21 +48,16 @@ class ResolverTest : public testing::Test {
 
   static MonoTime Ms(int64_t ms) { return {ms * 1'000'000}; }
   std::string Resolve(int64_t ms) { return resolver_.Resolve("b:7", Ms(ms)); }
-  std::string Trouble(int64_t ms) {
-    return resolver_.DnsTrouble("b:7", Ms(ms));
-  }
-  void Fail(const char* endpoint, int64_t ms) {
-    resolver_.Failed("b:7", endpoint, Ms(ms));
-  }
+  std::string Trouble(int64_t ms) { return resolver_.DnsTrouble("b:7", Ms(ms)); }
+  void Fail(const char* endpoint, int64_t ms) { resolver_.Failed("b:7", endpoint, Ms(ms)); }
   void Answer(absl::StatusOr<Endpoints> found) {
     ASSERT_EQ(asked_.size(), 1u);
     std::exchange(asked_, {})[0](std::move(found));
   }
 
   std::vector<Resolver::Found> asked_;
-  Resolver resolver_{[this](const std::string&, Resolver::Found found) {
-    asked_.push_back(std::move(found));
-  }};
+  Resolver resolver_{
+      [this](const std::string&, Resolver::Found found) { asked_.push_back(std::move(found)); }};
 };
 
 TEST_F(ResolverTest, ALiteralIsNeverLookedUp) {

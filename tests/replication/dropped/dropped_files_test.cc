@@ -38,15 +38,13 @@ class DroppedFilesTest : public testing::Test {
   void Restart() {
     files_.reset();
     engine_.reset();
-    engine_ = *engine::Engine::Open(
-        options_, std::make_unique<engine::MemoryStorage>(disk_), clock_, {});
+    engine_ =
+        *engine::Engine::Open(options_, std::make_unique<engine::MemoryStorage>(disk_), clock_, {});
     files_ = std::make_unique<DroppedFiles>(
         *engine_,
-        DroppedOptions{.dir = dir_,
-                       .listener =
-                           [this](const DroppedReport& report) {
-                             reports_.push_back(report);
-                           }},
+        DroppedOptions{
+            .dir = dir_,
+            .listener = [this](const DroppedReport& report) { reports_.push_back(report); }},
         Logger{});
     files_->Recover();
   }
@@ -82,9 +80,8 @@ class DroppedFilesTest : public testing::Test {
       EXPECT_TRUE(next.ok()) << next.status();
       if (!next.ok() || !next->has_value()) return writes;
       const engine::RecordView& record = (*next)->record;
-      writes.push_back(
-          absl::StrCat(std::string(record.key), "=", std::string(record.value),
-                       "@", ToString(tail->history.PositionAt(record.index))));
+      writes.push_back(absl::StrCat(std::string(record.key), "=", std::string(record.value), "@",
+                                    ToString(tail->history.PositionAt(record.index))));
     }
   }
 
@@ -94,8 +91,7 @@ class DroppedFilesTest : public testing::Test {
   std::string dir_ = folder_.path() + "/dropped";
   const SystemClock clock_;
   engine::EngineOptions options_;
-  std::shared_ptr<engine::MemoryDisk> disk_ =
-      std::make_shared<engine::MemoryDisk>();
+  std::shared_ptr<engine::MemoryDisk> disk_ = std::make_shared<engine::MemoryDisk>();
   std::unique_ptr<engine::Engine> engine_;
   std::unique_ptr<DroppedFiles> files_;
   std::vector<DroppedReport> reports_;
@@ -125,9 +121,7 @@ TEST_F(DroppedFilesTest, EntriesAndMarksOfCachesAreNoDroppedWrites) {
   engine_->OpenGate({});
   for (const CacheWrite& write :
        {CacheWrite::Claim("k", 1, 20, 60'000),
-        CacheWrite::Fill(
-            "k", {.position = 20, .expires_at = engine::CacheEntry::kNever},
-            true),
+        CacheWrite::Fill("k", {.position = 20, .expires_at = engine::CacheEntry::kNever}, true),
         CacheWrite::Invalidate({engine::EntryKey("k"), engine::ClearKey()})}) {
     internal::Outcome outcome;
     ASSERT_TRUE(engine_->Execute(write.command(), outcome).ok());
@@ -138,8 +132,7 @@ TEST_F(DroppedFilesTest, EntriesAndMarksOfCachesAreNoDroppedWrites) {
   EXPECT_EQ(files_->counters().dropped_writes, 1u) << "record 20";
 
   const auto is_write = [](uint8_t flushed) {
-    return IsWrite(
-        {.key = engine::FlushKey(flushed), .database = engine::kOwnDatabase});
+    return IsWrite({.key = engine::FlushKey(flushed), .database = engine::kOwnDatabase});
   };
   EXPECT_TRUE(is_write(0));
   EXPECT_FALSE(is_write(engine::kCacheDatabase));
@@ -216,10 +209,8 @@ TEST_F(DroppedFilesTest, WhatCameBackIsNotTold) {
   files_->Settle(H({{1, 1}, {2, 15}, {4, 18}}));
   ASSERT_EQ(reports_.size(), 1u);
   EXPECT_EQ(Read(reports_[0].source),
-            (std::vector<std::string>{"k18=v18@2/18", "k19=v19@2/19",
-                                      "k20=v20@2/20"}));
-  EXPECT_EQ(Names(), std::vector<std::string>{
-                         absl::StrCat(ToString(E(2)), "-18-20.log")});
+            (std::vector<std::string>{"k18=v18@2/18", "k19=v19@2/19", "k20=v20@2/20"}));
+  EXPECT_EQ(Names(), std::vector<std::string>{absl::StrCat(ToString(E(2)), "-18-20.log")});
 }
 
 TEST_F(DroppedFilesTest, WhatCameBackWhollyLeavesNothing) {
@@ -243,8 +234,7 @@ TEST_F(DroppedFilesTest, WhatCameBackAndWasDroppedAgainIsToldOnce) {
 TEST_F(DroppedFilesTest, ATailOfMarkersIsNothingToTell) {
   ASSERT_TRUE(
       engine_
-          ->Apply(engine::Encoded(
-              {.type = engine::RecordType::kEpoch, .index = 21, .value = "2"}))
+          ->Apply(engine::Encoded({.type = engine::RecordType::kEpoch, .index = 21, .value = "2"}))
           .ok());
   KeepAndSwitch(20);
   files_->Settle(group_);

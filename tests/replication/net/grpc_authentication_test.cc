@@ -72,18 +72,15 @@ class LogLines {
 // A member that accepts connections.
 class Member {
  public:
-  Member(std::string address, Security security,
-         const std::string& announced = "")
+  Member(std::string address, Security security, const std::string& announced = "")
       : address_(std::move(address)),
         credentials_(std::move(security)),
-        authenticator_(MakeAuthenticator(
-            credentials_, announced.empty() ? address_ : announced, clock_,
-            log_.logger())),
+        authenticator_(MakeAuthenticator(credentials_, announced.empty() ? address_ : announced,
+                                         clock_, log_.logger())),
         links_(MakeLinkService(acceptor_, *authenticator_)) {
     EXPECT_EQ(server_.Bind(address_), absl::OkStatus());
     EXPECT_EQ(server_.Listen(address_, {authenticator_.get(), links_.get()},
-                             authenticator_->connections(), credentials_,
-                             1 << 20, log_.logger()),
+                             authenticator_->connections(), credentials_, 1 << 20, log_.logger()),
               absl::OkStatus());
   }
 
@@ -110,9 +107,7 @@ class Outcome final : public LinkHandler {
     MutexLock lock(mu_);
     if (auto* refused = std::get_if<Refused>(&message)) refusal_ = refused->why;
   }
-  void OnClosed(LinkId, std::string why) override {
-    closed_.set_value(std::move(why));
-  }
+  void OnClosed(LinkId, std::string why) override { closed_.set_value(std::move(why)); }
   // Waits until the link is closed. False: the test timed out.
   bool AwaitClosed() {
     return closed_.get_future().wait_for(absl::ToChronoSeconds(kTestTimeout)) ==
@@ -138,8 +133,7 @@ absl::StatusOr<std::string> Authenticate(const GrpcConnection& connection) {
   return result.get_future().get();
 }
 
-grpc::Status OpenStream(const GrpcConnection& connection,
-                        const std::string& pass) {
+grpc::Status OpenStream(const GrpcConnection& connection, const std::string& pass) {
   grpc::ClientContext context;
   context.set_deadline(absl::ToChronoTime(absl::Now() + kTestTimeout));
   ShowPass(pass, context);
@@ -156,9 +150,7 @@ class AuthenticationOverGrpc : public testing::Test {
   Security Tls(const TestAuthority& authority, const std::string& name,
                const TestAuthority::Terms& terms = {}) const {
     const auto issued = authority.Issue(name, terms);
-    return {
-        .tls = true,
-        .material = {issued.certificate, issued.key, authority.certificate()}};
+    return {.tls = true, .material = {issued.certificate, issued.key, authority.certificate()}};
   }
   Security Good(const std::string& name) const { return Tls(ours_, name); }
   // A node with a certificate of the other authority, which trusts ours.
@@ -202,12 +194,11 @@ TEST_F(AuthenticationOverGrpc, WhoKnowsWhatTheOtherAsksForIsAuthenticated) {
   one_way.client_certificates = false;
   one_way.secrets = {"one"};
   Security without_certificate = one_way;
-  const std::pair<Security, Security> pairs[] = {
-      {Good("a"), Good("b")},
-      {Secret({"one"}), Secret({"one"})},
-      {Secret({"one", "two"}), Secret({"two", "one"})},
-      {both, both_there},
-      {without_certificate, one_way}};
+  const std::pair<Security, Security> pairs[] = {{Good("a"), Good("b")},
+                                                 {Secret({"one"}), Secret({"one"})},
+                                                 {Secret({"one", "two"}), Secret({"two", "one"})},
+                                                 {both, both_there},
+                                                 {without_certificate, one_way}};
   for (const auto& [dials, dialled] : pairs) {
     Member b(address_, dialled);
     const auto channel = Dial(dials);
@@ -232,40 +223,33 @@ TEST_F(AuthenticationOverGrpc, WhoIsRefusedIsToldByWhomAndWhy) {
   Security with_secret = Good("b");
   with_secret.secrets = {"two"};
   const Case cases[] = {
-      {"a certificate of another authority", Foreign("a"), Good("b"), closed,
+      {"a certificate of another authority", Foreign("a"), Good("b"), closed, unaccepted},
+      {"an expired certificate", Tls(ours_, "a", {.ends = -absl::Minutes(1)}), Good("b"), closed,
        unaccepted},
-      {"an expired certificate", Tls(ours_, "a", {.ends = -absl::Minutes(1)}),
-       Good("b"), closed, unaccepted},
       {"no certificate", no_certificate, Good("b"), closed, unaccepted},
       {"the dialled one is of another authority", Good("a"), Foreign("b"), by_a,
        "the certificate of 'CN=b': unable to get local issuer certificate"},
-      {"the dialled one has expired", Good("a"),
-       Tls(ours_, "b", {.ends = -absl::Minutes(1)}), by_a,
+      {"the dialled one has expired", Good("a"), Tls(ours_, "b", {.ends = -absl::Minutes(1)}), by_a,
        "the certificate of 'CN=b': certificate has expired"},
-      {"TLS to one without", Good("a"), Secret({"one"}), by_a,
-       "it does not speak TLS"},
-      {"no TLS to one with", Secret({"one"}), Good("b"), closed,
-       "it asks for TLS"},
-      {"another secret", Secret({"one"}), Secret({"two"}), by_b,
-       "the shared secret does not match", "the shared secret does not match"},
+      {"TLS to one without", Good("a"), Secret({"one"}), by_a, "it does not speak TLS"},
+      {"no TLS to one with", Secret({"one"}), Good("b"), closed, "it asks for TLS"},
+      {"another secret", Secret({"one"}), Secret({"two"}), by_b, "the shared secret does not match",
+       "the shared secret does not match"},
       {"another secret, over TLS", other_secret, with_secret, by_b,
        "the shared secret does not match", "the shared secret does not match"},
       {"a secret for one without", Secret({"one"}), Security(), by_b,
-       "the other side has a shared secret, and this node none",
-       "and this node none"},
+       "the other side has a shared secret, and this node none", "and this node none"},
   };
   for (const Case& c : cases) {
     Member b(address_, c.dialled);
     const auto result = Authenticate(c.dials);
-    EXPECT_THAT(std::string(result.status().message()),
-                AllOf(HasSubstr(c.who), HasSubstr(c.why)))
+    EXPECT_THAT(std::string(result.status().message()), AllOf(HasSubstr(c.who), HasSubstr(c.why)))
         << c.what;
     EXPECT_EQ(engine::ReasonIn(result.status()) == Reason::kWrongSecret,
               std::string(c.why).find("secret") != std::string::npos)
         << c.what;
     if (!c.log.empty()) {
-      EXPECT_THAT(b.log(), AllOf(HasSubstr("refused unix"), HasSubstr(c.log)))
-          << c.what;
+      EXPECT_THAT(b.log(), AllOf(HasSubstr("refused unix"), HasSubstr(c.log))) << c.what;
     }
   }
 }
@@ -275,8 +259,7 @@ TEST_F(AuthenticationOverGrpc, AnyNameOfTheNodesEndpointWillDo) {
   const std::string endpoint = "127.0.0.1:" + std::to_string(b.port());
   Resolver dns([&](auto&, auto found) { found(std::vector{endpoint}); });
   EXPECT_EQ(
-      replication::Authenticate(
-          {dns, "alias:1", Credentials(Secret({"one"})).now(), 1 << 20, {}})
+      replication::Authenticate({dns, "alias:1", Credentials(Secret({"one"})).now(), 1 << 20, {}})
           .status(),
       absl::OkStatus());
 }
@@ -299,8 +282,7 @@ TEST(Redirection, EndsAndLeadsNeitherToThisMachineNorToNonsense) {
     EXPECT_FALSE(resolver.Redirect("service:1", bad, now)) << bad;
   EXPECT_TRUE(resolver.Redirect("service:1", "b:1", now));
   EXPECT_EQ(resolver.Follow("service:1", now), "b:1");
-  EXPECT_EQ(resolver.Follow("service:1", now + Resolver::kRedirectionTime),
-            "service:1");
+  EXPECT_EQ(resolver.Follow("service:1", now + Resolver::kRedirectionTime), "service:1");
 }
 
 // The replica's end of the stream reports the same refusal.
@@ -317,9 +299,8 @@ TEST_F(AuthenticationOverGrpc, ALinkBringsTheRefusal) {
     const auto link = transport->Dial(address_, 1, outcome);
     link->Send(Hello{.group = "g", .name = "a"});
     ASSERT_TRUE(outcome.AwaitClosed());
-    EXPECT_THAT(
-        outcome.refusal(),
-        AllOf(HasSubstr(address_ + " refused this node"), HasSubstr(why)));
+    EXPECT_THAT(outcome.refusal(),
+                AllOf(HasSubstr(address_ + " refused this node"), HasSubstr(why)));
     EXPECT_EQ(b.acceptor().accepted, 0);
   }
 }
@@ -363,8 +344,7 @@ TEST_F(AuthenticationOverGrpc, NothingIsSentToOneWhoDoesNotKnowTheSecret) {
   EXPECT_EQ(called, 0);
 }
 
-TEST_F(AuthenticationOverGrpc,
-       WhoAuthenticatedUnderOldCredentialsIsAskedAgain) {
+TEST_F(AuthenticationOverGrpc, WhoAuthenticatedUnderOldCredentialsIsAskedAgain) {
   Member b(address_, Secret({"old"}));
   const Security old = Secret({"old"});
   const auto channel = Dial(old);
@@ -373,8 +353,7 @@ TEST_F(AuthenticationOverGrpc,
   OpenStream(channel, *pass);
   EXPECT_EQ(b.acceptor().accepted, 1);
   b.credentials().Replace(Secret({"new", "old"}));
-  EXPECT_EQ(OpenStream(channel, *pass).error_code(),
-            grpc::StatusCode::UNAUTHENTICATED);
+  EXPECT_EQ(OpenStream(channel, *pass).error_code(), grpc::StatusCode::UNAUTHENTICATED);
   EXPECT_EQ(b.acceptor().accepted, 1);
   EXPECT_TRUE(replication::Authenticate(channel).ok());
   b.credentials().Replace(Secret({"new"}));
@@ -395,9 +374,8 @@ TEST_F(AuthenticationOverGrpc, NewConnectionsUseNewCertificates) {
   EXPECT_THAT(std::string(Authenticate(ours).status().message()),
               HasSubstr("'CN=b': unable to get local issuer certificate"));
   // The old connection is still open, but its next call is refused.
-  EXPECT_THAT(
-      std::string(replication::Authenticate(channel).status().message()),
-      HasSubstr("'CN=a': unable to get local issuer certificate"));
+  EXPECT_THAT(std::string(replication::Authenticate(channel).status().message()),
+              HasSubstr("'CN=a': unable to get local issuer certificate"));
 }
 
 // The callback of a channel's last call may hold the last reference to the
@@ -417,11 +395,11 @@ TEST_F(AuthenticationOverGrpc, ACallbackMayBeTheLastToHoldItsChannel) {
   const std::shared_ptr<Signal> gone = held->gone;
   const uint64_t seen = gone->Seen();
   std::promise<void> may_end;
-  RequestPass(held->caller, [held, let = may_end.get_future().share()](
-                                const absl::StatusOr<std::string>& pass) {
-    EXPECT_FALSE(pass.ok());  // no server
-    let.wait();
-  });
+  RequestPass(held->caller,
+              [held, let = may_end.get_future().share()](const absl::StatusOr<std::string>& pass) {
+                EXPECT_FALSE(pass.ok());  // no server
+                let.wait();
+              });
   held.reset();
   may_end.set_value();
   EXPECT_TRUE(gone->WaitPast(seen, SystemClock().Mono() + kTestTimeout));
@@ -433,16 +411,14 @@ TEST_F(AuthenticationOverGrpc, AnOversizedMessageEndsTheCall) {
   for (const size_t sender_limit : {8 << 20, 1 << 20}) {
     grpc::ClientContext context;
     context.set_deadline(absl::ToChronoTime(absl::Now() + kTestTimeout));
-    const auto stream =
-        test::OpenSync(MakeChannel(address_, {}, sender_limit, {}), context);
+    const auto stream = test::OpenSync(MakeChannel(address_, {}, sender_limit, {}), context);
     v1::FromReplica large;
     large.mutable_rewind_keys()->set_records(std::string(2 << 20, 'x'));
     stream->Write(large);
     v1::FromMaster ignored;
     while (stream->Read(&ignored)) {
     }
-    EXPECT_EQ(stream->Finish().error_code(),
-              grpc::StatusCode::RESOURCE_EXHAUSTED);
+    EXPECT_EQ(stream->Finish().error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
     EXPECT_EQ(b.acceptor().messages, 0);
   }
 }

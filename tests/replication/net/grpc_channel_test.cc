@@ -35,22 +35,18 @@ class UnaryChannelTest : public testing::Test {
       ++answered_;
       if (request == "keep") return kept_.set_value(std::move(respond));
       if (request != "refuse") return respond(request);
-      respond(
-          engine::WithReason(Reason::kLoading, absl::UnavailableError("no")));
+      respond(engine::WithReason(Reason::kLoading, absl::UnavailableError("no")));
     };
     service_.AddUnary(kEcho, std::move(echo));
-    loop_.builder().AddListeningPort(address_,
-                                     grpc::InsecureServerCredentials());
+    loop_.builder().AddListeningPort(address_, grpc::InsecureServerCredentials());
     ASSERT_TRUE(loop_.StartServer({authenticator_.get(), &service_}));
   }
 
-  std::future<UnaryResult> Begin(std::string request,
-                                 const char* method = kEcho) {
+  std::future<UnaryResult> Begin(std::string request, const char* method = kEcho) {
     const auto result = std::make_shared<std::promise<UnaryResult>>();
-    channel_.Call(address_, method, std::move(request), absl::Seconds(20),
-                  [result](const GrpcConnection&, UnaryResult got) {
-                    result->set_value(std::move(got));
-                  });
+    channel_.Call(
+        address_, method, std::move(request), absl::Seconds(20),
+        [result](const GrpcConnection&, UnaryResult got) { result->set_value(std::move(got)); });
     return result->get_future();
   }
 
@@ -92,8 +88,7 @@ TEST_F(UnaryChannelTest, TheErrorOfAMethodIsARefusalAndKeepsItsReason) {
 TEST_F(UnaryChannelTest, AnUnknownMethodIsRefusedAndNotLeftToItsDeadline) {
   for (int call = 0; call < 2; ++call) {
     const UnaryResult result = Begin("", "/test.Test/Unknown").get();
-    EXPECT_TRUE(absl::IsUnimplemented(result.reply.status()))
-        << result.reply.status();
+    EXPECT_TRUE(absl::IsUnimplemented(result.reply.status())) << result.reply.status();
     EXPECT_FALSE(result.sent);
   }
 }

@@ -26,8 +26,7 @@ TEST(GrpcLoop, DoesAllThatIsPostedOnce) {
       if (++done == kPosts) all.set_value();
     });
   }
-  EXPECT_EQ(all.get_future().wait_for(kLoopPatience),
-            std::future_status::ready);
+  EXPECT_EQ(all.get_future().wait_for(kLoopPatience), std::future_status::ready);
   EXPECT_EQ(done, kPosts);
 }
 
@@ -43,22 +42,18 @@ TEST(GrpcLoop, BlockedHandlersHoldUpNobodyElse) {
       blocked.set_value();
       released.wait();
     });
-    ASSERT_EQ(blocked.get_future().wait_for(kLoopPatience),
-              std::future_status::ready)
-        << i;
+    ASSERT_EQ(blocked.get_future().wait_for(kLoopPatience), std::future_status::ready) << i;
   }
   release.set_value();
   std::promise<void> after;
   loop.Post([&] { after.set_value(); });
-  EXPECT_EQ(after.get_future().wait_for(kLoopPatience),
-            std::future_status::ready);
+  EXPECT_EQ(after.get_future().wait_for(kLoopPatience), std::future_status::ready);
 }
 
 // Otherwise each slow write of a disk would leave buffers in another arena of malloc.
 TEST(GrpcLoop, TwoThreadsTakeTurnsIfOneHandlerAtATimeIsBlocked) {
   const auto has_threads = [](int count) {
-    return test::Eventually(
-        [=] { return test::CountThreads("vigil-net") == count; });
+    return test::Eventually([=] { return test::CountThreads("vigil-net") == count; });
   };
   std::set<pid_t> pollers;
   GrpcLoop loop;

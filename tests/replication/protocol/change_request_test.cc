@@ -9,9 +9,7 @@ namespace {
 
 using Kind = ChangeRequest::Kind;
 
-Member Node(const std::string& name, uint64_t id) {
-  return {name, name + ":1", NodeId{id}};
-}
+Member Node(const std::string& name, uint64_t id) { return {name, name + ":1", NodeId{id}}; }
 
 // The nodes that follow: b as a member, d as a newcomer, r as a read replica,
 // and a node without data in the place of c.
@@ -29,10 +27,8 @@ Configuration WithReader() {
 // "a:1 b:2 | a:1 | r".
 std::string Text(const Configuration& configuration) {
   std::string text;
-  for (const auto* list : {&configuration.members, &configuration.before,
-                           &configuration.readers}) {
-    for (const Member& m : *list)
-      text += m.name + ":" + std::to_string(m.id.value) + " ";
+  for (const auto* list : {&configuration.members, &configuration.before, &configuration.readers}) {
+    for (const Member& m : *list) text += m.name + ":" + std::to_string(m.id.value) + " ";
     text += "| ";
   }
   return text;
@@ -45,9 +41,7 @@ TEST(ChangeRequest, Table) {
     uint64_t newcomer;
   };
   const Case cases[] = {
-      {{Kind::kAddMember, "d", ""},
-       "a:1 b:2 c:3 d:40 | a:1 b:2 c:3 | r:70 | ",
-       40},
+      {{Kind::kAddMember, "d", ""}, "a:1 b:2 c:3 d:40 | a:1 b:2 c:3 | r:70 | ", 40},
       {{Kind::kAddMember, "r", ""}, "a:1 b:2 c:3 r:70 | a:1 b:2 c:3 | | ", 70},
       {{Kind::kAddMember, "b", ""}, "ALREADY_EXISTS", 0},
       {{Kind::kAddMember, "x", ""}, "UNAVAILABLE", 0},
@@ -71,8 +65,7 @@ TEST(ChangeRequest, Table) {
   for (const Case& c : cases) {
     const auto change = Decide(c.request, WithReader(), Replicas());
     if (!change.ok()) {
-      EXPECT_EQ(absl::StatusCodeToString(change.status().code()), c.target)
-          << ToString(c.request);
+      EXPECT_EQ(absl::StatusCodeToString(change.status().code()), c.target) << ToString(c.request);
       continue;
     }
     EXPECT_EQ(Text(change->target), c.target) << ToString(c.request);
@@ -86,11 +79,10 @@ TEST(ChangeRequest, Table) {
 
 // A node that was removed still runs, and another has joined under its name.
 TEST(ChangeRequest, OfTwoNewcomersOfOneNameNoneIsChosen) {
-  const auto change = Decide({Kind::kAddMember, "d", ""}, Group(3),
-                             {Node("d", 40), {"d", "other:1", NodeId{41}}});
+  const auto change =
+      Decide({Kind::kAddMember, "d", ""}, Group(3), {Node("d", 40), {"d", "other:1", NodeId{41}}});
   EXPECT_TRUE(absl::IsUnavailable(change.status()));
-  EXPECT_TRUE(absl::StrContains(change.status().message(), "d:1 and other:1"))
-      << change.status();
+  EXPECT_TRUE(absl::StrContains(change.status().message(), "d:1 and other:1")) << change.status();
 }
 
 TEST(ChangeRequest, AReadReplicaThatStillRunsIsReplacedUnderItsName) {
@@ -101,8 +93,7 @@ TEST(ChangeRequest, AReadReplicaThatStillRunsIsReplacedUnderItsName) {
 }
 
 TEST(ChangeRequest, AGroupHasOneToSevenMembers) {
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      Decide({Kind::kRemove, "a", ""}, Group(1), {}).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(Decide({Kind::kRemove, "a", ""}, Group(1), {}).status()));
   EXPECT_TRUE(absl::IsInvalidArgument(
       Decide({Kind::kAddMember, "z", ""}, Group(7), {Node("z", 99)}).status()));
 }

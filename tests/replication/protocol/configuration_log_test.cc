@@ -25,8 +25,8 @@ TEST(ConfigurationLog, TheOneInForceIsTheLastThatTheLogHas) {
   struct Case {
     uint64_t last, version;
   };
-  for (const Case& c : {Case{0, 0}, Case{1, 0}, Case{2, 1}, Case{56, 1},
-                        Case{57, 2}, Case{62, 2}, Case{63, 3}, Case{900, 3}}) {
+  for (const Case& c : {Case{0, 0}, Case{1, 0}, Case{2, 1}, Case{56, 1}, Case{57, 2}, Case{62, 2},
+                        Case{63, 3}, Case{900, 3}}) {
     EXPECT_EQ(log.At(c.last).version, c.version) << c.last;
   }
   EXPECT_EQ(log.newest_index(), 63u);
@@ -75,8 +75,7 @@ TEST(ConfigurationsIn, FindsThemAmongTheRecords) {
   std::string records;
   engine::EncodeRecord({engine::RecordType::kSet, 5, {}, "k", "v"}, records);
   const std::string bytes = EncodeConfiguration(Version(4));
-  engine::EncodeRecord({engine::RecordType::kConfiguration, 6, {}, "", bytes},
-                       records);
+  engine::EncodeRecord({engine::RecordType::kConfiguration, 6, {}, "", bytes}, records);
   engine::EncodeRecord({engine::RecordType::kDelete, 7, {}, "k", ""}, records);
   const auto found = ConfigurationsIn(records);
   ASSERT_EQ(found.size(), 1u);

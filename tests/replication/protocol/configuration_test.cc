@@ -10,9 +10,8 @@ TEST(Configuration, EveryFenceQuorumMeetsEveryCommitQuorum) {
   struct Case {
     int n, commit, fence;
   };
-  for (const Case& c :
-       {Case{1, 1, 1}, Case{2, 2, 1}, Case{3, 2, 2}, Case{4, 3, 2},
-        Case{5, 3, 3}, Case{6, 4, 3}, Case{7, 4, 4}}) {
+  for (const Case& c : {Case{1, 1, 1}, Case{2, 2, 1}, Case{3, 2, 2}, Case{4, 3, 2}, Case{5, 3, 3},
+                        Case{6, 4, 3}, Case{7, 4, 4}}) {
     const Configuration group = Group(c.n);
     EXPECT_EQ(group.commit_quorum(), c.commit) << c.n;
     EXPECT_EQ(group.fence_quorum(), c.fence) << c.n;
@@ -119,9 +118,8 @@ TEST(Configuration, TheLimitsHaveALineOfTheirOwn) {
 }
 
 TEST(Configuration, DamagedBytesAreDataLoss) {
-  for (const char* bytes :
-       {"", "version 1\n", "version x\nmember a a:1 1\n", "member a a:1 xyz\n",
-        "member a a:1\n", "version 1\nmember a a:1 1\nmore\n"}) {
+  for (const char* bytes : {"", "version 1\n", "version x\nmember a a:1 1\n", "member a a:1 xyz\n",
+                            "member a a:1\n", "version 1\nmember a a:1 1\nmore\n"}) {
     EXPECT_TRUE(absl::IsDataLoss(DecodeConfiguration(bytes).status())) << bytes;
   }
 }

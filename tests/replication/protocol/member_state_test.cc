@@ -7,8 +7,7 @@ namespace vigil::replication {
 namespace {
 
 TEST(MemberState, SurvivesItsEncoding) {
-  MemberState formed =
-      Formed("b", H({{1, 1}, {3, 120}}), E(4, NodeId{~uint64_t{0}}));
+  MemberState formed = Formed("b", H({{1, 1}, {3, 120}}), E(4, NodeId{~uint64_t{0}}));
   formed.boot = "3f1c-77";
   for (const MemberState& state : {formed, Fresh("a")}) {
     const auto read = DecodeMemberState(EncodeMemberState(state));

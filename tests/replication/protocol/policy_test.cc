@@ -31,11 +31,8 @@ TEST(Policy, EachLimitChangesWhenAllVotersAskForTheSameValue) {
 }
 
 TEST(Policy, ALimitFallsOnlyWhenAllVotersMeanIt) {
-  const auto opened_with = [](uint64_t bytes) {
-    return Policy{.max_memory = {bytes, bytes}};
-  };
-  const Policy two = opened_with(2), four = opened_with(4),
-               eight = opened_with(8);
+  const auto opened_with = [](uint64_t bytes) { return Policy{.max_memory = {bytes, bytes}}; };
+  const Policy two = opened_with(2), four = opened_with(4), eight = opened_with(8);
   EXPECT_EQ(NextPolicy(two, eight, {two, {}}, true), eight);
   EXPECT_EQ(NextPolicy(eight, two, {two, eight}, true), eight);
   EXPECT_EQ(NextPolicy(eight, two, {two, {}}, true), eight);
@@ -49,8 +46,7 @@ TEST(Policy, ALimitFallsOnlyWhenAllVotersMeanIt) {
 TEST(Policy, AMasterThatHasChosenNoEvictionPolicyLeavesTheRecordedOne) {
   const Policy evicts{.spared = {0, 0}}, spares{.spared = {2, 2}};
   EXPECT_EQ(NextPolicy(evicts, spares, {}, true), spares);
-  EXPECT_EQ(NextPolicy(evicts, spares, {}, true, /*inherits_spared=*/true),
-            evicts);
+  EXPECT_EQ(NextPolicy(evicts, spares, {}, true, /*inherits_spared=*/true), evicts);
 }
 
 }  // namespace

@@ -39,12 +39,10 @@ size_t BytesSent(bool compress) {
   const SystemClock clock;
   const Credentials credentials;
   OneMessage acceptor;
-  const auto authenticator =
-      MakeAuthenticator(credentials, "unix:" + path, clock, {});
+  const auto authenticator = MakeAuthenticator(credentials, "unix:" + path, clock, {});
   const auto links = MakeLinkService(acceptor, *authenticator, compress);
   GrpcLoop loop;
-  loop.builder().AddListeningPort("unix:" + path,
-                                  MakeServerCredentials(credentials));
+  loop.builder().AddListeningPort("unix:" + path, MakeServerCredentials(credentials));
   EXPECT_TRUE(loop.StartServer({links.get()}));
   size_t bytes = 0;
   {

@@ -60,8 +60,7 @@ class BusyReplica final : public LinkHandler {
 class GrpcLink : public testing::Test {
  protected:
   GrpcLink() {
-    loop_.builder().AddListeningPort(address_,
-                                     MakeServerCredentials(credentials_));
+    loop_.builder().AddListeningPort(address_, MakeServerCredentials(credentials_));
     EXPECT_TRUE(loop_.StartServer({links_.get()}));
   }
   ~GrpcLink() override { master_.first_.reset(); }
@@ -81,11 +80,9 @@ class GrpcLink : public testing::Test {
   Master master_;
   const std::unique_ptr<Authenticator> authenticator_ =
       MakeAuthenticator(credentials_, address_, clock_, {});
-  const std::unique_ptr<GrpcService> links_ =
-      MakeLinkService(master_, *authenticator_);
+  const std::unique_ptr<GrpcService> links_ = MakeLinkService(master_, *authenticator_);
   GrpcLoop loop_;
-  const std::unique_ptr<Transport> transport_ =
-      MakeGrpcTransport(loop_, credentials_, 1 << 20);
+  const std::unique_ptr<Transport> transport_ = MakeGrpcTransport(loop_, credentials_, 1 << 20);
 };
 
 // Otherwise the master would take the replica for dead.
@@ -111,13 +108,12 @@ TEST_F(GrpcLink, ABusyReaderStopsItsMastersSenderAndNoOtherStream) {
   std::atomic<int> bytes{0};
   auto sent = std::async(std::launch::async, [&] {
     for (int i = 0; i < kMessages; ++i, bytes += kMessageBytes) {
-      EXPECT_TRUE(master_.first_->Send(
-          Entries{.records = std::string(kMessageBytes, 'v'), .at = {}}));
+      EXPECT_TRUE(
+          master_.first_->Send(Entries{.records = std::string(kMessageBytes, 'v'), .at = {}}));
     }
   });
   // Without a bound, all would be queued in a fraction of this.
-  EXPECT_EQ(sent.wait_for(std::chrono::seconds(1)),
-            std::future_status::timeout);
+  EXPECT_EQ(sent.wait_for(std::chrono::seconds(1)), std::future_status::timeout);
   EXPECT_LE(bytes, 8 << 20) << "twice the window of a stream";
 
   BusyReplica other;

@@ -32,11 +32,7 @@ std::vector<v1::FromMaster> Written(const v1::FromMaster& message) {
 }
 
 Records RecordsOf(SharedBytes bytes) {
-  return {.first = 7,
-          .last = 8,
-          .records = std::move(bytes),
-          .commit = 6,
-          .attachment = "answer"};
+  return {.first = 7, .last = 8, .records = std::move(bytes), .commit = 6, .attachment = "answer"};
 }
 
 v1::FromMaster ProtoOf(Message message) {
@@ -73,8 +69,7 @@ TEST(GrpcParts, ALargeMessageArrivesAsItWas) {
         ASSERT_TRUE(whole.ok()) << whole.status();
         ASSERT_EQ(whole->has_value(), i + 1 == parts.size());
         if (whole->has_value()) {
-          EXPECT_TRUE((*whole)->SerializeAsString() ==
-                      message.SerializeAsString());
+          EXPECT_TRUE((*whole)->SerializeAsString() == message.SerializeAsString());
         }
       }
     }
@@ -85,8 +80,7 @@ TEST(GrpcParts, JoinedTheyAreAPlainMessageWithItsFieldsInAnyOrder) {
   const Records records = RecordsOf(std::string(2'000'000, 'r'));
   const std::string encoded = ProtoOf(records).SerializeAsString();
   std::string joined;
-  for (const v1::FromMaster& part : Written(records))
-    joined += part.part().bytes();
+  for (const v1::FromMaster& part : Written(records)) joined += part.part().bytes();
   v1::FromMaster parsed;
   ASSERT_TRUE(parsed.ParseFromString(joined));
   EXPECT_TRUE(parsed.SerializeAsString() == encoded);
@@ -112,9 +106,8 @@ TEST(GrpcParts, EachPartIsReadFromTheLogWhenItIsSent) {
 
 TEST(GrpcParts, TheWriterStopsWhenTheStreamIsDead) {
   int written = 0;
-  EXPECT_FALSE(
-      SendInParts(Entries{std::string(5'000'000, 'e')},
-                  [&](const v1::FromMaster&) { return ++written < 3; }));
+  EXPECT_FALSE(SendInParts(Entries{std::string(5'000'000, 'e')},
+                           [&](const v1::FromMaster&) { return ++written < 3; }));
   EXPECT_EQ(written, 3);
 }
 
@@ -127,14 +120,12 @@ TEST(GrpcParts, WhatMakesNoMessageIsRefused) {
   }
   {
     PartCollector collector(kBytesMax);
-    EXPECT_FALSE(collector.Add(PartOf(parts[1].part().bytes(), false)).ok())
-        << "the middle alone";
+    EXPECT_FALSE(collector.Add(PartOf(parts[1].part().bytes(), false)).ok()) << "the middle alone";
   }
   {
     PartCollector collector(kBytesMax);
     ASSERT_TRUE(collector.Add(v1::FromMaster(parts[0])).ok());
-    EXPECT_FALSE(collector.Add(v1::FromMaster(parts.back())).ok())
-        << "without the middle";
+    EXPECT_FALSE(collector.Add(v1::FromMaster(parts.back())).ok()) << "without the middle";
   }
   {
     PartCollector collector(2 * kPartBytes);
@@ -153,8 +144,7 @@ TEST(Wire, EntriesThatWereDamagedOnTheirWayAreNoticed) {
   EXPECT_TRUE(FromProto(v1::FromMaster(message)).ok());
   // In a record's checksum. Its body is compared with that when it is decoded.
   message.mutable_entries()->mutable_records()->at(5) ^= 1;
-  EXPECT_EQ(FromProto(v1::FromMaster(message)).status().code(),
-            absl::StatusCode::kDataLoss);
+  EXPECT_EQ(FromProto(v1::FromMaster(message)).status().code(), absl::StatusCode::kDataLoss);
   // The last record is missing completely.
   message = EntriesOf(100);
   message.mutable_entries()->mutable_records()->resize(90);

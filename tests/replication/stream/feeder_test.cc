@@ -184,8 +184,7 @@ TEST_F(FeederTest, OneWhoWaitsAfterTheOtherFindsTheWayFree) {
   EXPECT_TRUE(replica_->last_came_from_this_thread());
 }
 
-TEST_F(FeederTest,
-       AReplicaThatWritesIsAskedForAnAcknowledgementOnlyNowAndThen) {
+TEST_F(FeederTest, AReplicaThatWritesIsAskedForAnAcknowledgementOnlyNowAndThen) {
   const uint64_t before = replica_->seen();
   const auto send_after = [&](absl::Duration pause) {
     clock_.Advance(pause);
@@ -327,8 +326,7 @@ TEST_F(FeederTest, SendsASnapshotOnlyAWindowAhead) {
                     .ok());
   }
   const auto empty = std::make_shared<Replica>();
-  const Welcome full{
-      .epoch = {1, NodeId{9}}, .full = true, .target = engine_->last_index()};
+  const Welcome full{.epoch = {1, NodeId{9}}, .full = true, .target = engine_->last_index()};
   Feeder feeder(empty, {.answer = full}, 64 << 10, *engine_, clock_, marks_);
   empty->AwaitSeen(SendWindow::kSteps);
   feeder.Acknowledged({.seen = 1});
@@ -352,8 +350,7 @@ class SlowDisk final : public engine::MemoryStorage {
  public:
   SlowDisk() : MemoryStorage(std::make_shared<engine::MemoryDisk>()) {}
 
-  absl::StatusOr<engine::LogSlice> ReadLog(uint64_t from,
-                                           size_t bytes_max) override {
+  absl::StatusOr<engine::LogSlice> ReadLog(uint64_t from, size_t bytes_max) override {
     {
       const MonoTime patience = SystemClock().Mono() + absl::Seconds(30);
       MutexLock lock(mu_);
@@ -385,13 +382,11 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
   const SystemClock clock;
   auto storage = std::make_unique<SlowDisk>();
   SlowDisk& disk = *storage;
-  const auto engine =
-      *engine::Engine::Open({.background = false, .log_memory_bytes = 1 << 20},
-                            std::move(storage), clock, nullptr);
+  const auto engine = *engine::Engine::Open({.background = false, .log_memory_bytes = 1 << 20},
+                                            std::move(storage), clock, nullptr);
   engine->OpenGate({});
   const auto set = [&](size_t bytes) {
-    return *engine::SetKey(*engine, "key", std::string(bytes, 'v'), {},
-                           MonoTime::InfiniteFuture());
+    return *engine::SetKey(*engine, "key", std::string(bytes, 'v'), {}, MonoTime::InfiniteFuture());
   };
   // There is room for one of these two in memory.
   uint64_t old = 0;
@@ -405,11 +400,9 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
   FeedMarks marks;
   NullHandler handler;
   LinkTable links({}, *engine, *transport, handler, clock, marks);
-  const auto feed = [&](const std::shared_ptr<Replica>& replica,
-                        uint64_t from) {
+  const auto feed = [&](const std::shared_ptr<Replica>& replica, uint64_t from) {
     const LinkId link = links.Accept(replica);
-    links.Execute(
-        Feed{link, Welcome{.epoch = {1, NodeId{9}}, .from = from}, {}});
+    links.Execute(Feed{link, Welcome{.epoch = {1, NodeId{9}}, .from = from}, {}});
     return link;
   };
   const auto returned = std::make_shared<Replica>();
@@ -433,8 +426,7 @@ TEST(LinkTable, AReplicaThatIsFedFromDiskHoldsUpNobodyElse) {
 
 TEST(LinkTable, ThePaceSlowsWhileAReplicaComesBackForMore) {
   ManualClock clock;
-  const auto engine =
-      *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
+  const auto engine = *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
   InProcessNetwork network;
   const auto transport = network.From("a:1");
   const FeedMarks marks;
@@ -446,16 +438,14 @@ TEST(LinkTable, ThePaceSlowsWhileAReplicaComesBackForMore) {
                      {},
                      /*nonce=*/7});
   engine->OpenGate({});
-  ASSERT_TRUE(
-      engine::SetKey(*engine, "k", "v", {}, MonoTime::InfiniteFuture()).ok());
+  ASSERT_TRUE(engine::SetKey(*engine, "k", "v", {}, MonoTime::InfiniteFuture()).ok());
   links.SendLogNow();
   replica->Await(1);
   ASSERT_TRUE(test::EventuallyEnds("vigil-feed"));
   const auto pace_after_answer = [&](absl::Duration back_in) {
     EXPECT_TRUE(links.SendLogTo(7, "answer", /*acknowledge=*/false, back_in));
     absl::Duration pace;
-    for (; links.Pace(absl::Seconds(1)) != MonoTime::InfiniteFuture();
-         pace += kPace)
+    for (; links.Pace(absl::Seconds(1)) != MonoTime::InfiniteFuture(); pace += kPace)
       clock.Advance(kPace);
     return pace;
   };
@@ -487,9 +477,7 @@ class NonVoters : public ::testing::Test {
     links_.Execute(Feed{link, Welcome{.epoch = {1, NodeId{9}}}, {}, nonce});
     return link;
   }
-  uint64_t Set() {
-    return *engine::SetKey(*engine_, "k", "v", {}, MonoTime::InfiniteFuture());
-  }
+  uint64_t Set() { return *engine::SetKey(*engine_, "k", "v", {}, MonoTime::InfiniteFuture()); }
   // Only what is new: a repeated acknowledgement would get a heartbeat.
   void Acknowledge(LinkId link, Replica& replica) {
     if (std::exchange(acknowledged_[link], replica.seen()) != replica.seen())
@@ -566,8 +554,7 @@ TEST_F(NonVoters, OneThatHasWaitedForAnAnswerLearnsOfTheCommitWithTheNextPace) {
 
 TEST(LinkTable, AStreamThatBringsNoHelloIsClosed) {
   ManualClock clock;
-  const auto engine =
-      *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
+  const auto engine = *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
   InProcessNetwork network;
   const auto transport = network.From("a:1");
   const FeedMarks marks;

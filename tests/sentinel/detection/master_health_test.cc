@@ -19,8 +19,7 @@ class MasterHealthTest : public testing::Test {
     health_.Update(topology_, true, At(0));
   }
   void SayDown(const std::string& peer, Epoch epoch, int64_t ms) {
-    topology_.Find(peer)->opinion = {
-        .master_down = true, .epoch = epoch, .master = ""};
+    topology_.Find(peer)->opinion = {.master_down = true, .epoch = epoch, .master = ""};
     topology_.Find(peer)->opinion_at = At(ms);
   }
   bool DownAt(int64_t ms) {

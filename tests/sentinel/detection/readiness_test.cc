@@ -36,14 +36,12 @@ TEST(Readiness, AMemberMustHaveCaughtUpAndBeInTouchWithAllThatAreUp) {
     bool established;
   } cases[] = {
       {"all is well", [](auto&) {}, true},
-      {"the master does not reach it", [](auto& r) { r.b_pinged_ms = 0; },
-       false},
+      {"the master does not reach it", [](auto& r) { r.b_pinged_ms = 0; }, false},
       {"c does not reach it", [](auto& r) { r.c_pinged_ms = 0; }, false},
       {"it does not reach c", [](auto& r) { r.c_down = true; }, false},
       {"c has not answered yet", [](auto& r) { r.c.reset(); }, false},
       {"c is down", [](auto& r) { r.c_down = true, r.c_pinged_ms = 0; }, true},
-      {"c has no vote", [](auto& r) { r.c = Wiped("c"), r.c_pinged_ms = 0; },
-       true},
+      {"c has no vote", [](auto& r) { r.c = Wiped("c"), r.c_pinged_ms = 0; }, true},
       {"it lacks a committed record", [](auto& r) { r.b.commit = 6; }, false},
       {"it has no stream", [](auto& r) { r.a.linked = false; }, false},
       {"it is unformed", [](auto& r) { r.a.formed = false; }, false},

@@ -16,8 +16,7 @@ class TiltTest : public testing::Test {
 TEST_F(TiltTest, ATimerThatIsALittleLateIsNoStall) {
   EXPECT_EQ(tilt_.Stall(At(10'000)), absl::ZeroDuration()) << "never armed";
   tilt_.Arm(At(100));
-  EXPECT_EQ(tilt_.Stall(At(50)), absl::ZeroDuration())
-      << "an event came earlier";
+  EXPECT_EQ(tilt_.Stall(At(50)), absl::ZeroDuration()) << "an event came earlier";
   EXPECT_EQ(tilt_.Stall(At(225)), absl::ZeroDuration());
   EXPECT_EQ(tilt_.Stall(At(226)), absl::Milliseconds(126));
 }

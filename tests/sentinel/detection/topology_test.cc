@@ -32,8 +32,7 @@ TEST_F(TopologyTest, AMasterStandsUnlessAReachableMemberPromisedMore) {
   EXPECT_TRUE(topology_.PromiseIsUnused());
 
   topology_.Find("c")->sdown = true;
-  EXPECT_EQ(Standing(), "b")
-      << "nobody waits for the promise of one that is away";
+  EXPECT_EQ(Standing(), "b") << "nobody waits for the promise of one that is away";
   EXPECT_FALSE(topology_.PromiseIsUnused());
 }
 
@@ -66,8 +65,7 @@ TEST(Topology, AVoterOfAStrictGroupHoldsNoUncleanElectionForItsTakeovers) {
   Topology topology(options, At(0));
   EXPECT_TRUE(topology.prefers_availability());
   replication::MemberView master = Master("b", kOne);
-  master.configuration.policy =
-      replication::Policy{.mode = replication::Mode::kStrict};
+  master.configuration.policy = replication::Policy{.mode = replication::Mode::kStrict};
   topology.Learn(*topology.Find("b"), master, At(1));
   EXPECT_FALSE(topology.prefers_availability());
 }
@@ -163,8 +161,7 @@ TEST_F(TopologyTest, TheNewestMasterNeverGoesBack) {
   Learn(Master("c", kOne));
   EXPECT_EQ(topology_.newest_master(), "b");
   topology_.Learn({.master_down = true, .epoch = kThree, .master = ""});
-  EXPECT_EQ(topology_.newest_master(), "")
-      << "somebody is, but who is not known";
+  EXPECT_EQ(topology_.newest_master(), "") << "somebody is, but who is not known";
   topology_.Learn({.master_down = true, .epoch = kThree, .master = "c"});
   EXPECT_EQ(topology_.newest_master(), "c");
 }
@@ -180,11 +177,9 @@ TEST_F(TopologyTest, NoticesRestartsAndRoleChanges) {
 }
 
 TEST_F(TopologyTest, DescribesAsRedisDoes) {
-  EXPECT_EQ(topology_.Describe(*topology_.Find("c")),
-            "replica c 127.0.0.1 7003");
+  EXPECT_EQ(topology_.Describe(*topology_.Find("c")), "replica c 127.0.0.1 7003");
   Learn(Master("b", kOne));
-  EXPECT_EQ(topology_.Describe(*topology_.Find("b")),
-            "master b 127.0.0.1 7002");
+  EXPECT_EQ(topology_.Describe(*topology_.Find("b")), "master b 127.0.0.1 7002");
   EXPECT_EQ(topology_.Describe(*topology_.Find("c")),
             "replica c 127.0.0.1 7003 @ b 127.0.0.1 7002");
   EXPECT_EQ(topology_.HostAndPort("nobody"), "- 0");
@@ -235,8 +230,7 @@ TEST_F(TopologyTest, DuringAReplacementBothIdentitiesOfANameCount) {
 // introduction can tell it that it is outranked.
 TEST(TopologyAfterATakeover, MonitorsAnOutrankingMasterThatIsItsRival) {
   const auto alone = [](const std::string& name, const Epoch& takeover) {
-    replication::MemberView view =
-        Knowing(Master(name, takeover), Recorded({name}));
+    replication::MemberView view = Knowing(Master(name, takeover), Recorded({name}));
     view.configuration.recovery = takeover;
     return view;
   };
@@ -277,8 +271,7 @@ TEST(TopologyOfANewcomer, LearnsWhoTheMembersAreFromANodeThatItWasToldOf) {
 }
 
 TEST(TopologyOfANewcomer, IgnoresAMasterFromBeforeTheRecoveryInItsLog) {
-  replication::MemberView own =
-      Knowing(Formed("d", {kOne, 5}), Recorded({"c"}));
+  replication::MemberView own = Knowing(Formed("d", {kOne, 5}), Recorded({"c"}));
   own.configuration.recovery = kOne;
   Topology topology(OptionsFor("d"), At(0));
   topology.Learn(topology.own(), own, At(1));
@@ -293,8 +286,7 @@ TEST(TopologyOfANewcomer, FormsAGroupOnlyWithARestoredMemberThatNamesIt) {
   restored.restored = true;
   const auto founders = Topology(restored, At(0)).founders();
 
-  const auto hears = [&](const std::string& address,
-                         const replication::MemberView& own) {
+  const auto hears = [&](const std::string& address, const replication::MemberView& own) {
     Options options = OptionsFor("b");
     options.members.clear();
     options.address = address;

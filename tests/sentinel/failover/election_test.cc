@@ -36,8 +36,7 @@ class CandidateTest : public testing::Test {
     outbox_.Take();
   }
 
-  std::vector<Action> Advance(int64_t ms,
-                              const Election::Situation& situation = kOdown) {
+  std::vector<Action> Advance(int64_t ms, const Election::Situation& situation = kOdown) {
     election_.Advance(situation, At(ms));
     return outbox_.Take();
   }
@@ -60,8 +59,7 @@ class CandidateTest : public testing::Test {
 
   void Answer(const std::string& from, uint64_t round, bool granted) {
     election_.OnReply(
-        {from, round,
-         VoteReply{.granted = granted, .voter = IdOf(from), .refusal = "no"}});
+        {from, round, VoteReply{.granted = granted, .voter = IdOf(from), .refusal = "no"}});
   }
 
   // Passes the pre-vote; returns the actions of the vote.
@@ -109,12 +107,9 @@ TEST_F(CandidateTest, SavesItsVoteBeforeItAsksForOthers) {
     }
   }
   EXPECT_EQ(asked, 2);
-  EXPECT_THAT(
-      Lines(actions),
-      ElementsAre("+new-epoch 2", "+try-failover master a 127.0.0.1 7001",
-                  "+vote-for-leader b 2"));
-  const auto state =
-      DecodePersistentState(Only<SaveState>(actions).at(0).bytes);
+  EXPECT_THAT(Lines(actions), ElementsAre("+new-epoch 2", "+try-failover master a 127.0.0.1 7001",
+                                          "+vote-for-leader b 2"));
+  const auto state = DecodePersistentState(Only<SaveState>(actions).at(0).bytes);
   EXPECT_EQ(state->vote, (Vote{2, IdOf("b")}));
 }
 
@@ -134,14 +129,11 @@ TEST_F(CandidateTest, AMajorityWins) {
 TEST_F(CandidateTest, ASplitVoteBacksOffAndTriesANewNumber) {
   const uint64_t round = Only<Ask>(BeginVote()).at(0).round;
   Answer("c", round, false);
-  election_.OnFailure(
-      {.to = "a", .topic = Topic::kVote, .round = round, .why = "gone"});
+  election_.OnFailure({.to = "a", .topic = Topic::kVote, .round = round, .why = "gone"});
   election_.Advance(kOdown, asked_at_);
-  EXPECT_THAT(
-      Lines(outbox_.Take()),
-      ElementsAre(
-          "-failover-abort-not-elected epoch 2 votes 1 of 3 (needed 2): "
-          "b; c: no; a: gone"));
+  EXPECT_THAT(Lines(outbox_.Take()),
+              ElementsAre("-failover-abort-not-elected epoch 2 votes 1 of 3 (needed 2): "
+                          "b; c: no; a: gone"));
   const MonoTime lost_at = asked_at_;
   const std::vector<Ask> asks = Only<Ask>(AdvanceUntilAsked(100));
   EXPECT_EQ(std::get<VoteRequest>(asks.at(0).question.body).number, 3u);
@@ -182,12 +174,10 @@ TEST_F(CandidateTest, AnAnswerOfAnEarlierRoundDoesNotCount) {
 }
 
 TEST_F(CandidateTest, WaitsWhileAnotherHasItsVote) {
-  election_.Vote({1, From("c", VoteRequest{.pre = false, .number = 2})}, kOdown,
-                 At(0));
+  election_.Vote({1, From("c", VoteRequest{.pre = false, .number = 2})}, kOdown, At(0));
   outbox_.Take();
   Advance(1);
-  EXPECT_EQ(election_.deadline(), At(500))
-      << "down_after, for it to become leader";
+  EXPECT_EQ(election_.deadline(), At(500)) << "down_after, for it to become leader";
   AdvanceUntilAsked(1);
   EXPECT_GE(asked_at_, At(500));
 }
@@ -204,15 +194,13 @@ TEST_F(CandidateTest, WaitsWhileAPromiseIsUnused) {
 
 TEST_F(CandidateTest, AsksForNothingThatCannotHelp) {
   Learn(Unformed(Formed("c", {kOne, 5})));
-  EXPECT_THAT(
-      Lines(Advance(0)),
-      ElementsAre("-failover-abort-no-good-replica 2 of 3 members are present, "
-                  "1 with complete data; needed: 2 with complete data, or all "
-                  "members"));
+  EXPECT_THAT(Lines(Advance(0)),
+              ElementsAre("-failover-abort-no-good-replica 2 of 3 members are present, "
+                          "1 with complete data; needed: 2 with complete data, or all "
+                          "members"));
   EXPECT_THAT(Advance(1000), IsEmpty()) << "announced once, and no epoch spent";
   Learn(Formed("c", {kOne, 5}));
-  EXPECT_THAT(Only<Ask>(AdvanceUntilAsked(1001)), SizeIs(2))
-      << "and then at once";
+  EXPECT_THAT(Only<Ask>(AdvanceUntilAsked(1001)), SizeIs(2)) << "and then at once";
   EXPECT_LE(asked_at_, At(1051));
 }
 

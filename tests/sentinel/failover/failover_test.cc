@@ -62,8 +62,7 @@ class FailoverTest : public testing::Test {
   void Promised(const std::string& name, Position position, int64_t ms) {
     const auto view = Fenced(Formed(name, position), kTwo);
     Learn(view);
-    failover_.OnReply({name, 2, FenceReply{.promised = true, .view = view}},
-                      At(ms));
+    failover_.OnReply({name, 2, FenceReply{.promised = true, .view = view}}, At(ms));
   }
 
   // Proceeds to the state wait_promotion, with c chosen.
@@ -78,8 +77,7 @@ class FailoverTest : public testing::Test {
   void Promoted() {
     const auto view = Master("c", kTwo, 8);
     Learn(view);
-    failover_.OnReply({"c", 2, PromoteReply{.promoted = true, .view = view}},
-                      At(3));
+    failover_.OnReply({"c", 2, PromoteReply{.promoted = true, .view = view}}, At(3));
   }
 
   // For a test that begins epoch 2 more than once, which one Failover must not do.
@@ -111,12 +109,10 @@ class FailoverTest : public testing::Test {
 };
 
 TEST_F(FailoverTest, WaitsForFreshViewsAndThenFences) {
-  EXPECT_THAT(Only<Ask>(Begin()), IsEmpty())
-      << "c's view is of before the election";
+  EXPECT_THAT(Only<Ask>(Begin()), IsEmpty()) << "c's view is of before the election";
   EXPECT_EQ(ToString(failover_.state()), "select_replica");
   topology_.Find("c")->ping.answered = kPing;
-  EXPECT_THAT(AskedFor<FenceRequest>(Advance(1)), ElementsAre("b", "c"))
-      << "not a, which is down";
+  EXPECT_THAT(AskedFor<FenceRequest>(Advance(1)), ElementsAre("b", "c")) << "not a, which is down";
   EXPECT_EQ(ToString(failover_.state()), "wait_fences");
 }
 
@@ -146,8 +142,7 @@ TEST_F(FailoverTest, TellsTheOthersAndEnds) {
   EXPECT_EQ(failover_.TakeOutcome(), std::nullopt);
 
   failover_.OnReply({"b", 2, ReplicaOfReply{.accepted = true}}, At(4));
-  EXPECT_THAT(Lines(Advance(4)),
-              Contains("+failover-end master c 127.0.0.1 7003"));
+  EXPECT_THAT(Lines(Advance(4)), Contains("+failover-end master c 127.0.0.1 7003"));
   EXPECT_EQ(failover_.TakeOutcome(), Failover::Outcome::kDone);
   EXPECT_EQ(failover_.state(), Failover::State::kNone);
   EXPECT_EQ(failover_.explanation(),
@@ -195,8 +190,7 @@ TEST_F(FailoverTest, AFencedStragglerIsWaitedForOnlyShortly) {
   topology_.Find("a")->sdown = false;
   topology_.Find("a")->view = Formed("a", {kOne, 7});
   topology_.Find("a")->ping.answered = kPing;
-  EXPECT_THAT(AskedFor<FenceRequest>(BeginFencing()),
-              ElementsAre("a", "b", "c"));
+  EXPECT_THAT(AskedFor<FenceRequest>(BeginFencing()), ElementsAre("a", "b", "c"));
   Promised("b", {kOne, 5}, 10);
   EXPECT_THAT(Only<Ask>(Advance(10)), IsEmpty()) << "below F";
   Promised("c", {kOne, 7}, 20);
@@ -211,8 +205,7 @@ TEST_F(FailoverTest, AbortsWhenTheMasterReturnsBeforeAnyFence) {
   topology_.Find("a")->sdown = false;
   failover_.Begin(kTwo, kPing, "why", At(0));
   failover_.Advance(At(0));
-  EXPECT_EQ(Aborted(),
-            "-failover-abort-master-returned epoch 2 a is master of epoch 1");
+  EXPECT_EQ(Aborted(), "-failover-abort-master-returned epoch 2 a is master of epoch 1");
   EXPECT_EQ(failover_.TakeOutcome(), Failover::Outcome::kAborted);
 }
 
@@ -221,18 +214,15 @@ TEST_F(FailoverTest, AbortsWhenTooFewAreFormed) {
   topology_.Find("c")->ping.answered = kPing;
   failover_.Begin(kTwo, kPing, "why", At(0));
   failover_.Advance(At(0));
-  EXPECT_THAT(Aborted(),
-              HasSubstr("-failover-abort-no-good-replica epoch 2 2 of 3 "
-                        "members are present, 1 with complete data"));
+  EXPECT_THAT(Aborted(), HasSubstr("-failover-abort-no-good-replica epoch 2 2 of 3 "
+                                   "members are present, 1 with complete data"));
 }
 
 TEST_F(FailoverTest, AbortsOnAHigherPromise) {
   BeginFencing();
   const auto view = Fenced(Formed("c", {kOne, 7}), {3, {12}});
-  failover_.OnReply({"c", 2, FenceReply{.promised = false, .view = view}},
-                    At(1));
-  EXPECT_EQ(Aborted(),
-            "-failover-abort-stale-epoch epoch 2 c has promised epoch 3");
+  failover_.OnReply({"c", 2, FenceReply{.promised = false, .view = view}}, At(1));
+  EXPECT_EQ(Aborted(), "-failover-abort-stale-epoch epoch 2 c has promised epoch 3");
 }
 
 TEST_F(FailoverTest, AMemberWhoseStorageFailedIsNotWaitedForAndStopsNobody) {
@@ -243,8 +233,7 @@ TEST_F(FailoverTest, AMemberWhoseStorageFailedIsNotWaitedForAndStopsNobody) {
   replication::MemberView broken = Formed("a", {kOne, 7});
   broken.promise = kOne;
   broken.healthy = false;
-  failover_.OnReply({"a", 2, FenceReply{.promised = false, .view = broken}},
-                    At(1));
+  failover_.OnReply({"a", 2, FenceReply{.promised = false, .view = broken}}, At(1));
   EXPECT_EQ(Aborted(), "not aborted");
   Promised("b", {kOne, 5}, 2);
   Promised("c", {kOne, 7}, 3);
@@ -254,8 +243,7 @@ TEST_F(FailoverTest, AMemberWhoseStorageFailedIsNotWaitedForAndStopsNobody) {
 TEST_F(FailoverTest, AbortsWhenAFenceFails) {
   BeginFencing();
   Promised("b", {kOne, 5}, 1);
-  failover_.OnFailure(
-      {.to = "c", .topic = Topic::kFence, .round = 2, .why = "reset"});
+  failover_.OnFailure({.to = "c", .topic = Topic::kFence, .round = 2, .why = "reset"});
   failover_.Advance(At(2));
   EXPECT_EQ(Aborted(), "-failover-abort-not-fenced epoch 2 only 1 promised");
 }
@@ -291,8 +279,7 @@ TEST_F(FailoverTest, NeverPromotesASecondMemberInTheEpoch) {
     if (how == "refused") {
       failover_.OnReply({"c", 2, PromoteReply{.refusal = "no"}}, At(3));
     } else if (how == "failed") {
-      failover_.OnFailure(
-          {.to = "c", .topic = Topic::kPromote, .round = 2, .why = "reset"});
+      failover_.OnFailure({.to = "c", .topic = Topic::kPromote, .round = 2, .why = "reset"});
     } else if (how == "down") {
       topology_.Find("c")->sdown = true;
     }
@@ -320,11 +307,9 @@ TEST_F(FailoverTest, AllMembersRuleFencesAllAndSaysSo) {
   }
   EXPECT_THAT(AskedFor<FenceRequest>(Begin()), ElementsAre("a", "b", "c"));
   for (const char* name : {"a", "b", "c"}) {
-    EXPECT_THAT(AskedFor<PromoteRequest>(Advance(1)), IsEmpty())
-        << "all, not fewer";
+    EXPECT_THAT(AskedFor<PromoteRequest>(Advance(1)), IsEmpty()) << "all, not fewer";
     const auto view = Fenced(Empty(name), kTwo);
-    failover_.OnReply({name, 2, FenceReply{.promised = true, .view = view}},
-                      At(1));
+    failover_.OnReply({name, 2, FenceReply{.promised = true, .view = view}}, At(1));
   }
   const auto asks = Only<Ask>(Advance(1));
   ASSERT_THAT(asks, SizeIs(1));

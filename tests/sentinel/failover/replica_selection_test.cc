@@ -14,8 +14,7 @@ namespace {
 using replication::MemberView;
 using testing::HasSubstr;
 
-MemberView With(MemberView view,
-                const std::function<void(MemberView&)>& change) {
+MemberView With(MemberView view, const std::function<void(MemberView&)>& change) {
   change(view);
   return view;
 }
@@ -48,37 +47,24 @@ TEST(ReplicaSelection, Table) {
        "b",
        "b has the newest data, at position 1/7"},
       // Then the lower priority, then the lower id.
-      {kQuorum,
-       {Formed("a", {kOne, 7}), Priority(Formed("b", {kOne, 7}), 50)},
-       "b",
-       ""},
+      {kQuorum, {Formed("a", {kOne, 7}), Priority(Formed("b", {kOne, 7}), 50)}, "b", ""},
       {kQuorum, {Formed("c", {kOne, 7}), Formed("b", {kOne, 7})}, "b", ""},
       // A member that cannot be promoted delays the failover only if it has
       // more.
-      {kQuorum,
-       {NotExact(Formed("a", {kOne, 7})), Formed("b", {kOne, 7})},
-       "b",
-       "a is in"},
-      {kQuorum,
-       {NotExact(Formed("a", {kOne, 8})), Formed("b", {kOne, 7})},
-       "",
-       "is at 1/8"},
+      {kQuorum, {NotExact(Formed("a", {kOne, 7})), Formed("b", {kOne, 7})}, "b", "a is in"},
+      {kQuorum, {NotExact(Formed("a", {kOne, 8})), Formed("b", {kOne, 7})}, "", "is at 1/8"},
       {kQuorum,
        {Priority(Formed("a", {kOne, 8}), 0), Formed("b", {kOne, 7})},
        "a",  // for the interim
        "1/8"},
-      {kQuorum,
-       {Priority(Formed("a", {kOne, 7}), 0), Formed("b", {kOne, 7})},
-       "b",
-       ""},
+      {kQuorum, {Priority(Formed("a", {kOne, 7}), 0), Formed("b", {kOne, 7})}, "b", ""},
       {kQuorum,
        {Unhealthy(Formed("a", {kOne, 7})), NotExact(Formed("b", {kOne, 7}))},
        "",
        "nobody can be promoted"},
       // Unformed members neither count nor raise the greatest position.
       {kQuorum,
-       {Formed("a", {kOne, 5}), Formed("b", {kOne, 5}),
-        Unformed(Formed("c", {kOne, 9}))},
+       {Formed("a", {kOne, 5}), Formed("b", {kOne, 5}), Unformed(Formed("c", {kOne, 9}))},
        "a",
        ""},
       // All members, at the bootstrap.
@@ -95,17 +81,13 @@ TEST(ReplicaSelection, Table) {
       // The same without an epoch record: a member with a lineage is preferred
       // to an empty one.
       {kAll,
-       {Empty("a"), Empty("b"),
-        With(Empty("c"), [](MemberView& v) { v.lineage = {77}; })},
+       {Empty("a"), Empty("b"), With(Empty("c"), [](MemberView& v) { v.lineage = {77}; })},
        "c",
        ""},
       // Among the members with the greatest position, a formed one. A formed
       // member that is behind was down when the others lost their power: they
       // have everything that it lacks on their disks.
-      {kAll,
-       {Formed("a", {kOne, 7}), Unformed(Formed("b", {kOne, 7})), Empty("c")},
-       "a",
-       ""},
+      {kAll, {Formed("a", {kOne, 7}), Unformed(Formed("b", {kOne, 7})), Empty("c")}, "a", ""},
       {kAll,
        {Formed("a", {kOne, 5}), Unformed(Formed("b", {kOne, 7})), Empty("c")},
        "b",
@@ -114,10 +96,8 @@ TEST(ReplicaSelection, Table) {
   for (size_t i = 0; i < rows.size(); ++i) {
     const Row& row = rows[i];
     const auto configuration = Recorded({"a", "b", "c"});
-    ASSERT_TRUE(EnoughPromised(row.rule, configuration, row.promised))
-        << "row " << i;
-    const Selection selection =
-        SelectReplica(row.rule, configuration, row.promised);
+    ASSERT_TRUE(EnoughPromised(row.rule, configuration, row.promised)) << "row " << i;
+    const Selection selection = SelectReplica(row.rule, configuration, row.promised);
     const std::string chosen = selection.chosen ? selection.chosen->name : "";
     EXPECT_EQ(chosen, row.chosen) << "row " << i << ": " << selection.why;
     EXPECT_THAT(selection.why, HasSubstr(row.why)) << "row " << i;
@@ -152,10 +132,9 @@ TEST(FencePlan, Table) {
   };
   for (const PlanRow& row : rows) {
     const FencePlan plan = PlanFence(Recorded({"a", "b", "c"}), row.views);
-    const std::string rule = !plan.rule ? ""
-                             : *plan.rule == PromotionRule::kFenceQuorum
-                                 ? "quorum"
-                                 : "all";
+    const std::string rule = !plan.rule                                  ? ""
+                             : *plan.rule == PromotionRule::kFenceQuorum ? "quorum"
+                                                                         : "all";
     EXPECT_EQ(rule, row.rule) << row.note << ": " << plan.why;
     EXPECT_EQ(plan.targets.size(), row.targets) << row.note;
   }
@@ -179,40 +158,33 @@ TEST(FencePlan, AGroupWhoseBeginningWasInterruptedBeginsAgainWithAll) {
 TEST(FencePlan, DuringAChangeItTakesAFenceQuorumOfBoth) {
   replication::Configuration joint = Recorded({"a", "b", "c", "d"});
   joint.before = Recorded({"a", "b", "c"}).members;
-  const auto view = [](const std::string& name) {
-    return Formed(name, {kOne, 5});
-  };
+  const auto view = [](const std::string& name) { return Formed(name, {kOne, 5}); };
   EXPECT_FALSE(PlanFence(joint, {view("a"), view("d")}).rule.has_value());
   EXPECT_TRUE(PlanFence(joint, {view("a"), view("b")}).rule.has_value());
-  EXPECT_TRUE(EnoughPromised(PromotionRule::kFenceQuorum, joint,
-                             {view("b"), view("c")}));
-  EXPECT_FALSE(EnoughPromised(PromotionRule::kFenceQuorum, joint,
-                              {view("b"), view("d")}));
+  EXPECT_TRUE(EnoughPromised(PromotionRule::kFenceQuorum, joint, {view("b"), view("c")}));
+  EXPECT_FALSE(EnoughPromised(PromotionRule::kFenceQuorum, joint, {view("b"), view("d")}));
 }
 
 TEST(SelectReplica, AReadReplicaIsNeverPromoted) {
   replication::Configuration group = Recorded({"a", "b", "c"});
   group.readers = {{"r", "r:1", IdOf("r")}};
   const auto ahead = Formed("r", {kOne, 9});
-  const Selection selection =
-      SelectReplica(PromotionRule::kFenceQuorum, group,
-                    {Formed("a", {kOne, 5}), Formed("b", {kOne, 6}), ahead});
+  const Selection selection = SelectReplica(
+      PromotionRule::kFenceQuorum, group, {Formed("a", {kOne, 5}), Formed("b", {kOne, 6}), ahead});
   ASSERT_TRUE(selection.chosen.has_value()) << selection.why;
   EXPECT_EQ(selection.chosen->name, "b") << "nor does its position count";
 }
 
 TEST(FencePlan, QuorumsBySize) {
   // N: F = N - (N/2 + 1) + 1.
-  const std::vector<std::pair<int, int>> rows = {
-      {1, 1}, {2, 1}, {3, 2}, {4, 2}, {5, 3}};
+  const std::vector<std::pair<int, int>> rows = {{1, 1}, {2, 1}, {3, 2}, {4, 2}, {5, 3}};
   const std::vector<std::string> all = {"a", "b", "c", "d", "e"};
   for (const auto& [size, needed] : rows) {
     const std::vector<std::string> names(all.begin(), all.begin() + size);
     std::vector<MemberView> views;
     for (int i = 0; i < size; ++i) {
       const FencePlan plan = PlanFence(Recorded(names), views);
-      EXPECT_EQ(plan.rule == PromotionRule::kFenceQuorum, i >= needed)
-          << size << " " << i;
+      EXPECT_EQ(plan.rule == PromotionRule::kFenceQuorum, i >= needed) << size << " " << i;
       views.push_back(Formed(names[static_cast<size_t>(i)], {kOne, 5}, names));
     }
   }
@@ -220,8 +192,7 @@ TEST(FencePlan, QuorumsBySize) {
 
 TEST(ConfigurationToRecord, FillsWhatTheMembersAnswered) {
   const std::vector<MemberView> promised = {Empty("a"), Empty("b"), Empty("c")};
-  EXPECT_EQ(ConfigurationToRecord(Names({"a", "b", "c"}), promised),
-            Recorded({"a", "b", "c"}));
+  EXPECT_EQ(ConfigurationToRecord(Names({"a", "b", "c"}), promised), Recorded({"a", "b", "c"}));
   replication::Configuration recorded = Recorded({"a", "b", "c"});
   recorded.version = 4;
   EXPECT_EQ(ConfigurationToRecord(recorded, promised), recorded);

@@ -29,8 +29,7 @@ MemberView Listing(MemberView view, const std::vector<std::string>& names) {
 
 // The least consent with which those that answer are enough.
 std::optional<Consent> Needed(const std::vector<MemberView>& views) {
-  for (const Consent consent :
-       {Consent::kNone, Consent::kOption, Consent::kOperator}) {
+  for (const Consent consent : {Consent::kNone, Consent::kOption, Consent::kOperator}) {
     if (PlanUnclean(Recorded({"a", "b", "c"}), views, consent)) return consent;
   }
   return std::nullopt;
@@ -59,30 +58,24 @@ TEST(UncleanPlan, AWipedMajorityCountsOnlyIfItWasOpenedWithTheseMembers) {
   EXPECT_EQ(Needed({a, b, c}), Consent::kNone);
   EXPECT_EQ(Needed({a, joins_b, joins_c}), Consent::kOption);
   EXPECT_EQ(Needed({a, b, joins_c}), Consent::kOption);
-  EXPECT_EQ(Needed({a, b, Listing(joins_c, {"a", "b", "c", "d", "e"})}),
-            Consent::kOption);
+  EXPECT_EQ(Needed({a, b, Listing(joins_c, {"a", "b", "c", "d", "e"})}), Consent::kOption);
 }
 
 TEST(UncleanPlan, ASurvivorThatLostAChangeOfMembersDoesNotLetAWipedOneCount) {
   MemberView b = Unformed(Formed("b", {kOne, 5}));
   b.lacks_configuration = true;
-  EXPECT_EQ(Needed({Formed("a", {kOne, 5}), b, WithNewDisk("c")}),
-            Consent::kOption);
+  EXPECT_EQ(Needed({Formed("a", {kOne, 5}), b, WithNewDisk("c")}), Consent::kOption);
 }
 
 TEST(UncleanPlan, LeapsOverTheEpochsThatOnlyAnAbsentMemberMayKnow) {
-  const auto floor_among = [](const std::vector<MemberView>& views,
-                              WallTime now = {}) {
-    return PlanUnclean(Recorded({"a", "b", "c"}), views, Consent::kOption)
-        .value()
-        .EpochFloor(now);
+  const auto floor_among = [](const std::vector<MemberView>& views, WallTime now = {}) {
+    return PlanUnclean(Recorded({"a", "b", "c"}), views, Consent::kOption).value().EpochFloor(now);
   };
   const MemberView a = InMemory(Formed("a", {kOne, 5}));
   const MemberView new_b = InMemory(WithNewDisk("b"));
   EXPECT_GT(floor_among({a, new_b}), 1'000'000u) << "without a clock";
   constexpr int64_t kNow = 1'800'000'000'000;
-  EXPECT_GT(floor_among({a, new_b}, {kNow + 5000}),
-            floor_among({a, new_b}, {kNow}) + 1000)
+  EXPECT_GT(floor_among({a, new_b}, {kNow + 5000}), floor_among({a, new_b}, {kNow}) + 1000)
       << "also over an earlier leap from the same epoch";
   EXPECT_GT(floor_among({a, new_b, InMemory(WithNewDisk("c"))}), 1'000'000u)
       << "there may be members that it has never heard of";
@@ -90,8 +83,7 @@ TEST(UncleanPlan, LeapsOverTheEpochsThatOnlyAnAbsentMemberMayKnow) {
 }
 
 TEST(UncleanPlan, WaitsUntilAQuorumHasCopiedTheMastersData) {
-  std::vector<MemberView> views = {Master("a", kOne), WithNewDisk("b"),
-                                   WithNewDisk("c")};
+  std::vector<MemberView> views = {Master("a", kOne), WithNewDisk("b"), WithNewDisk("c")};
   const auto copying = [&] {
     return PlanUnclean(Recorded({"a", "b", "c"}), views, Consent::kOption)
         .value()
@@ -127,10 +119,8 @@ TEST(UncleanPlan, AnotherAddressOrAnotherGroupIsNotTheWipedMember) {
 }
 
 TEST(UncleanPlan, IsVoidIfTheMembersChangedBeforeTheFence) {
-  std::vector<MemberView> views = {Formed("a", {kOne, 5}),
-                                   Unformed(Formed("b", {kOne, 5}))};
-  const auto plan =
-      PlanUnclean(Recorded({"a", "b", "c"}), views, Consent::kOption);
+  std::vector<MemberView> views = {Formed("a", {kOne, 5}), Unformed(Formed("b", {kOne, 5}))};
+  const auto plan = PlanUnclean(Recorded({"a", "b", "c"}), views, Consent::kOption);
   ASSERT_TRUE(plan.has_value());
   views[0].position.index = 6;
   EXPECT_TRUE(plan->Allows(views[0], views));

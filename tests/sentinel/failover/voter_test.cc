@@ -12,9 +12,8 @@ constexpr NodeId kMe{5};
 constexpr NodeId kOther{8};
 
 Voter AfterVote(uint64_t number, NodeId candidate) {
-  return Voter(kMe, {.owner = kMe,
-                     .epoch = number,
-                     .vote = {.number = number, .candidate = candidate}});
+  return Voter(kMe,
+               {.owner = kMe, .epoch = number, .vote = {.number = number, .candidate = candidate}});
 }
 
 auto AskVote(Voter& voter, uint64_t number, NodeId candidate) {
@@ -66,27 +65,14 @@ TEST(Election, PreVoteTable) {
       {{.master_down = true}, kOther, true, "the voter misses the master, too"},
       {{.master_down = false}, kOther, false, "it sees one"},
       {{.master_down = true, .leads = true}, kLow, false, "it leads itself"},
-      {{.master_down = true, .pre_candidate = true},
-       kLow,
-       true,
-       "the lower id goes first"},
-      {{.master_down = true, .pre_candidate = true},
-       kOther,
-       false,
-       "so this one waits"},
-      {{.voter_is_member = false, .master_down = true},
-       kOther,
-       false,
-       "no voter"},
-      {{.candidate_is_member = false, .master_down = true},
-       kOther,
-       false,
-       "no member"},
+      {{.master_down = true, .pre_candidate = true}, kLow, true, "the lower id goes first"},
+      {{.master_down = true, .pre_candidate = true}, kOther, false, "so this one waits"},
+      {{.voter_is_member = false, .master_down = true}, kOther, false, "no voter"},
+      {{.candidate_is_member = false, .master_down = true}, kOther, false, "no member"},
   };
   for (const PreRow& row : rows) {
     Voter voter(kMe, {});
-    const auto verdict =
-        voter.Evaluate({.pre = true, .number = 1}, row.candidate, row.now);
+    const auto verdict = voter.Evaluate({.pre = true, .number = 1}, row.candidate, row.now);
     EXPECT_EQ(verdict.reply.granted, row.granted) << row.why;
     EXPECT_FALSE(verdict.must_save) << row.why;
     EXPECT_EQ(voter.state().vote, Vote{}) << row.why;
@@ -99,9 +85,7 @@ TEST(Election, AVoteIsGivenEvenByOneThatSeesTheMaster) {
   // be taken back, so refusing here would only waste it.
   Voter voter(kMe, {});
   EXPECT_TRUE(
-      voter
-          .Evaluate({.pre = false, .number = 1}, kOther, {.master_down = false})
-          .reply.granted);
+      voter.Evaluate({.pre = false, .number = 1}, kOther, {.master_down = false}).reply.granted);
 }
 
 TEST(Election, ARetiredVoterRefuses) {

@@ -32,10 +32,8 @@ TEST(PersistentState, EveryDamageIsNoticed) {
   for (size_t i = 0; i < good.size(); ++i) {
     std::string flipped = good;
     flipped[i] = static_cast<char>(flipped[i] ^ 1);
-    EXPECT_TRUE(absl::IsDataLoss(DecodePersistentState(flipped).status()))
-        << "byte " << i;
-    EXPECT_TRUE(
-        absl::IsDataLoss(DecodePersistentState(good.substr(0, i)).status()))
+    EXPECT_TRUE(absl::IsDataLoss(DecodePersistentState(flipped).status())) << "byte " << i;
+    EXPECT_TRUE(absl::IsDataLoss(DecodePersistentState(good.substr(0, i)).status()))
         << "cut at " << i;
   }
   EXPECT_TRUE(absl::IsDataLoss(DecodePersistentState(good + "x").status()));

@@ -64,8 +64,7 @@ class TestAnswerer final : public Answerer {
       MutexLock lock(mu_);
       kept.swap(kept_);
     }
-    for (const SendReply& reply : kept)
-      reply(absl::UnavailableError("this node is closing"));
+    for (const SendReply& reply : kept) reply(absl::UnavailableError("this node is closing"));
   }
 
  private:
@@ -82,14 +81,11 @@ class GrpcSentinelTest : public testing::Test {
 
   void StartServer() { StartServer(anybody_); }
   void StartServer(const replication::Credentials& credentials) {
-    authenticator_ =
-        replication::MakeAuthenticator(credentials, address_, clock_, {});
+    authenticator_ = replication::MakeAuthenticator(credentials, address_, clock_, {});
     service_ = MakeSentinelService(answerer_, *authenticator_);
     server_loop_ = std::make_unique<replication::GrpcLoop>();
-    server_loop_->builder().AddListeningPort(address_,
-                                             grpc::InsecureServerCredentials());
-    ASSERT_TRUE(
-        server_loop_->StartServer({authenticator_.get(), service_.get()}));
+    server_loop_->builder().AddListeningPort(address_, grpc::InsecureServerCredentials());
+    ASSERT_TRUE(server_loop_->StartServer({authenticator_.get(), service_.get()}));
   }
 
   void StopServer() {
@@ -109,12 +105,10 @@ class GrpcSentinelTest : public testing::Test {
     close(fd);
   }
 
-  std::future<AskResult> BeginAsk(Question::Body body,
-                                  absl::Duration timeout = kTestTimeout) {
+  std::future<AskResult> BeginAsk(Question::Body body, absl::Duration timeout = kTestTimeout) {
     auto result = std::make_shared<std::promise<AskResult>>();
     std::future<AskResult> future = result->get_future();
-    transport_->Ask(address_, {"g", caller_, IdOf("a"), std::move(body)},
-                    timeout,
+    transport_->Ask(address_, {"g", caller_, IdOf("a"), std::move(body)}, timeout,
                     [result](AskResult r) { result->set_value(std::move(r)); });
     return future;
   }
@@ -122,8 +116,7 @@ class GrpcSentinelTest : public testing::Test {
     return Await(BeginAsk(std::move(body), timeout));
   }
   static AskResult Await(std::future<AskResult> result) {
-    if (result.wait_for(absl::ToChronoSeconds(kTestTimeout)) !=
-        std::future_status::ready) {
+    if (result.wait_for(absl::ToChronoSeconds(kTestTimeout)) != std::future_status::ready) {
       return {absl::InternalError("the test timed out")};
     }
     return result.get();
@@ -135,8 +128,7 @@ class GrpcSentinelTest : public testing::Test {
   std::string caller_ = "a";
   TestAnswerer answerer_;
   const replication::Credentials anybody_;
-  const replication::Credentials members_{
-      {.secrets = {"known only to members"}}};
+  const replication::Credentials members_{{.secrets = {"known only to members"}}};
   const replication::Credentials witness_{
       {.secrets = {replication::WitnessSecretOf("known only to members")}}};
   const SystemClock clock_{};
@@ -151,8 +143,7 @@ TEST_F(GrpcSentinelTest, AWitnessOnlyPingsAndOnlyInItsOwnName) {
   StartServer(members_);
   transport_ = MakeGrpcTransport(loop_, witness_);
   const auto is_denied = [this](const Question::Body& body) {
-    return Ask(body).answer.status().message().find("is a witness'") !=
-           std::string::npos;
+    return Ask(body).answer.status().message().find("is a witness'") != std::string::npos;
   };
   EXPECT_TRUE(is_denied(Ping{}));
   caller_ = "witness-1";
@@ -172,8 +163,7 @@ TEST_F(GrpcSentinelTest, AsksAndAnswers) {
 TEST_F(GrpcSentinelTest, ARefusalToAnswerIsNoDeath) {
   StartServer();
   const AskResult result = Ask(VoteRequest{});
-  EXPECT_EQ(result.answer.status().message(),
-            address_ + " refused this node: no such group");
+  EXPECT_EQ(result.answer.status().message(), address_ + " refused this node: no such group");
   EXPECT_EQ(result.failure, Failure::kUnwelcome);
 }
 
@@ -193,8 +183,7 @@ TEST_F(GrpcSentinelTest, AnUnreachableAddressIsNoDeath) {
 
 TEST_F(GrpcSentinelTest, NoAnswerInTimeIsATimeOut) {
   StartServer();
-  const AskResult result =
-      Ask(replication::FenceRequest{{1, IdOf("a")}}, absl::Milliseconds(20));
+  const AskResult result = Ask(replication::FenceRequest{{1, IdOf("a")}}, absl::Milliseconds(20));
   EXPECT_FALSE(result.answer.ok());
   EXPECT_EQ(result.failure, Failure::kTimeout) << result.answer.status();
 }
@@ -209,8 +198,7 @@ TEST_F(GrpcSentinelTest, AServerThatComesBackIsFoundAgain) {
   StartServer();
   const MonoTime deadline = SystemClock().Mono() + kTestTimeout;
   bool found = false;
-  while (!found && SystemClock().Mono() < deadline)
-    found = Ask(Ping{}).answer.ok();
+  while (!found && SystemClock().Mono() < deadline) found = Ask(Ping{}).answer.ok();
   EXPECT_TRUE(found);
 }
 

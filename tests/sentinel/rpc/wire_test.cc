@@ -57,14 +57,11 @@ TEST(Wire, EveryQuestionComesBackAsItWas) {
 }
 
 TEST(Wire, AWitnessVoteKeepsEveryField) {
-  const WitnessVote sent{2,         absl::Milliseconds(1250),
-                         IdOf("b"), Master("b", kTwo),
-                         kOne,      IdOf("c"),
-                         IdOf("a")};
+  const WitnessVote sent{
+      2, absl::Milliseconds(1250), IdOf("b"), Master("b", kTwo), kOne, IdOf("c"), IdOf("a")};
   v1::Question proto;
   ToProto(From("w", Ping{.witness_vote = sent}), &proto);
-  const auto [quorum, valid_for, supported, master, recovery, addressee,
-              ousted] =
+  const auto [quorum, valid_for, supported, master, recovery, addressee, ousted] =
       std::get<Ping>(FromProto(proto).value().body).witness_vote.value();
   EXPECT_EQ(quorum, sent.quorum);
   EXPECT_EQ(valid_for, sent.valid_for);
@@ -78,10 +75,9 @@ TEST(Wire, AWitnessVoteKeepsEveryField) {
 TEST(Wire, EveryAnswerComesBackAsItWas) {
   replication::MemberView view = Formed("b", {kTwo, 9});
   view.role = replication::Role::kMaster;
-  const std::vector<Answer> answers = {
-      Pong{view, 7, {true, kTwo, "b"}}, VoteReply{true, 7, IdOf("b"), "why"},
-      FenceReply{true, view}, PromoteReply{false, "no", view},
-      ReplicaOfReply{true, view}};
+  const std::vector<Answer> answers = {Pong{view, 7, {true, kTwo, "b"}},
+                                       VoteReply{true, 7, IdOf("b"), "why"}, FenceReply{true, view},
+                                       PromoteReply{false, "no", view}, ReplicaOfReply{true, view}};
   for (const Answer& answer : answers) {
     v1::Answer proto;
     ASSERT_TRUE(proto.ParseFromString(Bytes(answer)));
@@ -101,17 +97,11 @@ TEST(Wire, GarbageInAQuestionIsNamed) {
   const std::vector<Row> rows = {
       {[](v1::Question& q) { q.clear_body(); }, "unknown kind"},
       {[](v1::Question& q) { q.set_group(""); }, "group is not a name"},
-      {[](v1::Question& q) { q.set_from("a\n+switch-master"); },
-       "from is not a name"},
-      {[](v1::Question& q) { q.set_from(std::string(65, 'a')); },
-       "from is not a name"},
-      {[](v1::Question& q) { q.mutable_ping()->set_epoch(UINT64_MAX); },
-       "epoch is"},
-      {[](v1::Question& q) { q.mutable_vote()->set_number(UINT64_MAX); },
-       "number is"},
-      {[](v1::Question& q) {
-         q.mutable_fence()->mutable_epoch()->set_number(UINT64_MAX);
-       },
+      {[](v1::Question& q) { q.set_from("a\n+switch-master"); }, "from is not a name"},
+      {[](v1::Question& q) { q.set_from(std::string(65, 'a')); }, "from is not a name"},
+      {[](v1::Question& q) { q.mutable_ping()->set_epoch(UINT64_MAX); }, "epoch is"},
+      {[](v1::Question& q) { q.mutable_vote()->set_number(UINT64_MAX); }, "number is"},
+      {[](v1::Question& q) { q.mutable_fence()->mutable_epoch()->set_number(UINT64_MAX); },
        "epoch is"},
   };
   for (const Row& row : rows) {
@@ -131,24 +121,20 @@ TEST(Wire, GarbageInAnAnswerIsNamed) {
   proto.mutable_pong()->mutable_view()->set_role(static_cast<v1::Role>(77));
   EXPECT_TRUE(absl::IsInvalidArgument(FromProto(proto).status()));
   ToProto(Answer(Pong{Formed("b", {kTwo, 9}), 7, {}}), &proto);
-  proto.mutable_pong()->mutable_view()->mutable_promise()->set_number(
-      UINT64_MAX);
+  proto.mutable_pong()->mutable_view()->mutable_promise()->set_number(UINT64_MAX);
   EXPECT_TRUE(absl::IsInvalidArgument(FromProto(proto).status()));
 }
 
 TEST(Wire, WhatAPeerReportsIsCutToSizeAndMadePrintable) {
   Pong pong{Formed("b", {kTwo, 9})};
-  for (int i = 0; i < 1000; ++i)
-    pong.profile.labels[std::to_string(i)] = "\x1b[2J";
-  pong.failover = {
-      .report = {.epoch = 2, .steps = {1000, std::string(5000, 'x')}}};
+  for (int i = 0; i < 1000; ++i) pong.profile.labels[std::to_string(i)] = "\x1b[2J";
+  pong.failover = {.report = {.epoch = 2, .steps = {1000, std::string(5000, 'x')}}};
   v1::Answer proto;
   ToProto(Answer(pong), &proto);
   const Pong back = std::get<Pong>(*FromProto(proto));
   EXPECT_EQ(back.profile.labels.size(), 48u);
   EXPECT_EQ(back.profile.labels.at("0"), "?[2J");
-  EXPECT_EQ(back.failover->report.steps,
-            std::vector(48, std::string(512, 'x')));
+  EXPECT_EQ(back.failover->report.steps, std::vector(48, std::string(512, 'x')));
 }
 
 }  // namespace

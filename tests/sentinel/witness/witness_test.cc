@@ -26,8 +26,7 @@ MemberView Committed(MemberView master) {
 }
 
 // The first of `names` as the master of new identities, at the address of a.
-MemberView OtherMaster(const std::vector<std::string>& names,
-                       Lineage lineage = {88}) {
+MemberView OtherMaster(const std::vector<std::string>& names, Lineage lineage = {88}) {
   MemberView view = Committed(Master(names[0], {9, {99}}));
   view.lineage = lineage;
   view.configuration = Recorded(names);
@@ -69,17 +68,14 @@ TEST(Witnesses, ARestartedServerKnowsWhetherItsGroupReliesOnThem) {
                 {"lost votes", 1, kAvailable, true, 100, 1},
                 {"no possible successor", 1, kAvailable, true, 0, 0}};
   for (const auto& each : groups) {
-    const replication::Configuration group{
-        .members = std::vector<replication::Member>(each.voters),
-        .readers = {{"r"}},
-        .policy = replication::Policy{each.mode},
-        .taken_over = each.taken_over};
+    const replication::Configuration group{.members = std::vector<replication::Member>(each.voters),
+                                           .readers = {{"r"}},
+                                           .policy = replication::Policy{each.mode},
+                                           .taken_over = each.taken_over};
     Status status;
     status.candidates = {{.name = "r", .priority = each.reader_priority}};
-    EXPECT_EQ(WitnessesNeeded(group, status, /*is_server=*/true), each.needed)
-        << each.name;
-    EXPECT_EQ(WitnessesNeeded(group, status, /*is_server=*/false), 0)
-        << each.name;
+    EXPECT_EQ(WitnessesNeeded(group, status, /*is_server=*/true), each.needed) << each.name;
+    EXPECT_EQ(WitnessesNeeded(group, status, /*is_server=*/false), 0) << each.name;
   }
 }
 
@@ -118,9 +114,7 @@ struct InitialMaster : testing::Test {
     for (const int ms : {0, 2000}) takeover.Update(/*lost=*/true, At(ms));
     return takeover.plan() != nullptr;
   }
-  void Becomes(const MemberView& view) {
-    topology_.Learn(topology_.own(), view, At(0));
-  }
+  void Becomes(const MemberView& view) { topology_.Learn(topology_.own(), view, At(0)); }
 
   const Options options_ = Initial();
   Topology topology_{options_, At(0)};
@@ -156,9 +150,9 @@ TEST_F(InitialMaster, NeedsANewEpochIfAPeerHasPromisedMore) {
 class WitnessOfThree : public testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_EQ(MasterAmong({Committed(Master("a", kOne)), Formed("b", {kOne, 5}),
-                           Formed("c", {kOne, 5})}),
-              "a");
+    ASSERT_EQ(
+        MasterAmong({Committed(Master("a", kOne)), Formed("b", {kOne, 5}), Formed("c", {kOne, 5})}),
+        "a");
   }
 
   // Whom it names after only the nodes `up` have answered for that long.
@@ -187,8 +181,7 @@ class WitnessOfThree : public testing::Test {
     Outbox outbox(options);
     Arbitration(options, topology, outbox).OnPing(ping, now_);
     for (const Announce& each : Only<Announce>(outbox.Take())) {
-      if (each.event.name == event_names::kClaimed)
-        claims_[node.name] = each.event.text;
+      if (each.event.name == event_names::kClaimed) claims_[node.name] = each.event.text;
     }
   }
 
@@ -196,12 +189,8 @@ class WitnessOfThree : public testing::Test {
   const MemberView c_ = Formed("c", {kTwo, 5});
   std::map<std::string, std::string> claims_;  // on whom, from which address
   MonoTime now_ = At(0);
-  WitnessCore witness_{{.group = "g",
-                        .name = "w",
-                        .id = {1},
-                        .join = {AddressOf("a")},
-                        .quorum = 1},
-                       now_};
+  WitnessCore witness_{
+      {.group = "g", .name = "w", .id = {1}, .join = {AddressOf("a")}, .quorum = 1}, now_};
 };
 
 TEST_F(WitnessOfThree, AStrangerAtAReusedAddressIsLeftAlone) {
@@ -221,9 +210,7 @@ TEST_F(WitnessOfThree, AReplicaThatItHasLongMissedIsJudgedByItsData) {
 TEST_F(WitnessOfThree, AForcedFailoverThatComesLateSparesTheNewMaster) {
   ASSERT_EQ(MasterAmong({b_, c_}), "b");
   for (const Epoch& meant : {kOne, kTwo}) {
-    Step(FailoverAsked{.deadline = now_ + absl::Seconds(9),
-                       .epoch = meant.number},
-         {b_, c_});
+    Step(FailoverAsked{.deadline = now_ + absl::Seconds(9), .epoch = meant.number}, {b_, c_});
     EXPECT_EQ(NodeIn(witness_.report(), "b").promotable, meant == kOne);
   }
 }
@@ -238,8 +225,7 @@ TEST_F(WitnessOfThree, MembersThatReturnLateAreToldOfAWipedMaster) {
   EXPECT_EQ(MasterAmong({OtherMaster({"a"})}, 7), "a");
   claims_.clear();
   EXPECT_EQ(MasterAmong({OtherMaster({"a"}), b_, c_}), "a");
-  EXPECT_THAT(claims_, ElementsAre(Pair("b", AddressOf("a")),
-                                   Pair("c", AddressOf("a"))));
+  EXPECT_THAT(claims_, ElementsAre(Pair("b", AddressOf("a")), Pair("c", AddressOf("a"))));
 }
 
 TEST_F(WitnessOfThree, ButNotOfAGroupOfStrangers) {

@@ -31,12 +31,8 @@ class AccountedWrites {
   void OnRefusalRecorded(const std::string& value) { refused_.insert(value); }
 
   // The node on `machine` has this write in its log.
-  void OnHad(int machine, const Position& at) {
-    owners_[at].have |= Bit(machine);
-  }
-  void OnCrash(int machine, const Branch& before) {
-    crashed_[machine] = before;
-  }
+  void OnHad(int machine, const Position& at) { owners_[at].have |= Bit(machine); }
+  void OnCrash(int machine, const Branch& before) { crashed_[machine] = before; }
   void OnRecovered(int machine, const Branch& after) {
     const auto node = crashed_.extract(machine);
     if (node.empty()) return;
@@ -60,12 +56,11 @@ class AccountedWrites {
 
   // `epochs_lost`: a promotion may have lost the very epoch that a write was
   // dropped for, and so have brought the write back.
-  std::string Check(const std::vector<const Operation*>& applied,
-                    const Branch& branch, bool epochs_lost = false) const {
+  std::string Check(const std::vector<const Operation*>& applied, const Branch& branch,
+                    bool epochs_lost = false) const {
     for (const Position& at : dropped_) {
       if (branch.Holds(at) && !epochs_lost)
-        return absl::StrCat("7: the write at ", ToString(at),
-                            " is there and was told as dropped");
+        return absl::StrCat("7: the write at ", ToString(at), " is there and was told as dropped");
     }
     const auto is_known = [&](const Position& at) {
       return branch.Holds(at) || dropped_.contains(at) || unread_.contains(at);
@@ -74,42 +69,38 @@ class AccountedWrites {
     // need not be told while another one is known. (Values differ otherwise.)
     std::set<std::string> known = refused_;
     for (const Operation* op : applied) {
-      if (!op->value.empty() && (is_known(op->at) || IsLost(op->at)))
-        known.insert(op->value);
+      if (!op->value.empty() && (is_known(op->at) || IsLost(op->at))) known.insert(op->value);
     }
     for (const Operation* op : applied) {
       if (is_known(op->at)) continue;
       if (!IsLost(op->at)) {
         // A lost message is not handed back.
-        if (known.contains(op->value) || op->kind == Operation::Kind::kPublish)
-          continue;
+        if (known.contains(op->value) || op->kind == Operation::Kind::kPublish) continue;
         return absl::StrCat("7: nobody told of the loss of ", ToString(op->at));
       }
       const bool by_crash = (owners_.at(op->at).lost & Bit(op->machine)) != 0;
       if (by_crash && op->acked && op->ack == Ack::kDisk)
-        return absl::StrCat("7: a crash took the synced write at ",
-                            ToString(op->at));
+        return absl::StrCat("7: a crash took the synced write at ", ToString(op->at));
     }
     return {};
   }
 
   // Checks that the log has no write that nobody made. (Expiries, evictions,
   // refusals and what caches store are records, but not writes.)
-  static std::string CheckRecords(const std::vector<const Operation*>& applied,
-                                  const LogTree& tree, const Branch& branch) {
+  static std::string CheckRecords(const std::vector<const Operation*>& applied, const LogTree& tree,
+                                  const Branch& branch) {
     std::set<Position> written;
     for (const Operation* op : applied) written.insert(op->at);
     std::string wrong;
     tree.ForEach(branch, [&](const Position& at, const auto& record) {
-      bool of_a_client = record.type == engine::RecordType::kSet ||
-                         record.type == engine::RecordType::kPatch;
+      bool of_a_client =
+          record.type == engine::RecordType::kSet || record.type == engine::RecordType::kPatch;
       if (record.type == engine::RecordType::kBatch) {
         engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
           of_a_client = of_a_client || effect.database == 0;
         });
       }
-      if (of_a_client && !IsOfCache(record) && wrong.empty() &&
-          !written.contains(at))
+      if (of_a_client && !IsOfCache(record) && wrong.empty() && !written.contains(at))
         wrong = absl::StrCat("7: nobody wrote the record at ", ToString(at));
     });
     return wrong;

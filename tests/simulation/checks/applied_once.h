@@ -23,17 +23,15 @@ namespace vigil::simulation {
 class AppliedOnce {
  public:
   // An application appends `value`, through any node.
-  void OnSent(const std::string& value, MonoTime now) {
-    writes_[value].sent = now;
-  }
+  void OnSent(const std::string& value, MonoTime now) { writes_[value].sent = now; }
 
   // A master with the log `branch` has applied a copy. `copy` stays valid.
   std::string OnApplied(Operation& copy, const Branch& branch) {
     Write& write = writes_[copy.value];
     for (const Operation* before : write.copies) {
       if (branch.Holds(before->at))
-        return absl::StrCat("once: the write at ", ToString(before->at),
-                            " was applied again at ", ToString(copy.at));
+        return absl::StrCat("once: the write at ", ToString(before->at), " was applied again at ",
+                            ToString(copy.at));
     }
     copy.invoked = write.sent;
     write.copies.push_back(&copy);
@@ -41,14 +39,13 @@ class AppliedOnce {
   }
 
   // A later master may answer for a copy. Then Ack::kDisk speaks of its own disk.
-  void OnAnswered(const std::string& value, const Receipt& receipt,
-                  int machine) {
+  void OnAnswered(const std::string& value, const Receipt& receipt, int machine) {
     if (Operation* const copy = Find(value, receipt)) copy->machine = machine;
   }
 
   // The application was told that the value has `size` bytes now.
-  std::string OnDone(const std::string& value, const Receipt& receipt,
-                     uint64_t size, MonoTime now) {
+  std::string OnDone(const std::string& value, const Receipt& receipt, uint64_t size,
+                     MonoTime now) {
     Operation* const copy = Find(value, receipt);
     if (copy == nullptr) return Unfounded(receipt);
     copy->acked = true;
@@ -63,8 +60,7 @@ class AppliedOnce {
                       const std::optional<Receipt>& receipt) {
     Write& write = writes_[value];
     write.refused = !MayBeApplied(why);
-    if (write.refused && !write.copies.empty())
-      return Refused(*write.copies.back());
+    if (write.refused && !write.copies.empty()) return Refused(*write.copies.back());
     if (receipt && Find(value, *receipt) == nullptr) return Unfounded(*receipt);
     return {};
   }
@@ -83,12 +79,11 @@ class AppliedOnce {
     return nullptr;
   }
   static std::string Refused(const Operation& copy) {
-    return absl::StrCat("once: the write at ", ToString(copy.at),
-                        " was told as not applied");
+    return absl::StrCat("once: the write at ", ToString(copy.at), " was told as not applied");
   }
   static std::string Unfounded(const Receipt& receipt) {
-    return absl::StrCat("once: a receipt names ", receipt.epoch, "/",
-                        receipt.index, ", where its write was never applied");
+    return absl::StrCat("once: a receipt names ", receipt.epoch, "/", receipt.index,
+                        ", where its write was never applied");
   }
 
   std::map<std::string, Write> writes_;  // by value

@@ -37,8 +37,7 @@ TEST(FormedPromoted, FindsAnUnformedMasterUnlessAllChoseTheGreatestLog) {
   FormedPromoted checker;
   checker.OnState(1, /*formed=*/true, {kOne, 10});
   const auto promoted = [&](uint64_t index, bool by_all) {
-    return checker.OnMaster(0, kTwo, {kOne, index}, /*was_unformed=*/true,
-                            by_all,
+    return checker.OnMaster(0, kTwo, {kOne, index}, /*was_unformed=*/true, by_all,
                             /*members=*/0b111);
   };
   EXPECT_EQ(promoted(11, /*by_all=*/true), "");
@@ -54,11 +53,9 @@ TEST(FreshValues, ExcusesOnlyALostInvalidationAndASetThatWasStillInFlight) {
   const FreshValues::ProcessId writer(0, 1), other(1, 1);
   const Branch behind{.history = History({{kOne, 1}}), .last = 4};
   const Branch level{.history = behind.history, .last = 5};
-  const auto allows = [&](const FreshValues::ProcessId& in, const Branch& data,
-                          uint64_t version, bool is_of_set = false) {
-    return checker
-        .OnValue({in, data, checker.Tick()}, data, "k", version, is_of_set)
-        .empty();
+  const auto allows = [&](const FreshValues::ProcessId& in, const Branch& data, uint64_t version,
+                          bool is_of_set = false) {
+    return checker.OnValue({in, data, checker.Tick()}, data, "k", version, is_of_set).empty();
   };
   checker.OnSetAcked(1);
   checker.OnCalled({writer, "k", {{"k", 3}}, checker.Tick()});
@@ -97,10 +94,9 @@ TEST(QuorumSurvival, ALostMajorityExcusesNoLaterWrite) {
   const Branch survivor{.history = History({{kOne, 1}}), .last = 4};
   QuorumSurvival checker;
   EXPECT_EQ(checker.OnAcked({kOne, 5}, kOne, /*durable=*/true), "");
-  EXPECT_EQ(
-      checker.OnChosenByAll(kTwo, survivor, /*members=*/1,
-                            {.quorum_writes = true, .durable_writes = true}),
-      "");
+  EXPECT_EQ(checker.OnChosenByAll(kTwo, survivor, /*members=*/1,
+                                  {.quorum_writes = true, .durable_writes = true}),
+            "");
   EXPECT_EQ(checker.OnMaster(kTwo, survivor), "");
   EXPECT_EQ(checker.OnAcked({kTwo, 6}, kTwo, /*durable=*/false), "");
   EXPECT_TRUE(checker.Excused({kOne, 5}));
@@ -110,8 +106,7 @@ TEST(QuorumSurvival, ALostMajorityExcusesNoLaterWrite) {
 
 TEST(WholeBatches, FindsHalfOfAnOpeningAndHalfOfATransfer) {
   const ManualClock clock;
-  const auto engine =
-      *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
+  const auto engine = *engine::Engine::Open({.background = false}, nullptr, clock, nullptr);
   engine->OpenGate({});
   const auto set = [&](size_t account, int64_t more) {
     EXPECT_TRUE(engine::SetKey(*engine, WholeBatches::Accounts()[account],
@@ -139,9 +134,9 @@ TEST(LogTap, HasEveryRecordOfALogThatOverflowsAlsoAfterAFullSync) {
     engine->OpenGate({});
     for (const size_t bytes : {kChunk / 3, kChunk / 5, 2 * kChunk}) {
       for (int i = 0; i < 10; ++i) {
-        ASSERT_TRUE(engine::SetKey(*engine, "k", std::string(bytes, 'v'), {},
-                                   MonoTime::InfiniteFuture())
-                        .ok());
+        ASSERT_TRUE(
+            engine::SetKey(*engine, "k", std::string(bytes, 'v'), {}, MonoTime::InfiniteFuture())
+                .ok());
       }
       ASSERT_FALSE(engine->ReadLog(branch.last + 1, 1).ok()) << "not trimmed";
       branch.last = engine->last_index();
@@ -170,9 +165,7 @@ TEST(DeliveredJobs, OnlyTheLossOfTheEpochThatAnsweredExcusesAVanishedJob) {
                           .value = change,
                           .database = DeliveredJobs::kQueue.database},
                          batch);
-    engine::EncodeRecord({.type = engine::RecordType::kBatch,
-                          .index = ++log.last,
-                          .value = batch},
+    engine::EncodeRecord({.type = engine::RecordType::kBatch, .index = ++log.last, .value = batch},
                          records);
   }
   log.records = records;
@@ -182,8 +175,7 @@ TEST(DeliveredJobs, OnlyTheLossOfTheEpochThatAnsweredExcusesAVanishedJob) {
   const Operation pop{.value = "pop", .at = {kOne, log.last}};
   for (const std::string job : {"another job", ""}) {
     DeliveredJobs checker;
-    checker.OnAnswered(
-        pop.value, {job, {{kTwo.number, kTwo.leader.value, 9}, Ack::kQuorum}});
+    checker.OnAnswered(pop.value, {job, {{kTwo.number, kTwo.leader.value, 9}, Ack::kQuorum}});
     const auto check = [&](bool epochs_lost) {
       return checker.Check({&pop}, tree, branch, epochs_lost,
                            [](const Position&) { return false; });

@@ -43,8 +43,7 @@ namespace vigil::simulation {
 
 class Checks {
  public:
-  explicit Checks(bool unclean_elections)
-      : unclean_elections_(unclean_elections) {}
+  explicit Checks(bool unclean_elections) : unclean_elections_(unclean_elections) {}
 
   const std::string& violation() const { return violation_; }
   void Fail(const std::string& what) {
@@ -71,41 +70,32 @@ class Checks {
   }
   bool IsGivenUp(int machine) const { return (given_up_ >> machine & 1) != 0; }
   // A promotion is on disk, but has not begun: a crash may still end it.
-  void OnPromoted(int machine, const Epoch& epoch, const Branch& branch,
-                  const Promotion& how) {
+  void OnPromoted(int machine, const Epoch& epoch, const Branch& branch, const Promotion& how) {
     epochs_.insert(epoch);
     // Its side may win or not, until the next takeover.
-    if (how.provisional)
-      OnTakeover(epoch, {how.recovery.number, {how.recovery.leader.value + 1}});
+    if (how.provisional) OnTakeover(epoch, {how.recovery.number, {how.recovery.leader.value + 1}});
     if (IsGivenUp(machine) || how.recovery < newest_takeover_) {
       epochs_given_up_.insert(epoch);
     } else if (how.all_members) {
-      Fail(quorum_.OnChosenByAll(
-          epoch, branch, how.members,
-          how.tells_of_loss ? ExcuseNow() : QuorumSurvival::Excuse{}));
+      Fail(quorum_.OnChosenByAll(epoch, branch, how.members,
+                                 how.tells_of_loss ? ExcuseNow() : QuorumSurvival::Excuse{}));
     }
-    if (!how.provisional)
-      Fail(fences.OnPromoted(epoch, branch.history.PositionAt(branch.last)));
+    if (!how.provisional) Fail(fences.OnPromoted(epoch, branch.history.PositionAt(branch.last)));
   }
-  void OnMaster(int machine, const Epoch& epoch, const Branch& branch,
-                const Promotion& how) {
+  void OnMaster(int machine, const Epoch& epoch, const Branch& branch, const Promotion& how) {
     ++promotions;
     Fail(one_master_.OnMaster(epoch, machine));
-    if (!epochs_given_up_.contains(epoch))
-      Fail(quorum_.OnMaster(epoch, branch));
-    Fail(formed_.OnMaster(machine, epoch,
-                          branch.history.PositionAt(branch.last),
-                          how.was_unformed, how.all_members, how.members));
+    if (!epochs_given_up_.contains(epoch)) Fail(quorum_.OnMaster(epoch, branch));
+    Fail(formed_.OnMaster(machine, epoch, branch.history.PositionAt(branch.last), how.was_unformed,
+                          how.all_members, how.members));
   }
   void OnPromoteAsked(const Epoch& epoch, int machine) {
     Fail(one_master_.OnPromoteAsked(epoch, machine));
   }
-  void OnTold(const replication::MemberState& state, bool is_master,
-              const std::string& disk) {
+  void OnTold(const replication::MemberState& state, bool is_master, const std::string& disk) {
     Fail(persisted_.OnTold(state, is_master, disk));
   }
-  void OnVote(NodeId voter, uint64_t number, NodeId candidate,
-              const std::string& disk) {
+  void OnVote(NodeId voter, uint64_t number, NodeId candidate, const std::string& disk) {
     Fail(persisted_.OnVote(voter, number, candidate, disk));
   }
   void OnStarted(int machine, const replication::MemberState& state) {
@@ -113,15 +103,13 @@ class Checks {
     Fail(persisted_.OnStarted(state));
   }
   void OnState(int machine, bool formed, const Branch& branch) {
-    if (formed && !formed_.IsFormed(machine) && !newest_takeover_ &&
-        !IsGivenUp(machine))
+    if (formed && !formed_.IsFormed(machine) && !newest_takeover_ && !IsGivenUp(machine))
       Fail(quorum_.OnFormed(identities_.at(machine), branch, held));
     quorum_.OnLog(machine, branch);
     formed_.OnState(machine, formed, branch.history.PositionAt(branch.last));
   }
   // `in_force`: the members that a node with the log `branch` goes by.
-  void OnConfiguration(const replication::Configuration& in_force,
-                       const Branch& branch) {
+  void OnConfiguration(const replication::Configuration& in_force, const Branch& branch) {
     const replication::Configuration* last = tree.LastConfiguration(branch);
     if (last != nullptr ? in_force == *last : in_force.version == 0) return;
     Fail(absl::StrCat("2: version ", in_force.version,
@@ -132,8 +120,8 @@ class Checks {
   void OnSettled(const Epoch& epoch) { Fail(held.OnEpochCommitted(epoch)); }
   void OnAckSent(const Epoch& epoch, const Epoch& promise) {
     if (epoch >= promise) return;
-    Fail(absl::StrCat("9: acknowledged in epoch ", ToString(epoch),
-                      " after the promise of ", ToString(promise)));
+    Fail(absl::StrCat("9: acknowledged in epoch ", ToString(epoch), " after the promise of ",
+                      ToString(promise)));
   }
   void OnPowerCut(int machine) { formed_.OnState(machine, false); }
   void OnWiped(int machine) {
@@ -159,8 +147,7 @@ class Checks {
   void OnApplied(const Operation& op, const Branch& branch) {
     if (op.kind == Operation::Kind::kTransaction)
       Fail(transactions.OnApplied(op.value, op.at, branch));
-    if (op.kind == Operation::Kind::kTransaction ||
-        op.kind == Operation::Kind::kPublish) {
+    if (op.kind == Operation::Kind::kTransaction || op.kind == Operation::Kind::kPublish) {
       messages.OnPublished(op.at, op.key, op.value);
     }
   }
@@ -189,8 +176,7 @@ class Checks {
 
   // What a read has returned must survive, like a write that a quorum
   // acknowledged. `in`: the epoch of the node that served the read.
-  void OnRead(ReadOperation& read, const Position& position, const Epoch& in,
-              MonoTime now) {
+  void OnRead(ReadOperation& read, const Position& position, const Epoch& in, MonoTime now) {
     ++reads;
     read.answered = true;
     read.at = now;
@@ -199,14 +185,11 @@ class Checks {
   }
   // A failover must not take back what a master, a stream, or the answer to a
   // forwarded write told as committed.
-  void OnToldAsCommitted(const Position& at, const Epoch& in,
-                         bool durable = false) {
+  void OnToldAsCommitted(const Position& at, const Epoch& in, bool durable = false) {
     OnCommitted(at, in, durable);
   }
   bool Excused(const Position& at) const { return quorum_.Excused(at); }
-  bool HasExcusedAny() const {
-    return quorum_.HasExcusedAny() || !epochs_given_up_.empty();
-  }
+  bool HasExcusedAny() const { return quorum_.HasExcusedAny() || !epochs_given_up_.empty(); }
   // A node with `branch` served a read that had to see the write at `session`.
   void OnSessionRead(const Position& session, const Branch& branch) {
     ++reads;
@@ -215,8 +198,7 @@ class Checks {
         branch.history.EpochAt(session.index).number == session.epoch.number) {
       return;
     }
-    Fail(absl::StrCat("4: a session read without its own write at ",
-                      ToString(session)));
+    Fail(absl::StrCat("4: a session read without its own write at ", ToString(session)));
   }
 
   void CheckAtEnd(const Branch& branch) {
@@ -229,16 +211,14 @@ class Checks {
       if (!op.of_quorum() || quorum_.Excused(op.at)) continue;
       acked.push_back({op.at, op.invoked, op.answered});
       if (!branch.Holds(op.at))
-        Fail(absl::StrCat("3: the quorum's write at ", ToString(op.at),
-                          " is gone"));
+        Fail(absl::StrCat("3: the quorum's write at ", ToString(op.at), " is gone"));
     }
     for (const ReadOperation& each : linear_reads) {
       if (!each.answered || quorum_.Excused(each.position)) continue;
       read.push_back(&each);
       acked.push_back({each.position, each.invoked, each.at, /*read=*/true});
       if (!branch.Holds(each.position))
-        Fail(absl::StrCat("4: what was read at ", ToString(each.position),
-                          " is gone"));
+        Fail(absl::StrCat("4: what was read at ", ToString(each.position), " is gone"));
     }
     Fail(LinearOrder::CheckTimes(std::move(acked)));
     Fail(LinearOrder::CheckAnswers(applied, read, tree, branch));
@@ -275,8 +255,7 @@ class Checks {
   // Goes by the members of the newest commit, which covers all earlier ones.
   QuorumSurvival::Excuse ExcuseNow() const {
     // Acknowledgements may be on their way.
-    if (!has_committed())
-      return {.quorum_writes = true, .durable_writes = given_up_ != 0};
+    if (!has_committed()) return {.quorum_writes = true, .durable_writes = given_up_ != 0};
     const auto has_directory = [&](const replication::Member& member) {
       const auto it = identities_.find(member.name[0] - 'a');
       return it != identities_.end() && it->second == member.id &&
@@ -287,9 +266,8 @@ class Checks {
       return has_directory(member) && formed_.IsFormed(machine);
     };
     const auto& members = held.MembersAt(committed_in_, committed_index_);
-    return {
-        .quorum_writes = unclean_elections_ || !IsMajority(members, has_data),
-        .durable_writes = !IsMajority(members, has_directory)};
+    return {.quorum_writes = unclean_elections_ || !IsMajority(members, has_data),
+            .durable_writes = !IsMajority(members, has_directory)};
   }
 
   const bool unclean_elections_;

@@ -34,9 +34,7 @@ class ConsentGiven {
     if (request.witnessed && request.leap)
       return profile.initial_master ? "" : "3: a member has promoted itself";
     if (next && next->recovery == request.epoch)
-      return recovery_asked_ || profile.takeovers()
-                 ? ""
-                 : "3: a recovery that nobody asked for";
+      return recovery_asked_ || profile.takeovers() ? "" : "3: a recovery that nobody asked for";
     if (request.witnessed) {
       const bool is_pair = request.configuration.voters().size() == 2;
       return profile.witnesses > 0 && is_pair && request.possible_loss.empty()
@@ -51,8 +49,7 @@ class ConsentGiven {
       if ((Fenced(request.epoch) >> (member.name[0] - 'a') & 1) == 0) ++absent;
       if (!next || next->Names(member.id)) continue;
       ++wiped;
-      if (joiners_.contains({request.epoch, member.name[0] - 'a'}))
-        vouched = false;
+      if (joiners_.contains({request.epoch, member.name[0] - 'a'})) vouched = false;
     }
     const int size = request.configuration.size();
     if (profile.unclean_elections)

@@ -16,8 +16,7 @@ namespace vigil::simulation {
 class Convergence {
  public:
   // The first `members` processes are members or spares, the others read replicas.
-  Convergence(const std::vector<std::unique_ptr<Process>>& processes,
-              int members)
+  Convergence(const std::vector<std::unique_ptr<Process>>& processes, int members)
       : processes_(processes), members_(members) {}
 
   bool IsLevel() const {
@@ -36,10 +35,8 @@ class Convergence {
         view.drain != replication::DrainState::kNone)
       return false;
     // All members are back, and none, such as the master, is just being removed.
-    const replication::Configuration& members =
-        master->member().core().configuration();
-    if (members.joint() ||
-        members.size() != std::min(members_, replication::kMembersMax))
+    const replication::Configuration& members = master->member().core().configuration();
+    if (members.joint() || members.size() != std::min(members_, replication::kMembersMax))
       return false;
     int spares = members_ - members.size();
     std::map<std::string, int> votes;  // by zone
@@ -48,17 +45,13 @@ class Convergence {
       if (!process->IsRecordedBy(*master)) return false;
       const Branch have = process->member().branch();
       const auto& core = process->member().core();
-      const replication::Member as_it_is{
-          process->name(), core.options().address, core.state().id};
-      if (std::ranges::count(members.everybody(), as_it_is) == 0 &&
-          --spares < 0)
-        return false;
+      const replication::Member as_it_is{process->name(), core.options().address, core.state().id};
+      if (std::ranges::count(members.everybody(), as_it_is) == 0 && --spares < 0) return false;
       const std::string& zone = core.options().zone;
       if (!zone.empty() && members.Find(as_it_is.id) != nullptr &&
           ++votes[zone] >= members.fence_quorum())
         return false;
-      if (have.last != want.last || !(have.history == want.history) ||
-          !core.state().formed ||
+      if (have.last != want.last || !(have.history == want.history) || !core.state().formed ||
           (process.get() != master && !core.replica().HasCaughtUp(have.last))) {
         return false;
       }

@@ -21,8 +21,7 @@ class DeliveredChanges {
   // Each returns what is wrong; empty: nothing.
   std::string OnTold(const Position& at) {
     if (at.index != next_) {
-      return absl::StrCat("changes: told of ", ToString(at), " where ", next_,
-                          " should have come");
+      return absl::StrCat("changes: told of ", ToString(at), " where ", next_, " should have come");
     }
     delivered_[next_++] = at.epoch;
     return {};
@@ -30,23 +29,20 @@ class DeliveredChanges {
   // The stream continues with index `next`.
   std::string OnGap(const ChangeGap& gap, uint64_t next) {
     if (gap.first_missing > next_ || gap.last_missing + 1 < next) {
-      return absl::StrCat("changes: a gap from ", gap.first_missing, " to ",
-                          gap.last_missing, ", between ", next_, " and ", next);
+      return absl::StrCat("changes: a gap from ", gap.first_missing, " to ", gap.last_missing,
+                          ", between ", next_, " and ", next);
     }
-    delivered_.erase(delivered_.lower_bound(gap.first_missing),
-                     delivered_.end());
+    delivered_.erase(delivered_.lower_bound(gap.first_missing), delivered_.end());
     next_ = next;
     return {};
   }
 
-  std::string Check(const Branch& branch,
-                    absl::FunctionRef<bool(const Position&)> excused) const {
+  std::string Check(const Branch& branch, absl::FunctionRef<bool(const Position&)> excused) const {
     for (const auto& [index, epoch] : delivered_) {
       const Position at{epoch, index};
       // A record that was not told yet is no error: the node may be behind.
       if (branch.Holds(at) || excused(at)) continue;
-      return absl::StrCat("changes: ", ToString(at),
-                          " was told, and is not in the log");
+      return absl::StrCat("changes: ", ToString(at), " was told, and is not in the log");
     }
     return {};
   }

@@ -47,27 +47,23 @@ class DeliveredJobs {
   void OnUnanswered(const std::string& pop) { unanswered_.insert(pop); }
   uint64_t delivered() const { return delivered_; }
 
-  std::string Check(const std::vector<const Operation*>& applied,
-                    const LogTree& tree, const Branch& branch, bool epochs_lost,
+  std::string Check(const std::vector<const Operation*>& applied, const LogTree& tree,
+                    const Branch& branch, bool epochs_lost,
                     absl::FunctionRef<bool(const Position&)> excused) const {
     if (answers_.empty()) return {};
     const std::map<Position, std::string> taken = TakenIn(tree, branch);
     for (const Operation* op : applied) {
-      if (!answers_.contains(op->value) || unanswered_.contains(op->value))
-        continue;
+      if (!answers_.contains(op->value) || unanswered_.contains(op->value)) continue;
       const Answer& got = answers_.at(op->value);
       const bool with_quorum = IsQuorum(got.receipt.reached);
       const bool answered = !got.job.empty() || got.receipt.epoch != 0;
-      const bool of_other_epoch =
-          answered && got.receipt.epoch != op->at.epoch.number;
+      const bool of_other_epoch = answered && got.receipt.epoch != op->at.epoch.number;
       if (taken.contains(op->at) && taken.at(op->at) != got.job &&
           (!of_other_epoch || (with_quorum && !epochs_lost)))
-        return absl::StrCat("jobs: the job that was popped at ",
-                            ToString(op->at), " has vanished");
-      if (with_quorum && Names(got.receipt, op->at) && !branch.Holds(op->at) &&
-          !excused(op->at))
-        return absl::StrCat("jobs: the job of the quorum's pop at ",
-                            ToString(op->at), " came back");
+        return absl::StrCat("jobs: the job that was popped at ", ToString(op->at), " has vanished");
+      if (with_quorum && Names(got.receipt, op->at) && !branch.Holds(op->at) && !excused(op->at))
+        return absl::StrCat("jobs: the job of the quorum's pop at ", ToString(op->at),
+                            " came back");
     }
     return {};
   }
@@ -77,15 +73,13 @@ class DeliveredJobs {
     return receipt.index == at.index && receipt.epoch == at.epoch.number;
   }
   // The job that each record has popped.
-  static std::map<Position, std::string> TakenIn(const LogTree& tree,
-                                                 const Branch& branch) {
+  static std::map<Position, std::string> TakenIn(const LogTree& tree, const Branch& branch) {
     using Kind = ElementChange::Kind;
     std::deque<std::string> queue;
     std::map<Position, std::string> taken;
     tree.ForEach(branch, [&](const Position& at, const auto& record) {
       engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
-        if (effect.type != engine::RecordType::kElement ||
-            effect.database != kQueue.database)
+        if (effect.type != engine::RecordType::kElement || effect.database != kQueue.database)
           return;
         const auto change = engine::ElementEffect::Decode(effect.value);
         if (change.kind == Kind::kInsert) {

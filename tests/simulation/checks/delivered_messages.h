@@ -17,31 +17,28 @@ namespace vigil::simulation {
 
 class DeliveredMessages {
  public:
-  void OnPublished(const Position& at, const std::string& channel,
-                   const std::string& text) {
+  void OnPublished(const Position& at, const std::string& channel, const std::string& text) {
     published_[at] = {channel, text};
   }
 
   // A subscriber to the channels that begin with `prefix` got `messages` for the
   // records from `first` to `last`.
   std::string OnDelivered(const std::vector<engine::ChangeView>& messages,
-                          const std::string& prefix, const History& history,
-                          uint64_t first, uint64_t last) const {
+                          const std::string& prefix, const History& history, uint64_t first,
+                          uint64_t last) const {
     auto got = messages.begin();
     for (uint64_t i = first; i <= last; ++i) {
       const auto due = published_.find(history.PositionAt(i));
-      if (due == published_.end() || !due->second.channel.starts_with(prefix))
-        continue;
-      if (got == messages.end() || got->index != i ||
-          got->key != due->second.channel || got->value != due->second.text) {
+      if (due == published_.end() || !due->second.channel.starts_with(prefix)) continue;
+      if (got == messages.end() || got->index != i || got->key != due->second.channel ||
+          got->value != due->second.text) {
         return absl::StrCat("messages: the one at ", ToString(due->first),
                             " was not delivered in its place");
       }
       ++got;
     }
     if (got == messages.end()) return {};
-    return absl::StrCat("messages: one of index ", got->index,
-                        " was delivered, and is not due");
+    return absl::StrCat("messages: one of index ", got->index, " was delivered, and is not due");
   }
 
  private:

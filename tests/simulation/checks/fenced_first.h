@@ -25,8 +25,7 @@ class FencedFirst {
   void OnFenced(const Epoch& epoch, NodeId id) { fenced_.emplace(epoch, id); }
 
   // `configuration` is in force in a log that ends at `end`.
-  void OnLog(const replication::Configuration& configuration,
-             const Position& end) {
+  void OnLog(const replication::Configuration& configuration, const Position& end) {
     for (auto log = logs_.rbegin(); log != logs_.rend(); ++log) {
       if (log->configuration != configuration) continue;
       log->end = std::max(log->end, end);
@@ -37,14 +36,12 @@ class FencedFirst {
 
   // The leader of a failover went by `used` when it chose a member whose log ends
   // at `end`. REQUIRES: that log has a configuration.
-  std::string OnChosen(const replication::Configuration& used,
-                       const Position& end) const {
+  std::string OnChosen(const replication::Configuration& used, const Position& end) const {
     for (const Log& log : logs_) {
       if (log.end >= end && log.configuration == used) return {};
     }
     return absl::StrCat("3: a failover went by version ", used.version,
-                        " of the members, which is outdated at ",
-                        ToString(end));
+                        " of the members, which is outdated at ", ToString(end));
   }
 
   // REQUIRES: OnLog() was told of the new master's log, which ends at `end`.
@@ -54,8 +51,7 @@ class FencedFirst {
           AreFenced(log.configuration.before, epoch))
         return {};
     }
-    return absl::StrCat("3: too few members were fenced for the master of ",
-                        ToString(epoch));
+    return absl::StrCat("3: too few members were fenced for the master of ", ToString(epoch));
   }
 
  private:
@@ -66,8 +62,7 @@ class FencedFirst {
 
   // Whether the rest is no majority. Not Configuration::IsFenceQuorum, which is
   // under test.
-  bool AreFenced(const std::vector<replication::Member>& members,
-                 const Epoch& epoch) const {
+  bool AreFenced(const std::vector<replication::Member>& members, const Epoch& epoch) const {
     const auto rest = absl::c_count_if(members, [&](const auto& member) {
       return !fenced_.contains({epoch, member.id});
     });

@@ -24,8 +24,7 @@ class FormedPromoted {
   }
   // `members`: bit i is set if machine i is a member in the configuration of
   // the new master. A removed member may not know yet that it was removed.
-  std::string OnMaster(int machine, const Epoch& epoch,
-                       const Position& position, bool was_unformed,
+  std::string OnMaster(int machine, const Epoch& epoch, const Position& position, bool was_unformed,
                        bool all_members, uint32_t members) {
     if (!was_unformed) return {};
     if (!all_members) return "6: an unformed member was promoted";

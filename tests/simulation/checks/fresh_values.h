@@ -59,25 +59,21 @@ class FreshValues {
   void OnSetAcked(uint64_t version) { sets_acked_[version] = Tick(); }
 
   // `call` has returned `version` for `key`. `data` is what its node has now. Returns what is wrong.
-  std::string OnValue(const Call& call, const Branch& data,
-                      const std::string& key, uint64_t version,
-                      bool is_of_set) const {
+  std::string OnValue(const Call& call, const Branch& data, const std::string& key,
+                      uint64_t version, bool is_of_set) const {
     const auto forbids = [&](const Invalidation& each) {
       const auto demanded = each.versions.find(key);
-      if (each.time > call.time || demanded == each.versions.end() ||
-          demanded->second <= version)
+      if (each.time > call.time || demanded == each.versions.end() || demanded->second <= version)
         return false;
       const auto set = sets_acked_.find(version);
-      return !is_of_set ||
-             (set != sets_acked_.end() && set->second < each.time);
+      return !is_of_set || (set != sets_acked_.end() && set->second < each.time);
     };
     const auto is_undone = [&](const Acked& each) {
       return (!each.by_quorum || is_excused_(each.record)) &&
              !(call.data.Holds(each.record) && data.Holds(each.record));
     };
     const auto outdated = [&](const std::string& after) {
-      return absl::StrCat("key ", key, " has version ", version, " after ",
-                          after);
+      return absl::StrCat("key ", key, " has version ", version, " after ", after);
     };
     for (const Acked& each : acked_) {
       if (forbids(each.sent) && !is_undone(each) &&
@@ -86,9 +82,8 @@ class FreshValues {
     }
     for (const Invalidation& own : called_) {
       if (own.by != call.in || !forbids(own)) continue;
-      if (std::ranges::none_of(acked_, [&](const Acked& each) {
-            return each.Delivers(own) && is_undone(each);
-          }))
+      if (std::ranges::none_of(
+              acked_, [&](const Acked& each) { return each.Delivers(own) && is_undone(each); }))
         return outdated("an invalidation by the same process");
     }
     return {};
@@ -98,16 +93,14 @@ class FreshValues {
   bool HasDeliveredAll(const ProcessId& process) const {
     return std::ranges::all_of(called_, [&](const Invalidation& own) {
       return own.by != process ||
-             std::ranges::any_of(
-                 acked_, [&](const Acked& each) { return each.Delivers(own); });
+             std::ranges::any_of(acked_, [&](const Acked& each) { return each.Delivers(own); });
     });
   }
 
  private:
   struct Acked {
     bool Delivers(const Invalidation& called) const {
-      return sent.by == called.by && sent.time > called.time &&
-             sent.name == called.name;
+      return sent.by == called.by && sent.time > called.time && sent.name == called.name;
     }
 
     Invalidation sent;

@@ -35,23 +35,17 @@ inline bool IsMajority(const replication::Configuration& of,
 class HeldBy {
  public:
   // The master of `epoch` goes by `members` from the record `from` on.
-  void OnMembers(const Epoch& epoch, uint64_t from,
-                 const replication::Configuration& members) {
+  void OnMembers(const Epoch& epoch, uint64_t from, const replication::Configuration& members) {
     terms_[epoch].push_back({from, members});
   }
   // What it went by at `index`. REQUIRES: the epoch has had a master.
-  const replication::Configuration& MembersAt(const Epoch& epoch,
-                                              uint64_t index) const {
+  const replication::Configuration& MembersAt(const Epoch& epoch, uint64_t index) const {
     const std::vector<Term>& terms = terms_.at(epoch);
     return terms[InForce(terms, index)].members;
   }
 
-  void OnHeld(NodeId id, const Position& at) {
-    holders_[at].held.set(NumberOf(id));
-  }
-  void OnSynced(NodeId id, const Position& at) {
-    holders_[at].synced.set(NumberOf(id));
-  }
+  void OnHeld(NodeId id, const Position& at) { holders_[at].held.set(NumberOf(id)); }
+  void OnSynced(NodeId id, const Position& at) { holders_[at].synced.set(NumberOf(id)); }
   bool Held(NodeId id, const Position& at) const {
     const auto it = holders_.find(at);
     return it != holders_.end() && Has(it->second.held, id);
@@ -76,8 +70,8 @@ class HeldBy {
         IsQuorum(durable ? it->second.synced : it->second.held, in, at.index)) {
       return {};
     }
-    return absl::StrCat("3: acknowledged, and no quorum ",
-                        durable ? "has synced " : "holds ", ToString(at));
+    return absl::StrCat("3: acknowledged, and no quorum ", durable ? "has synced " : "holds ",
+                        ToString(at));
   }
 
  private:
@@ -92,9 +86,7 @@ class HeldBy {
     replication::Configuration members;
   };
 
-  size_t NumberOf(NodeId id) {
-    return numbers_.emplace(id, numbers_.size()).first->second;
-  }
+  size_t NumberOf(NodeId id) { return numbers_.emplace(id, numbers_.size()).first->second; }
   bool Has(const Nodes& nodes, NodeId id) const {
     const auto it = numbers_.find(id);
     return it != numbers_.end() && nodes.test(it->second);
@@ -108,9 +100,7 @@ class HeldBy {
   bool IsQuorum(const Nodes& nodes, const Epoch& in, uint64_t index) const {
     const auto it = terms_.find(in);
     if (it == terms_.end()) return false;
-    const auto has = [&](const replication::Member& member) {
-      return Has(nodes, member.id);
-    };
+    const auto has = [&](const replication::Member& member) { return Has(nodes, member.id); };
     const std::vector<Term>& terms = it->second;
     for (size_t i = InForce(terms, index); i < terms.size(); ++i) {
       if (IsMajority(terms[i].members, has)) return true;

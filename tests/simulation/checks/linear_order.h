@@ -34,9 +34,7 @@ class LinearOrder {
   // Checks positions against real time.
   static std::string CheckTimes(std::vector<Witness> acked) {
     std::vector<Witness> by_answer = acked;
-    const auto invoked = [](const Witness& a, const Witness& b) {
-      return a.invoked < b.invoked;
-    };
+    const auto invoked = [](const Witness& a, const Witness& b) { return a.invoked < b.invoked; };
     const auto answered = [](const Witness& a, const Witness& b) {
       return a.answered < b.answered;
     };
@@ -45,30 +43,26 @@ class LinearOrder {
     Position newest;
     size_t done = 0;
     for (const Witness& op : acked) {
-      for (; done < by_answer.size() && by_answer[done].answered < op.invoked;
-           ++done) {
+      for (; done < by_answer.size() && by_answer[done].answered < op.invoked; ++done) {
         newest = std::max(newest, by_answer[done].at);
       }
       // A read may have the position of an earlier answer; a write may not.
       if (op.at < newest || (op.at == newest && !op.read)) {
-        return absl::StrCat("4: the ", op.read ? "read" : "operation", " at ",
-                            ToString(op.at), " began after the one at ",
-                            ToString(newest), " was answered");
+        return absl::StrCat("4: the ", op.read ? "read" : "operation", " at ", ToString(op.at),
+                            " began after the one at ", ToString(newest), " was answered");
       }
     }
     return {};
   }
 
   // Checks all answers in the log of `branch` against the data.
-  static std::string CheckAnswers(
-      const std::vector<const Operation*>& applied,
-      const std::vector<const ReadOperation*>& reads, const LogTree& tree,
-      const Branch& branch) {
+  static std::string CheckAnswers(const std::vector<const Operation*>& applied,
+                                  const std::vector<const ReadOperation*>& reads,
+                                  const LogTree& tree, const Branch& branch) {
     std::map<Position, const Operation*> at;
     for (const Operation* op : applied) at[op->at] = op;
     std::multimap<Position, const ReadOperation*> read_at;
-    for (const ReadOperation* read : reads)
-      read_at.emplace(read->position, read);
+    for (const ReadOperation* read : reads) read_at.emplace(read->position, read);
     Content content;
     std::string wrong;
     tree.ForEach(branch, [&](const Position& position, const auto& record) {
@@ -79,36 +73,28 @@ class LinearOrder {
       if (!wrong.empty()) return;
       const auto [first, end] = read_at.equal_range(position);
       for (auto read = first; read != end; ++read) {
-        std::string why =
-            EvaluateRead(*read->second, content[read->second->key]);
-        if (!why.empty())
-          wrong = absl::StrCat("4: read at ", ToString(position), ": ", why);
+        std::string why = EvaluateRead(*read->second, content[read->second->key]);
+        if (!why.empty()) wrong = absl::StrCat("4: read at ", ToString(position), ": ", why);
       }
       if (op == nullptr) return;
-      if (std::string why = Evaluate(*op, before, content[op->key]);
-          !why.empty())
+      if (std::string why = Evaluate(*op, before, content[op->key]); !why.empty())
         wrong = absl::StrCat("4: at ", ToString(position), ": ", why);
     });
     return wrong;
   }
 
  private:
-  static std::string EvaluateRead(const ReadOperation& read,
-                                  const Value& there) {
-    const bool hidden =
-        there.expires_ms != 0 && there.expires_ms <= read.wall.ms;
+  static std::string EvaluateRead(const ReadOperation& read, const Value& there) {
+    const bool hidden = there.expires_ms != 0 && there.expires_ms <= read.wall.ms;
     if (there.version == 0 || hidden) {
-      return read.value.has_value()
-                 ? absl::StrCat(read.key, " was read, but does not exist")
-                 : "";
+      return read.value.has_value() ? absl::StrCat(read.key, " was read, but does not exist") : "";
     }
     if (!read.value.has_value())
       return absl::StrCat(read.key, " exists, but the read did not find it");
     return *read.value == there.value && read.version == there.version
                ? ""
-               : absl::StrCat(read.key, " was '", *read.value, "' of ",
-                              read.version, ", and is '", there.value, "' of ",
-                              there.version);
+               : absl::StrCat(read.key, " was '", *read.value, "' of ", read.version, ", and is '",
+                              there.value, "' of ", there.version);
   }
 
   static void Replay(const engine::RecordView& record, Content& content) {
@@ -119,8 +105,7 @@ class LinearOrder {
     });
   }
 
-  static std::string Evaluate(const Operation& op, const Value& before,
-                              const Value& after) {
+  static std::string Evaluate(const Operation& op, const Value& before, const Value& after) {
     using Kind = Operation::Kind;
     switch (op.kind) {
       case Kind::kSet:
@@ -134,9 +119,7 @@ class LinearOrder {
         if (after.value != before.value + op.value) return "a wrong append";
         return after.value.size() == op.size ? "" : "another size was answered";
       case Kind::kIncrement:
-        return after.value == std::to_string(op.integer)
-                   ? ""
-                   : "another sum was answered";
+        return after.value == std::to_string(op.integer) ? "" : "another sum was answered";
       case Kind::kCompareAndEnd:
       case Kind::kTransfer:
         return before.version == op.version ? "" : "the version did not fit";

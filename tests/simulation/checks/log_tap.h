@@ -18,9 +18,7 @@ namespace vigil::simulation {
 
 class LogTap {
  public:
-  void Attach(engine::EngineOptions& options) {
-    options.trimmed_log = &trimmed_;
-  }
+  void Attach(engine::EngineOptions& options) { options.trimmed_log = &trimmed_; }
 
   // The engine has loaded its log, or replaced it by that of another node. Those
   // records were taken where they were first appended.

@@ -47,19 +47,16 @@ void ApplyEffect(const engine::RecordView& effect, Value& value) {
 
 bool IsOfCache(const engine::RecordView& effect) {
   return effect.database == engine::kCacheDatabase ||
-         (effect.database == engine::kOwnDatabase &&
-          effect.key.starts_with(engine::kMarkPrefix));
+         (effect.database == engine::kOwnDatabase && effect.key.starts_with(engine::kMarkPrefix));
 }
 
-std::optional<size_t> LogTree::IndexOf(const Lineage& lineage,
-                                       const Position& at) const {
+std::optional<size_t> LogTree::IndexOf(const Lineage& lineage, const Position& at) const {
   const auto found = index_.find({lineage, at});
   if (found == index_.end()) return std::nullopt;
   return found->second;
 }
 
-void LogTree::Add(const Position& at, size_t before,
-                  const engine::EncodedRecord& encoded) {
+void LogTree::Add(const Position& at, size_t before, const engine::EncodedRecord& encoded) {
   Record record{at, before, std::string(encoded.bytes)};
   if (encoded.record.type == engine::RecordType::kConfiguration) {
     record.configuration = std::make_shared<replication::Configuration>(
@@ -70,21 +67,17 @@ void LogTree::Add(const Position& at, size_t before,
   records_.push_back(std::move(record));
 }
 
-const replication::Configuration* LogTree::LastConfiguration(
-    const Branch& branch) const {
-  const auto last =
-      IndexOf(branch.lineage, branch.history.PositionAt(branch.last));
+const replication::Configuration* LogTree::LastConfiguration(const Branch& branch) const {
+  const auto last = IndexOf(branch.lineage, branch.history.PositionAt(branch.last));
   return last ? records_[*last].configuration.get() : nullptr;
 }
 
-std::string LogTree::Learn(const engine::LogSlice& slice,
-                           const Branch& branch) {
+std::string LogTree::Learn(const engine::LogSlice& slice, const Branch& branch) {
   size_t before = kNone;
   if (slice.first > 1) {
     const Position previous = branch.history.PositionAt(slice.first - 1);
     const auto at = IndexOf(branch.lineage, previous);
-    if (!at)
-      return absl::StrCat("nobody ever had the record at ", ToString(previous));
+    if (!at) return absl::StrCat("nobody ever had the record at ", ToString(previous));
     before = *at;
   }
   const auto records = engine::DecodeRun(slice.records, slice.first);
@@ -92,8 +85,7 @@ std::string LogTree::Learn(const engine::LogSlice& slice,
   for (const engine::EncodedRecord& each : *records) {
     const Position at = branch.history.PositionAt(each.record.index);
     if (!at.epoch) return absl::StrCat("record ", at.index, " is of no epoch");
-    const auto [known, is_new] =
-        index_.emplace(std::pair(branch.lineage, at), records_.size());
+    const auto [known, is_new] = index_.emplace(std::pair(branch.lineage, at), records_.size());
     if (is_new) {
       Add(at, before, each);
     } else if (const Record& there = records_[known->second];
@@ -105,8 +97,7 @@ std::string LogTree::Learn(const engine::LogSlice& slice,
   return {};
 }
 
-std::string LogTree::Compare(const engine::Engine& engine, const Branch& branch,
-                             WallTime wall) {
+std::string LogTree::Compare(const engine::Engine& engine, const Branch& branch, WallTime wall) {
   uint64_t next = branch.last + 1;
   while (next > 1 && engine.ReadLog(next - 1, 1).ok()) --next;
   while (next <= branch.last) {
@@ -128,51 +119,42 @@ std::string LogTree::Compare(const engine::Engine& engine, const Branch& branch,
     if (key[0] == kDedupPrefix) {
       const auto entry = engine.ReadDedupEntry(key.substr(1));
       if (entry && entry->value == value.value) continue;
-      return absl::StrCat("the deduplication entry of ", value.version,
-                          " is another");
+      return absl::StrCat("the deduplication entry of ", value.version, " is another");
     }
     const auto at = have.find(key);
     if (at == have.end()) return absl::StrCat("key ", key, " is missing");
     if (at->second != value) {
-      return absl::StrCat("key ", key, " is ", Text(at->second), ", not ",
-                          Text(value));
+      return absl::StrCat("key ", key, " is ", Text(at->second), ", not ", Text(value));
     }
   }
   for (const auto& [key, value] : have) {
-    if (!want.contains(key))
-      return absl::StrCat("key ", key, " is ", Text(value), ", but deleted");
+    if (!want.contains(key)) return absl::StrCat("key ", key, " is ", Text(value), ", but deleted");
   }
   return {};
 }
 
-std::string LogTree::CompareCollections(const engine::Engine& engine,
-                                        const Branch& branch) const {
+std::string LogTree::CompareCollections(const engine::Engine& engine, const Branch& branch) const {
   engine::LogMirror mirror;
-  ForEach(branch,
-          [&](const Position&, const auto& record) { mirror.Apply(record); });
+  ForEach(branch, [&](const Position&, const auto& record) { mirror.Apply(record); });
   return mirror.Compare(engine);
 }
 
-const std::string* LogTree::Find(const Lineage& lineage,
-                                 const Position& at) const {
+const std::string* LogTree::Find(const Lineage& lineage, const Position& at) const {
   const auto found = IndexOf(lineage, at);
   return found ? &records_[*found].bytes : nullptr;
 }
 
 std::vector<size_t> LogTree::PathTo(const Branch& branch) const {
   std::vector<size_t> path;
-  const auto last =
-      IndexOf(branch.lineage, branch.history.PositionAt(branch.last));
-  for (size_t at = last.value_or(kNone); at != kNone; at = records_[at].before)
-    path.push_back(at);
+  const auto last = IndexOf(branch.lineage, branch.history.PositionAt(branch.last));
+  for (size_t at = last.value_or(kNone); at != kNone; at = records_[at].before) path.push_back(at);
   std::reverse(path.begin(), path.end());
   return path;
 }
 
 Content LogTree::ContentAt(const Branch& branch) const {
   Content content;
-  ForEach(branch,
-          [&](const Position&, const auto& record) { Apply(record, content); });
+  ForEach(branch, [&](const Position&, const auto& record) { Apply(record, content); });
   return content;
 }
 

@@ -60,17 +60,14 @@ class LogTree {
   std::string Learn(const engine::LogSlice& slice, const Branch& branch);
   // Learns all records that the log still holds, and compares the node's data
   // with the data that `branch` yields.
-  std::string Compare(const engine::Engine& engine, const Branch& branch,
-                      WallTime wall);
+  std::string Compare(const engine::Engine& engine, const Branch& branch, WallTime wall);
   // Compares all cells, and checks their trees and reports. REQUIRES: Compare came before.
-  std::string CompareCollections(const engine::Engine& engine,
-                                 const Branch& branch) const;
+  std::string CompareCollections(const engine::Engine& engine, const Branch& branch) const;
 
   // The record's bytes; nullptr: nobody ever had it.
   const std::string* Find(const Lineage& lineage, const Position& at) const;
   // Of the branch's last configuration record; nullptr: it has none.
-  const replication::Configuration* LastConfiguration(
-      const Branch& branch) const;
+  const replication::Configuration* LastConfiguration(const Branch& branch) const;
   Content ContentAt(const Branch& branch) const;
   // Calls visit(record) with all records of the branch, in their order.
   template <typename Visit>
@@ -92,10 +89,8 @@ class LogTree {
     // Of the last configuration record up to here; null: there is none.
     std::shared_ptr<const replication::Configuration> configuration;
   };
-  void Add(const Position& at, size_t before,
-           const engine::EncodedRecord& encoded);
-  std::optional<size_t> IndexOf(const Lineage& lineage,
-                                const Position& at) const;
+  void Add(const Position& at, size_t before, const engine::EncodedRecord& encoded);
+  std::optional<size_t> IndexOf(const Lineage& lineage, const Position& at) const;
   std::vector<size_t> PathTo(const Branch& branch) const;
 
   std::vector<Record> records_;

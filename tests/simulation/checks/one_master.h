@@ -20,8 +20,7 @@ class OneMaster {
   }
   std::string OnPromoteAsked(const Epoch& epoch, int machine) {
     if (asked_.emplace(epoch, machine).first->second == machine) return {};
-    return absl::StrCat("1: Promote of epoch ", ToString(epoch),
-                        " was sent to two members");
+    return absl::StrCat("1: Promote of epoch ", ToString(epoch), " was sent to two members");
   }
 
  private:

@@ -28,10 +28,8 @@ class PersistedFirst {
       kept = {disk, *std::move(state)};
     }
     if (kept.state.promise < told.promise)
-      return absl::StrCat("9: promise ", ToString(told.promise),
-                          " is told and not on disk");
-    if (is_master &&
-        kept.state.history.last_epoch() != told.history.last_epoch())
+      return absl::StrCat("9: promise ", ToString(told.promise), " is told and not on disk");
+    if (is_master && kept.state.history.last_epoch() != told.history.last_epoch())
       return "9: an epoch is told and not on disk";
     Epoch& highest = promised_[told.id];
     if (told.promise < highest)
@@ -42,20 +40,16 @@ class PersistedFirst {
   std::string OnStarted(const replication::MemberState& state) {
     const auto told = promised_.find(state.id);
     if (told == promised_.end() || state.promise >= told->second) return {};
-    return absl::StrCat("9: promise ", ToString(told->second),
-                        " was told and is forgotten");
+    return absl::StrCat("9: promise ", ToString(told->second), " was told and is forgotten");
   }
 
-  std::string OnVote(NodeId voter, uint64_t number, NodeId candidate,
-                     const std::string& disk) {
-    const auto [vote, first] =
-        votes_.emplace(std::pair(voter, number), candidate);
+  std::string OnVote(NodeId voter, uint64_t number, NodeId candidate, const std::string& disk) {
+    const auto [vote, first] = votes_.emplace(std::pair(voter, number), candidate);
     if (!first && vote->second != candidate)
       return absl::StrCat("9: a second vote in epoch ", number);
     const auto kept = sentinel::DecodePersistentState(disk);
     if (!kept.ok() || kept->vote.number < number)
-      return absl::StrCat("9: a vote in epoch ", number,
-                          " is told and not on disk");
+      return absl::StrCat("9: a vote in epoch ", number, " is told and not on disk");
     return {};
   }
 

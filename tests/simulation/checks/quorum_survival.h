@@ -46,8 +46,7 @@ class QuorumSurvival {
     acked.in = std::min(acked.in, in);
     acked.durable = acked.durable || durable;
     // There may already be a later master.
-    if (latest_.last > 0 && in < latest_.history.last_epoch() &&
-        !latest_.Holds(at)) {
+    if (latest_.last > 0 && in < latest_.history.last_epoch() && !latest_.Holds(at)) {
       return Lost(at);
     }
     return {};
@@ -69,16 +68,13 @@ class QuorumSurvival {
 
   // A member is formed from here on, because `members` (as in FormedPromoted) have
   // promised `epoch` and none has a greater log.
-  std::string OnChosenByAll(const Epoch& epoch, const Branch& branch,
-                            uint32_t members, const Excuse& excuse) {
-    const Lossy& promotion =
-        lossy_.emplace_back(Lossy{epoch, branch, begun_.size(), excuse});
+  std::string OnChosenByAll(const Epoch& epoch, const Branch& branch, uint32_t members,
+                            const Excuse& excuse) {
+    const Lossy& promotion = lossy_.emplace_back(Lossy{epoch, branch, begun_.size(), excuse});
     // The master that witnesses have promoted may be wiped before anybody learns of its epoch.
-    const bool is_forgotten =
-        std::ranges::none_of(logs_, [&](const auto& each) {
-          return each.second.history.last_epoch() ==
-                 latest_.history.last_epoch();
-        });
+    const bool is_forgotten = std::ranges::none_of(logs_, [&](const auto& each) {
+      return each.second.history.last_epoch() == latest_.history.last_epoch();
+    });
     if (excuse.durable_writes || is_forgotten) latest_ = {};
     for (auto it = acked_.begin(); it != acked_.end();) {
       const auto& [at, acked] = *it;
@@ -86,8 +82,7 @@ class QuorumSurvival {
         ++it;
         continue;
       }
-      if (IsLeftBehind(at, epoch, branch, members) ||
-          !promotion.Excuses(acked.durable)) {
+      if (IsLeftBehind(at, epoch, branch, members) || !promotion.Excuses(acked.durable)) {
         return Lost(at);
       }
       excused_.insert(at);
@@ -101,23 +96,20 @@ class QuorumSurvival {
     for (const auto& [at, acked] : acked_) {
       if (!branch.Holds(at) && acked.in < epoch) return Lost(at);
     }
-    if (latest_.last == 0 || epoch > latest_.history.last_epoch())
-      latest_ = branch;
+    if (latest_.last == 0 || epoch > latest_.history.last_epoch()) latest_ = branch;
     return {};
   }
   // Whether `a` got its master before `b` did. True if `a` never had one.
   bool BeganBefore(const Epoch& a, const Epoch& b) const {
-    return !begun_.contains(a) || !begun_.contains(b) ||
-           begun_.at(a) < begun_.at(b);
+    return !begun_.contains(a) || !begun_.contains(b) || begun_.at(a) < begun_.at(b);
   }
 
   // Checks that a formed member has lost nothing that it helped to acknowledge.
-  std::string OnFormed(NodeId id, const Branch& branch,
-                       const HeldBy& held) const {
+  std::string OnFormed(NodeId id, const Branch& branch, const HeldBy& held) const {
     for (const auto& [at, acked] : acked_) {
       if (!held.Held(id, at) || branch.Holds(at)) continue;
-      return absl::StrCat("6: a member is formed again without the write at ",
-                          ToString(at), " that it had acknowledged");
+      return absl::StrCat("6: a member is formed again without the write at ", ToString(at),
+                          " that it had acknowledged");
     }
     return {};
   }
@@ -125,8 +117,7 @@ class QuorumSurvival {
   // Whether the first record of an epoch was committed, and then lost.
   bool LostAnEpoch(const Branch& branch) const {
     return std::ranges::any_of(excused_, [&](const Position& at) {
-      return !std::ranges::count(branch.history.entries(), at.epoch,
-                                 &History::Entry::epoch);
+      return !std::ranges::count(branch.history.entries(), at.epoch, &History::Entry::epoch);
     });
   }
   bool HasExcusedAny() const { return !excused_.empty(); }
@@ -146,8 +137,7 @@ class QuorumSurvival {
   };
 
   // Whether it comes after the epoch `in`, and lacks the record.
-  bool Loses(const Lossy& promotion, const Position& at,
-             const Epoch& in) const {
+  bool Loses(const Lossy& promotion, const Position& at, const Epoch& in) const {
     if (promotion.branch.Holds(at)) return false;
     if (in < promotion.epoch) return true;
     const auto begun = begun_.find(in);
@@ -155,19 +145,17 @@ class QuorumSurvival {
            begun->second < promotion.epochs_before;
   }
   // Whether a member has the record, and a greater log than the new master.
-  bool IsLeftBehind(const Position& at, const Epoch& epoch,
-                    const Branch& master, uint32_t members) const {
+  bool IsLeftBehind(const Position& at, const Epoch& epoch, const Branch& master,
+                    uint32_t members) const {
     const Position end = master.history.PositionAt(master.last);
     return std::any_of(logs_.begin(), logs_.end(), [&](const auto& each) {
       const auto& [machine, log] = each;
       return (members >> machine & 1) != 0 && log.Holds(at) &&
-             log.history.PositionAt(log.last) > end &&
-             log.history.EpochAt(log.last) < epoch;
+             log.history.PositionAt(log.last) > end && log.history.EpochAt(log.last) < epoch;
     });
   }
   static std::string Lost(const Position& at) {
-    return absl::StrCat("3: a later master lacks the quorum's write at ",
-                        ToString(at));
+    return absl::StrCat("3: a later master lacks the quorum's write at ", ToString(at));
   }
 
   struct Acked {
@@ -179,7 +167,7 @@ class QuorumSurvival {
   std::vector<Lossy> lossy_;
   std::map<Epoch, size_t> begun_;  // in which order they got their masters
   std::map<int, Branch> logs_;     // by machine, as last seen
-  Branch latest_;  // that the master of the highest epoch began with
+  Branch latest_;                  // that the master of the highest epoch began with
 };
 
 }  // namespace vigil::simulation

@@ -41,23 +41,19 @@ class SerialTransactions {
 
   // Versions from another log mean nothing. They rarely happen to fit, so this
   // does not wait for a wrong value.
-  std::string OnApplied(const std::string& text, const Position& at,
-                        const Branch& branch) {
+  std::string OnApplied(const std::string& text, const Position& at, const Branch& branch) {
     applied_[at] = text;
     const Position& read_at = runs_.at(text).read_at;
     if (read_at.index == 0 ||
-        (read_at.index < at.index &&
-         branch.history.EpochAt(read_at.index) == read_at.epoch)) {
+        (read_at.index < at.index && branch.history.EpochAt(read_at.index) == read_at.epoch)) {
       return {};
     }
-    return Wrong(at, absl::StrCat("has read at ", ToString(read_at),
-                                  ", which is not in this log"));
+    return Wrong(at, absl::StrCat("has read at ", ToString(read_at), ", which is not in this log"));
   }
 
   // `epochs_lost`: as in AccountedWrites. The lost epoch may be the one that has
   // refused a run.
-  std::string Check(const LogTree& tree, const Branch& branch,
-                    bool epochs_lost) const {
+  std::string Check(const LogTree& tree, const Branch& branch, bool epochs_lost) const {
     Values data;
     std::set<uint64_t> ended = refused_;
     std::string wrong;
@@ -69,11 +65,9 @@ class SerialTransactions {
       if (!ended.insert(run.update).second && !epochs_lost)
         wrong = Wrong(at, "was applied before, or told as not applied");
       for (const auto& [key, value] : run.read) {
-        if (data[key] != value)
-          wrong = Wrong(at, "has read an outdated " + key);
+        if (data[key] != value) wrong = Wrong(at, "has read an outdated " + key);
       }
-      if (EffectsOf(record) != run.written)
-        wrong = Wrong(at, "has other effects than its body");
+      if (EffectsOf(record) != run.written) wrong = Wrong(at, "has other effects than its body");
       for (const auto& [key, value] : run.written) data[key] = value;
     });
     return wrong;
@@ -83,8 +77,7 @@ class SerialTransactions {
   static Values EffectsOf(const engine::RecordView& record) {
     Values effects;
     engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
-      if (effect.database != 0 || effect.type == engine::RecordType::kPublish)
-        return;
+      if (effect.database != 0 || effect.type == engine::RecordType::kPublish) return;
       std::optional<std::string>& value = effects[std::string(effect.key)];
       if (effect.type == engine::RecordType::kSet) value.emplace(effect.value);
     });

@@ -21,8 +21,7 @@ class WholeBatches {
   static constexpr int64_t kEach = 100;
 
   static const std::vector<std::string_view>& Accounts() {
-    static const std::vector<std::string_view> accounts = {"bank/0", "bank/1",
-                                                           "bank/2", "bank/3"};
+    static const std::vector<std::string_view> accounts = {"bank/0", "bank/1", "bank/2", "bank/3"};
     return accounts;
   }
 
@@ -34,13 +33,11 @@ class WholeBatches {
       if (!balance.has_value()) continue;
       ++open;
       int64_t amount = 0;
-      if (!absl::SimpleAtoi(balance->value, &amount))
-        return "8: a balance is no number";
+      if (!absl::SimpleAtoi(balance->value, &amount)) return "8: a balance is no number";
       sum += amount;
     }
     if (open == 0) return {};
-    if (open == balances.size() &&
-        sum == kEach * static_cast<int64_t>(Accounts().size())) {
+    if (open == balances.size() && sum == kEach * static_cast<int64_t>(Accounts().size())) {
       return {};
     }
     return absl::StrCat("8: half a batch: ", open, " accounts hold ", sum);

@@ -9,8 +9,7 @@ namespace vigil::simulation {
 
 CachePath::CachePath(const Surroundings& surroundings)
     : with_(surroundings),
-      service_(
-          std::make_shared<CacheService>(*this, with_.world.random.Next())) {
+      service_(std::make_shared<CacheService>(*this, with_.world.random.Next())) {
   OnRoleChanged();
 }
 
@@ -23,16 +22,14 @@ CachePath::~CachePath() {
 void CachePath::OnRoleChanged() {
   const replication::Configuration recorded = with_.member.view().configuration;
   const engine::WriteLimits limits = with_.engine.limits();
-  with_.engine.SetLimits(
-      limits.databases, limits.max_key_bytes, limits.max_value_bytes,
-      {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
+  with_.engine.SetLimits(limits.databases, limits.max_key_bytes, limits.max_value_bytes,
+                         {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
 }
 
 void CachePath::Post(absl::Duration delay, std::function<void()> task) {
   if (service_->stopped()) return last_tasks_.push_back(std::move(task));
   if (delay > absl::ZeroDuration()) {
-    delay = with_.clock.When(with_.clock.Mono() + delay) -
-            with_.world.scheduler.now();
+    delay = with_.clock.When(with_.clock.Mono() + delay) - with_.world.scheduler.now();
   }
   with_.host.Post(delay, std::move(task));
 }
@@ -40,8 +37,7 @@ void CachePath::Post(absl::Duration delay, std::function<void()> task) {
 // --- As in vigil/internal/node/node_cache_backend.cc
 
 bool CachePath::reaches_master() const {
-  if (with_.member.write_terms().epoch)
-    return with_.writes.writer().admission().AdmitsFills();
+  if (with_.member.write_terms().epoch) return with_.writes.writer().admission().AdmitsFills();
   return static_cast<bool>(with_.member.followed().epoch);
 }
 
@@ -51,16 +47,14 @@ absl::Status CachePath::CheckDeliverable() const {
 }
 
 bool CachePath::LacksQuorum() const {
-  if (with_.member.write_terms().epoch || with_.member.followed().epoch)
-    return false;
+  if (with_.member.write_terms().epoch || with_.member.followed().epoch) return false;
   const replication::Configuration members = with_.member.view().configuration;
   const std::vector<sentinel::PeerReport> peers = with_.monitor.status().peers;
   if (members.members.empty())
     return !peers.empty() && std::ranges::all_of(peers, &PeerStatus::sdown);
   return !members.IsCommitQuorum([&](const replication::Member& member) {
-    return std::ranges::none_of(peers, [&](const PeerStatus& peer) {
-      return peer.name == member.name && peer.sdown;
-    });
+    return std::ranges::none_of(
+        peers, [&](const PeerStatus& peer) { return peer.name == member.name && peer.sdown; });
   });
 }
 
@@ -68,21 +62,17 @@ bool CachePath::LacksQuorum() const {
 
 void CachePath::Send(const Command& command, Done<internal::Outcome> done) {
   if (is_dead_) return;
-  Execute(command, [done = std::make_shared<Done<internal::Outcome>>(std::move(
-                        done))](absl::StatusOr<internal::Outcome> outcome) {
-    (*done)(std::move(outcome));
-  });
+  Execute(command, [done = std::make_shared<Done<internal::Outcome>>(std::move(done))](
+                       absl::StatusOr<internal::Outcome> outcome) { (*done)(std::move(outcome)); });
 }
 
-AsyncOperation CachePath::Begin(const Command& command,
-                                Done<internal::Outcome> done) {
-  Execute(command,
-          [this, on_receipt = on_begin(command),
-           done = std::make_shared<Done<internal::Outcome>>(std::move(done))](
-              const absl::StatusOr<internal::Outcome>& outcome) {
-            if (outcome.ok()) on_receipt(outcome->receipt);
-            Post({}, [done, outcome] { (*done)(outcome); });
-          });
+AsyncOperation CachePath::Begin(const Command& command, Done<internal::Outcome> done) {
+  Execute(command, [this, on_receipt = on_begin(command),
+                    done = std::make_shared<Done<internal::Outcome>>(std::move(done))](
+                       const absl::StatusOr<internal::Outcome>& outcome) {
+    if (outcome.ok()) on_receipt(outcome->receipt);
+    Post({}, [done, outcome] { (*done)(outcome); });
+  });
   return OperationOf(absl::OkStatus());
 }
 
@@ -95,26 +85,22 @@ void CachePath::Execute(const Command& command, const Answered& done) {
                             " sends a write that its group does not know yet");
   }
   internal::Outcome outcome;
-  const absl::StatusOr<Written> written = with_.writes.writer().Apply(
-      command, {.on_full = OnFull::kRefuse}, outcome);
+  const absl::StatusOr<Written> written =
+      with_.writes.writer().Apply(command, {.on_full = OnFull::kRefuse}, outcome);
   if (absl::IsFailedPrecondition(written.status())) {
     // In a turn of its own, because `done` may forward the next write.
     return with_.forwards.Write(
         command, [this, done, copy = CopyCommand(command)](const auto& reply) {
-          Post({}, [done, forwarded = ForwardedOutcome(*copy, reply)] {
-            done(forwarded);
-          });
+          Post({}, [done, forwarded = ForwardedOutcome(*copy, reply)] { done(forwarded); });
         });
   }
   if (!written.ok()) return done(written.status());
-  with_.writes.Await(*written,
-                     [this, done, outcome, copy = CopyCommand(command)](
-                         const absl::StatusOr<Receipt>& receipt) {
-                       if (receipt.ok() && IsQuorum(receipt->reached))
-                         with_.world.checks.OnToldAsCommitted(
-                             ToPosition(*receipt), EpochOf(*receipt));
-                       done(Concluded(*copy, receipt, outcome));
-                     });
+  with_.writes.Await(*written, [this, done, outcome, copy = CopyCommand(command)](
+                                   const absl::StatusOr<Receipt>& receipt) {
+    if (receipt.ok() && IsQuorum(receipt->reached))
+      with_.world.checks.OnToldAsCommitted(ToPosition(*receipt), EpochOf(*receipt));
+    done(Concluded(*copy, receipt, outcome));
+  });
 }
 
 }  // namespace vigil::simulation

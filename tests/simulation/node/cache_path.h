@@ -49,28 +49,18 @@ class CachePath final : public CacheBackend {
   // --- CacheBackend
   const Clock& clock() const override { return with_.clock; }
   CacheLimits limits() const override {
-    return CacheLimits::OfNode(with_.engine.limits(),
-                               with_.engine.max_memory());
+    return CacheLimits::OfNode(with_.engine.limits(), with_.engine.max_memory());
   }
-  void Warn(const std::string& text) override {
-    with_.world.trace.Say(with_.host.name(), text);
-  }
+  void Warn(const std::string& text) override { with_.world.trace.Say(with_.host.name(), text); }
   void Post(absl::Duration delay, std::function<void()> task) override;
-  const engine::CacheReader* data() const override {
-    return &with_.engine.caches();
-  }
-  std::optional<LogEnd> log_end() const override {
-    return with_.member.log_end();
-  }
+  const engine::CacheReader* data() const override { return &with_.engine.caches(); }
+  std::optional<LogEnd> log_end() const override { return with_.member.log_end(); }
   void NoteHit(std::string_view) override {}  // no reads are sent to the master
   bool reaches_master() const override;
   absl::Status CheckDeliverable() const override;
-  bool keeps_quorum_acks() const override {
-    return with_.member.write_terms().strict;
-  }
+  bool keeps_quorum_acks() const override { return with_.member.write_terms().strict; }
   void Send(const Command& command, Done<internal::Outcome> done) override;
-  AsyncOperation Begin(const Command& command,
-                       Done<internal::Outcome> done) override;
+  AsyncOperation Begin(const Command& command, Done<internal::Outcome> done) override;
 
  private:
   using Answered = std::function<void(absl::StatusOr<internal::Outcome>)>;

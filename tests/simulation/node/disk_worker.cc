@@ -44,8 +44,7 @@ absl::Duration DiskWorker::Latency() {
       world_.random.Between(absl::Microseconds(20), absl::Microseconds(2000));
   if (!world_.profile.slow_disks || !world_.Bad(10)) return quick;
   world_.Fault("slow_disk", host_.name());
-  return world_.random.Between(absl::Milliseconds(20),
-                               absl::Milliseconds(1500));
+  return world_.random.Between(absl::Milliseconds(20), absl::Milliseconds(1500));
 }
 
 void DiskWorker::OnAppended() {
@@ -56,14 +55,12 @@ void DiskWorker::OnAppended() {
 void DiskWorker::Flush(absl::Duration delay) {
   if (flushing_) return;
   flushing_ = true;
-  const absl::Duration slow = world_.profile.slow_disks || world_.slow_machine
-                                  ? Latency()
-                                  : absl::Microseconds(50);
+  const absl::Duration slow =
+      world_.profile.slow_disks || world_.slow_machine ? Latency() : absl::Microseconds(50);
   host_.Post(delay + slow, [this] {
     flushing_ = false;
     engine_.Persist().IgnoreError();  // health() reports it
-    if (world_.profile.fsync == Fsync::kAlways)
-      RequestSync(engine_.persisted_index());
+    if (world_.profile.fsync == Fsync::kAlways) RequestSync(engine_.persisted_index());
     moved_();
   });
 }

@@ -17,8 +17,7 @@ namespace vigil::simulation {
 class DiskWorker {
  public:
   // `moved` is called when a watermark has moved, or the disk has failed.
-  DiskWorker(World& world, Host& host, engine::Engine& engine,
-             std::function<void()> moved);
+  DiskWorker(World& world, Host& host, engine::Engine& engine, std::function<void()> moved);
 
   void Start();
   void OnAppended();

@@ -9,15 +9,15 @@
 
 namespace vigil::simulation {
 
-absl::StatusOr<internal::Outcome> Concluded(
-    const Command& command, const absl::StatusOr<Receipt>& receipt,
-    internal::Outcome outcome) {
+absl::StatusOr<internal::Outcome> Concluded(const Command& command,
+                                            const absl::StatusOr<Receipt>& receipt,
+                                            internal::Outcome outcome) {
   if (absl::Status s = Conclude(command, receipt, outcome); !s.ok()) return s;
   return outcome;
 }
 
-absl::StatusOr<internal::Outcome> ForwardedOutcome(
-    const Command& command, const absl::StatusOr<ForwardReply>& reply) {
+absl::StatusOr<internal::Outcome> ForwardedOutcome(const Command& command,
+                                                   const absl::StatusOr<ForwardReply>& reply) {
   if (!reply.ok()) return reply.status();
   absl::StatusOr<Receipt> receipt = reply->receipt;
   if (!reply->status.ok()) receipt = reply->status;
@@ -32,11 +32,11 @@ absl::StatusOr<internal::Outcome> ForwardedOutcome(
 ForwardPath::ForwardPath(const Surroundings& surroundings)
     : with_(surroundings),
       session_{with_.world.random.Next(), with_.world.random.Next()},
-      core_({.slots = with_.world.profile.collections ? 6u : 2u},
-            with_.world.random.Next()) {
+      core_({.slots = with_.world.profile.collections ? 6u : 2u}, with_.world.random.Next()) {
   with_.member.on_attachment = [this](const std::string& bytes) {
-    Step([this, answer = DecodeAttachment(session_, bytes).value()](
-             MonoTime now) { core_.OnAnswer(answer, now); });
+    Step([this, answer = DecodeAttachment(session_, bytes).value()](MonoTime now) {
+      core_.OnAnswer(answer, now);
+    });
   };
 }
 
@@ -44,9 +44,8 @@ ForwardPath::ForwardPath(const Surroundings& surroundings)
 std::optional<ForwardRoute> ForwardPath::Route() const {
   const replication::ReplicationCore& core = with_.member.core();
   if (core.is_master() && !core.is_settled_master()) return std::nullopt;
-  const std::string& address = core.is_master()
-                                   ? core.options().address
-                                   : core.replica().master().master_address;
+  const std::string& address =
+      core.is_master() ? core.options().address : core.replica().master().master_address;
   if (address.empty()) return std::nullopt;
   return ForwardRoute{.epoch = with_.member.view().epoch, .address = address};
 }
@@ -64,8 +63,8 @@ void ForwardPath::Step(std::function<void(MonoTime now)> change) {
 
 void ForwardPath::Write(const Command& command, Done done) {
   const MonoTime now = with_.clock.Mono();
-  const auto number = core_.Begin(now + command.timeout, /*wait_if_full=*/true,
-                                  BytesOf(command), now, IsPop(command));
+  const auto number = core_.Begin(now + command.timeout, /*wait_if_full=*/true, BytesOf(command),
+                                  now, IsPop(command));
   if (!number.ok()) return done(number.status());
   pending_[*number] = {CopyCommand(command), std::move(done)};
   CarryOut();
@@ -83,8 +82,7 @@ void ForwardPath::PlanWake() {
   const MonoTime next = core_.next_time();
   if (next == MonoTime::InfiniteFuture()) return;
   const absl::Duration delay =
-      std::max(absl::Microseconds(1),
-               with_.clock.When(next) - with_.world.scheduler.now());
+      std::max(absl::Microseconds(1), with_.clock.When(next) - with_.world.scheduler.now());
   with_.host.Post(delay, [this, wake] {
     if (wake != wakes_) return;
     core_.OnTime(with_.clock.Mono());
@@ -93,47 +91,38 @@ void ForwardPath::PlanWake() {
 }
 
 void ForwardPath::Execute(ForwardCore::Send& send) {
-  ForwardBatch batch{
-      .number = send.batch,
-      .replica = with_.member.view().nonce,
-      .completes_quorum = with_.member.followed().completes_quorum,
-      .repeat = send.repeat};
+  ForwardBatch batch{.number = send.batch,
+                     .replica = with_.member.view().nonce,
+                     .completes_quorum = with_.member.followed().completes_quorum,
+                     .repeat = send.repeat};
   for (const ForwardCore::Copy& copy : send.copies) {
     Pending& pending = pending_.at(copy.write);
     pending.epoch = send.route.epoch;
-    batch.requests.push_back(
-        copy.Request(session_, send.route, pending.command));
+    batch.requests.push_back(copy.Request(session_, send.route, pending.command));
   }
-  if (!send.repeat && core_.batches_in_flight() > 1)
-    ++with_.world.pipelined_batches;
-  const auto answered =
-      [this, number = send.batch](absl::StatusOr<ForwardAnswer> answer) {
-        Step([this, number, answer = std::move(answer)](MonoTime now) {
-          if (answer.ok()) {
-            core_.OnAnswer(*answer, now);
-          } else {
-            core_.OnBroken(number, answer.status(), now);
-          }
-        });
-      };
-  with_.calls.Call(with_.host.machine(), with_.machine_at(send.route.address),
-                   batch,
+  if (!send.repeat && core_.batches_in_flight() > 1) ++with_.world.pipelined_batches;
+  const auto answered = [this, number = send.batch](absl::StatusOr<ForwardAnswer> answer) {
+    Step([this, number, answer = std::move(answer)](MonoTime now) {
+      if (answer.ok()) {
+        core_.OnAnswer(*answer, now);
+      } else {
+        core_.OnBroken(number, answer.status(), now);
+      }
+    });
+  };
+  with_.calls.Call(with_.host.machine(), with_.machine_at(send.route.address), batch,
                    with_.host.Guarded<absl::StatusOr<ForwardAnswer>>(answered));
 }
 
 void ForwardPath::Execute(ForwardCore::AwaitCommit& wait) {
   const auto then = [this, call = wait.call](bool committed) {
-    Step([this, call, committed](MonoTime now) {
-      core_.OnCommitted(call, committed, now);
-    });
+    Step([this, call, committed](MonoTime now) { core_.OnCommitted(call, committed, now); });
   };
-  if (with_.member.followed().HasCommitted(wait.epoch, wait.index))
-    return then(true);
-  with_.member.AskCommit(
-      wait.epoch, wait.index, wait.deadline,
-      [then](const replication::ReadAnswer& answer) {
-        then(answer.outcome == replication::ReadOutcome::kConfirmed);
-      });
+  if (with_.member.followed().HasCommitted(wait.epoch, wait.index)) return then(true);
+  with_.member.AskCommit(wait.epoch, wait.index, wait.deadline,
+                         [then](const replication::ReadAnswer& answer) {
+                           then(answer.outcome == replication::ReadOutcome::kConfirmed);
+                         });
 }
 
 void ForwardPath::Execute(ForwardCore::CatchUp& wait) {
@@ -148,10 +137,8 @@ void ForwardPath::Execute(ForwardCore::CatchUp& wait) {
 void ForwardPath::Execute(ForwardCore::Finish& finish) {
   const Pending pending = std::move(pending_.extract(finish.write).mapped());
   // The master has left the wait for the quorum to this node.
-  if (finish.result.ok() && finish.result->record != 0 &&
-      IsQuorum(finish.result->receipt.reached))
-    with_.world.checks.OnToldAsCommitted({pending.epoch, finish.result->record},
-                                         pending.epoch);
+  if (finish.result.ok() && finish.result->record != 0 && IsQuorum(finish.result->receipt.reached))
+    with_.world.checks.OnToldAsCommitted({pending.epoch, finish.result->record}, pending.epoch);
   pending.done(std::move(finish.result));
 }
 

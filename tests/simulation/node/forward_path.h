@@ -23,12 +23,12 @@
 namespace vigil::simulation {
 
 // What the caller of a write gets when the wait for its Ack has ended with `receipt`.
-absl::StatusOr<internal::Outcome> Concluded(
-    const Command& command, const absl::StatusOr<Receipt>& receipt,
-    internal::Outcome outcome);
+absl::StatusOr<internal::Outcome> Concluded(const Command& command,
+                                            const absl::StatusOr<Receipt>& receipt,
+                                            internal::Outcome outcome);
 // Likewise for a forwarded write, as in vigil/internal/forward/forwarder.cc.
-absl::StatusOr<internal::Outcome> ForwardedOutcome(
-    const Command& command, const absl::StatusOr<ForwardReply>& reply);
+absl::StatusOr<internal::Outcome> ForwardedOutcome(const Command& command,
+                                                   const absl::StatusOr<ForwardReply>& reply);
 
 class ForwardPath {
  public:

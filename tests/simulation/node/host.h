@@ -34,8 +34,7 @@ class Host {
   // Returns `call` in a wrapper that does nothing once this process is dead.
   template <typename Argument>
   std::function<void(Argument)> Guarded(std::function<void(Argument)> call) {
-    return [life = std::weak_ptr<bool>(life_),
-            call = std::move(call)](Argument argument) {
+    return [life = std::weak_ptr<bool>(life_), call = std::move(call)](Argument argument) {
       if (life.lock()) call(std::move(argument));
     };
   }

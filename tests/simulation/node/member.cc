@@ -25,9 +25,8 @@ bool Is(const Action& action) {
 
 }  // namespace
 
-Member::Member(const Surroundings& surroundings,
-               const replication::Options& options, MemberState state,
-               DroppedOptions dropped)
+Member::Member(const Surroundings& surroundings, const replication::Options& options,
+               MemberState state, DroppedOptions dropped)
     : world_(surroundings.world),
       host_(surroundings.host),
       engine_(surroundings.engine),
@@ -35,12 +34,9 @@ Member::Member(const Surroundings& surroundings,
       clock_(surroundings.clock),
       tick_(options.tick()),
       inbox_(SIZE_MAX, engine_.progress()),  // reads() is the back-pressure
-      links_({world_.streams, *this, host_, engine_, clock_,
-              surroundings.machine_at},
-             options),
+      links_({world_.streams, *this, host_, engine_, clock_, surroundings.machine_at}, options),
       publisher_(
-          options, engine_, links_, links_.marks(), [this] { OnRole(); },
-          [this] { OnCommit(); }),
+          options, engine_, links_, links_.marks(), [this] { OnRole(); }, [this] { OnCommit(); }),
       // Braces: the two random numbers are drawn in this order.
       driver_{options,
               std::move(state),
@@ -61,17 +57,13 @@ void Member::Start() {
 
 // --- Requests
 
-MemberView Member::view() const {
-  return publisher_.snapshot().ViewAt(engine_.last_index());
-}
+MemberView Member::view() const { return publisher_.snapshot().ViewAt(engine_.last_index()); }
 
-void Member::Fence(const FenceRequest& request,
-                   std::function<void(FenceReply)> answer) {
+void Member::Fence(const FenceRequest& request, std::function<void(FenceReply)> answer) {
   Submit<FenceAsked>({.fence = std::move(answer)}, request);
 }
 
-void Member::Promote(const PromoteRequest& request,
-                     std::function<void(PromoteReply)> answer) {
+void Member::Promote(const PromoteRequest& request, std::function<void(PromoteReply)> answer) {
   Submit<PromoteAsked>({.promote = std::move(answer)}, request);
 }
 
@@ -89,15 +81,12 @@ void Member::AskRead(MonoTime deadline, ReadAnswered answer) {
   Submit<ReadAsked>({.read = std::move(answer)}, deadline);
 }
 
-void Member::AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline,
-                       ReadAnswered answer) {
+void Member::AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline, ReadAnswered answer) {
   Submit<CommitAsked>({.read = std::move(answer)}, epoch, index, deadline);
 }
 
-void Member::AskRecord(const Position& record, MonoTime deadline,
-                       ReadAnswered answer) {
-  Submit<RecordAsked>({.read = std::move(answer)}, record.epoch, record.index,
-                      deadline);
+void Member::AskRecord(const Position& record, MonoTime deadline, ReadAnswered answer) {
+  Submit<RecordAsked>({.read = std::move(answer)}, record.epoch, record.index, deadline);
 }
 
 void Member::ChangeMembers(const ChangeRequest& request, MonoTime deadline,
@@ -115,17 +104,13 @@ void Member::OnMessage(LinkId link, Message message) {
     log->records = std::move(records);
     // After the records, unless the core is busy.
     if (!log->attachment.empty())
-      host_.Post(2 * kContextSwitch,
-                 [this, bytes = log->attachment] { on_attachment(bytes); });
+      host_.Post(2 * kContextSwitch, [this, bytes = log->attachment] { on_attachment(bytes); });
   }
-  if (Entries* data = std::get_if<Entries>(&message))
-    MaybeDamage(data->records);
+  if (Entries* data = std::get_if<Entries>(&message)) MaybeDamage(data->records);
   Put(ToEvent(link, std::move(message), engine_, publisher_.snapshot()));
 }
 
-void Member::OnClosed(LinkId link, const std::string& why) {
-  Put(LinkClosed{link, why});
-}
+void Member::OnClosed(LinkId link, const std::string& why) { Put(LinkClosed{link, why}); }
 
 // Now and then replaces `welcome` by the one that is the hardest to tell from
 // it: that for an earlier process of this machine, at the same place of the same
@@ -133,17 +118,14 @@ void Member::OnClosed(LinkId link, const std::string& why) {
 void Member::MaybeReplay(Welcome& welcome) {
   if (!world_.profile.replayed_welcomes) return;
   const auto place = std::tuple(machine(), welcome.epoch, welcome.from);
-  const Welcome& first =
-      world_.welcomes.try_emplace(place, welcome).first->second;
+  const Welcome& first = world_.welcomes.try_emplace(place, welcome).first->second;
   if (first.nonce == welcome.nonce || !world_.Bad(2)) return;
   world_.Fault("replayed_welcome", host_.name());
   welcome = first;
 }
 
 void Member::MaybeDamage(std::string& records) {
-  if (!world_.profile.damaged_messages || records.empty() ||
-      !world_.Bad(kDamage))
-    return;
+  if (!world_.profile.damaged_messages || records.empty() || !world_.Bad(kDamage)) return;
   world_.Fault("damaged_message", host_.name());
   records.pop_back();
 }
@@ -157,8 +139,7 @@ void Member::Put(replication::Event event) {
 
 void Member::Wake() {
   if (std::exchange(woken_, true)) return;
-  host_.Post(kContextSwitch + std::exchange(busy_, {}),
-             [this] { ProcessNext(); });
+  host_.Post(kContextSwitch + std::exchange(busy_, {}), [this] { ProcessNext(); });
 }
 
 void Member::Tick() {
@@ -180,8 +161,7 @@ void Member::ProcessNext() {
   AfterStep();
   if (!event || host_.dead()) return;
   acted_ = std::holds_alternative<Ticked>(*event);  // a tick publishes, too
-  if (const auto* closed = std::get_if<LinkClosed>(&*event))
-    links_.Close(closed->link);
+  if (const auto* closed = std::get_if<LinkClosed>(&*event)) links_.Close(closed->link);
   probe_.BeforeEvent(*event);
   driver_.Process(*std::move(event));
   AfterStep();
@@ -213,8 +193,7 @@ void Member::OnCommit() {
 void Member::BeforeAction(const Action& action) {
   if (host_.dead()) return;
   const uint64_t crash_one_in = world_.profile.crash_one_in;
-  if (crash_one_in > 0 && world_.Bad(crash_one_in))
-    return host_.Crash("between_actions");
+  if (crash_one_in > 0 && world_.Bad(crash_one_in)) return host_.Crash("between_actions");
   acted_ = true;
   if (Is<Persist, SyncLog>(action)) busy_ += disk_.Latency();
   if (Is<CloseGate>(action)) host_.BeforeGateCloses();
@@ -226,21 +205,17 @@ void Member::AfterAction(const Action& action, bool succeeded) {
   if (host_.dead()) return;
   probe_.AfterAction(action, succeeded);
   if (!succeeded) return;
-  if (const auto* sync = std::get_if<RequestSync>(&action))
-    disk_.RequestSync(sync->index);
-  if (Is<OpenGate, AppendConfiguration, AppendVerdict>(action))
-    disk_.OnAppended();
+  if (const auto* sync = std::get_if<RequestSync>(&action)) disk_.RequestSync(sync->index);
+  if (Is<OpenGate, AppendConfiguration, AppendVerdict>(action)) disk_.OnAppended();
   if (Is<CommitStaging>(action)) host_.OnDataReplaced();
   if (Is<Apply, CommitStaging>(action)) OnLogMoved();
-  if (Is<KeepDropped, BeginRewind, BeginStaging, StageEntries, StageLog,
-         CommitStaging>(action)) {
+  if (Is<KeepDropped, BeginRewind, BeginStaging, StageEntries, StageLog, CommitStaging>(action)) {
     MaybeInterruptSync();
   }
 }
 
 void Member::MaybeInterruptSync() {
-  if (world_.profile.crash_in_syncs && world_.Bad(kSyncCrash))
-    return host_.Crash("in_sync");
+  if (world_.profile.crash_in_syncs && world_.Bad(kSyncCrash)) return host_.Crash("in_sync");
   if (world_.profile.breaks_in_syncs && world_.Bad(kSyncBreak)) {
     world_.Fault("broken_sync", host_.name());
     world_.streams.Break(*this, core().replica().link());

@@ -51,22 +51,17 @@ class Member final : public replication::MemberPort,
              std::function<void(replication::FenceReply)> answer) override;
   void Promote(const replication::PromoteRequest& request,
                std::function<void(replication::PromoteReply)> answer) override;
-  void ReplicaOf(
-      const replication::ReplicaOfRequest& request,
-      std::function<void(replication::ReplicaOfReply)> answer) override;
+  void ReplicaOf(const replication::ReplicaOfRequest& request,
+                 std::function<void(replication::ReplicaOfReply)> answer) override;
   void Drain(const replication::DrainRequest& request) override {
     Put(replication::DrainAsked{request});
   }
   void Detach() { Put(replication::DetachAsked{}); }
-  void SetApplicationHealthy(bool healthy) {
-    publisher_.snapshot().SetApplicationHealthy(healthy);
-  }
+  void SetApplicationHealthy(bool healthy) { publisher_.snapshot().SetApplicationHealthy(healthy); }
 
   // --- StreamEnd
   int machine() const override { return host_.machine(); }
-  bool reads() const override {
-    return !host_.paused() && inbox_.waiting() < 16;
-  }
+  bool reads() const override { return !host_.paused() && inbox_.waiting() < 16; }
   LinkId OnAccepted() override { return ++links_accepted_; }
   void OnMessage(LinkId link, Message message) override;
   void OnClosed(LinkId link, const std::string& why) override;
@@ -77,44 +72,29 @@ class Member final : public replication::MemberPort,
 
   // --- For writers, as in Replicator.
   const replication::CommitPoint& commit_point() const { return commit_point_; }
-  replication::ReplicatorStatus status() const {
-    return publisher_.snapshot().status();
-  }
+  replication::ReplicatorStatus status() const { return publisher_.snapshot().status(); }
   bool isolated() const { return publisher_.snapshot().isolated(); }
-  replication::WriteTerms write_terms() const {
-    return publisher_.snapshot().write_terms();
-  }
-  replication::EndedEpoch ended_epoch() const {
-    return publisher_.snapshot().ended_epoch();
-  }
+  replication::WriteTerms write_terms() const { return publisher_.snapshot().write_terms(); }
+  replication::EndedEpoch ended_epoch() const { return publisher_.snapshot().ended_epoch(); }
   void AskDurable(uint64_t index);
   bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge) {
     return links_.SendLogTo(nonce, std::move(attachment), acknowledge);
   }
   std::function<void(const std::string&)> on_attachment;
-  replication::FollowedLog followed() const {
-    return publisher_.snapshot().followed();
-  }
+  replication::FollowedLog followed() const { return publisher_.snapshot().followed(); }
 
   // --- For readers, as in Replicator. The answers come in a later turn of the
   // process.
   using ReadAnswered = replication::Replicator::ReadAnswered;
   void AskRead(MonoTime deadline, ReadAnswered answer);
-  void AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline,
-                 ReadAnswered answer);
-  void AskRecord(const Position& record, MonoTime deadline,
-                 ReadAnswered answer);
-  replication::LogFacts log_facts() const {
-    return publisher_.snapshot().log_facts();
-  }
+  void AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline, ReadAnswered answer);
+  void AskRecord(const Position& record, MonoTime deadline, ReadAnswered answer);
+  replication::LogFacts log_facts() const { return publisher_.snapshot().log_facts(); }
   // A switch to other data takes no time here, so no caller meets one.
-  LogEnd log_end() const {
-    return publisher_.snapshot().EndAt(engine_.last_index());
-  }
+  LogEnd log_end() const { return publisher_.snapshot().EndAt(engine_.last_index()); }
 
   // For operators; answered likewise.
-  void ChangeMembers(const replication::ChangeRequest& request,
-                     MonoTime deadline,
+  void ChangeMembers(const replication::ChangeRequest& request, MonoTime deadline,
                      std::function<void(const absl::Status&)> answer);
 
   const replication::ReplicationCore& core() const { return driver_.core(); }

@@ -30,11 +30,9 @@ void MemberProbe::AdoptHistory() {
 void MemberProbe::CheckPersisted() {
   if (!engine_.health().ok()) return;
   // A copy of a directory has the identity of its original, but not its promises.
-  if (host_.machine() >= world_.profile.members + world_.profile.readers)
-    return;
+  if (host_.machine() >= world_.profile.members + world_.profile.readers) return;
   if (!core_.is_master()) recovery_at_ = 0;
-  world_.checks.OnTold(core_.state(), core_.is_master(),
-                       engine_.ReadMeta("member"));
+  world_.checks.OnTold(core_.state(), core_.is_master(), engine_.ReadMeta("member"));
   if (recovery_at_ > engine_.durable_index() && !engine_.memory_only())
     world_.checks.Fail("9: a recovery is told and not on disk");
 }
@@ -44,11 +42,9 @@ void MemberProbe::OnStatus() {
   // The state of a member with a broken disk does not count.
   if (!engine_.health().ok()) return;
   const Branch log = branch();
-  const replication::Configuration& members =
-      core_.state().configurations.At(log.last);
+  const replication::Configuration& members = core_.state().configurations.At(log.last);
   world_.checks.OnState(host_.machine(), core_.state().formed && counts(), log);
-  if (members.version != 0)
-    world_.checks.fences.OnLog(members, history_.PositionAt(log.last));
+  if (members.version != 0) world_.checks.fences.OnLog(members, history_.PositionAt(log.last));
   // ConfigurationLog keeps only the last few entries. A log that is behind them
   // all goes by the oldest.
   const auto& kept = core_.state().configurations.entries();
@@ -62,18 +58,16 @@ void MemberProbe::OnCommit(const replication::CommitPoint& commit) {
   if (!commit.epoch || commit.index == 0) return;
   host_.Observe();
   world_.checks.OnMasterCommitted(commit.epoch, commit.index);
-  world_.checks.OnToldAsCommitted(history_.PositionAt(commit.index),
-                                  commit.epoch);
+  world_.checks.OnToldAsCommitted(history_.PositionAt(commit.index), commit.epoch);
   if (commit.durable == 0) return;
-  world_.checks.OnToldAsCommitted(history_.PositionAt(commit.durable),
-                                  commit.epoch, /*durable=*/true);
+  world_.checks.OnToldAsCommitted(history_.PositionAt(commit.durable), commit.epoch,
+                                  /*durable=*/true);
 }
 
 // So must what a replica concludes to be committed.
 void MemberProbe::OnFollowed(const replication::FollowedLog& log) {
   const Position at{log.epoch, log.commit};
-  if (log.commit <= log.last && log.commit != 0 &&
-      std::exchange(followed_commit_, at) != at) {
+  if (log.commit <= log.last && log.commit != 0 && std::exchange(followed_commit_, at) != at) {
     host_.Observe();
     world_.checks.OnToldAsCommitted(at, log.epoch);
   }
@@ -88,10 +82,8 @@ void MemberProbe::BeforeEvent(const replication::Event& event) {
                 .tells_of_loss = !request.possible_loss.empty()};
   request_ = request;
   const replication::MemberView own = core_.ViewAt(engine_.last_index());
-  if (own.healthy && own.position == request.position &&
-      own.configuration.version != 0) {
-    world_.checks.Fail(
-        world_.checks.fences.OnChosen(request.configuration, own.position));
+  if (own.healthy && own.position == request.position && own.configuration.version != 0) {
+    world_.checks.Fail(world_.checks.fences.OnChosen(request.configuration, own.position));
   }
 }
 
@@ -99,19 +91,16 @@ void MemberProbe::BeforeAction(const replication::Action& action) {
   std::visit([this](const auto& each) { Before(each); }, action);
 }
 
-void MemberProbe::AfterAction(const replication::Action& action,
-                              bool succeeded) {
+void MemberProbe::AfterAction(const replication::Action& action, bool succeeded) {
   // Even if the sync has failed, the next start may find a promotion.
   if (const auto* persist = std::get_if<replication::Persist>(&action))
     AfterPersist(persist->state);
-  if (succeeded && std::holds_alternative<replication::CommitStaging>(action))
-    AdoptHistory();
+  if (succeeded && std::holds_alternative<replication::CommitStaging>(action)) AdoptHistory();
 }
 
 void MemberProbe::AfterPersist(const replication::MemberState& state) {
   const uint64_t last = engine_.last_index();
-  if (!core_.is_master() || state.history.EpochAt(last) >= core_.master_epoch())
-    return;
+  if (!core_.is_master() || state.history.EpochAt(last) >= core_.master_epoch()) return;
   for (const auto& member : core_.configuration().members)
     promotion_.members |= uint32_t{1} << (member.name[0] - 'a');
   Checks& checks = world_.checks;
@@ -125,8 +114,7 @@ void MemberProbe::AfterPersist(const replication::MemberState& state) {
     world_.Fault("takeover", host_.name());
     checks.OnTakeover(core_.master_epoch(), promotion_.recovery);
   }
-  checks.OnPromoted(host_.machine(), core_.master_epoch(), branch(),
-                    promotion_);
+  checks.OnPromoted(host_.machine(), core_.master_epoch(), branch(), promotion_);
 }
 
 void MemberProbe::Before(const replication::OpenGate&) {
@@ -142,11 +130,9 @@ void MemberProbe::Before(const replication::OpenGate&) {
 
 void MemberProbe::Before(const replication::AppendConfiguration& action) {
   const auto next = *replication::DecodeConfiguration(action.record);
-  world_.checks.held.OnMembers(core_.master_epoch(), engine_.last_index() + 1,
-                               next);
+  world_.checks.held.OnMembers(core_.master_epoch(), engine_.last_index() + 1, next);
   if (next.recovery != core_.configuration().recovery) {
-    if (!world_.profile.takeovers())
-      world_.checks.Fail("3: a takeover without the options");
+    if (!world_.profile.takeovers()) world_.checks.Fail("3: a takeover without the options");
     world_.checks.OnTakeover(core_.master_epoch(), next.recovery);
     if (!core_.replica_links().empty())
       world_.checks.Fail("9: a stream carries a takeover that is not on disk");
@@ -163,8 +149,7 @@ void MemberProbe::Before(const replication::AppendVerdict& action) {
   const CheckReport report = replication::DecodeVerdict(action.verdict);
   world_.trace.Say(host_.name(), ToString(report));
   ++world_.faults["check"];
-  if (!DifferingCopies(report).empty() &&
-      world_.profile.script != Script::kDamage)
+  if (!DifferingCopies(report).empty() && world_.profile.script != Script::kDamage)
     world_.checks.Fail("2: a false alarm: " + ToString(report));
 }
 
@@ -174,8 +159,7 @@ void MemberProbe::Before(const replication::Feed& action) {
   CheckPersisted();
   const auto* welcome = std::get_if<replication::Welcome>(&action.answer);
   if (welcome == nullptr || !welcome->resumed) return;
-  world_.trace.Say(host_.name(),
-                   absl::StrCat("resumes a full sync at ", welcome->from));
+  world_.trace.Say(host_.name(), absl::StrCat("resumes a full sync at ", welcome->from));
   ++world_.resumed_syncs;
 }
 
@@ -192,8 +176,7 @@ void MemberProbe::Before(const replication::BeginRewind& action) {
 }
 
 void MemberProbe::Before(const replication::BeginStaging& action) {
-  world_.trace.Say(host_.name(),
-                   absl::StrCat("full sync at ", action.begin_index));
+  world_.trace.Say(host_.name(), absl::StrCat("full sync at ", action.begin_index));
   ++world_.full_syncs;
   world_.OnRecovery("full_sync", host_.machine());
   if (action.repairs && world_.profile.script != Script::kDamage)
@@ -217,13 +200,9 @@ void MemberProbe::Before(const replication::AnswerFence& action) {
                                  /*joins=*/core_.options().listed.empty());
 }
 
-void MemberProbe::Before(const replication::AnswerPromote&) {
-  CheckPersisted();
-}
+void MemberProbe::Before(const replication::AnswerPromote&) { CheckPersisted(); }
 
-void MemberProbe::Before(const replication::AnswerReplicaOf&) {
-  CheckPersisted();
-}
+void MemberProbe::Before(const replication::AnswerReplicaOf&) { CheckPersisted(); }
 
 void MemberProbe::Before(const replication::AnswerRead&) { host_.Observe(); }
 

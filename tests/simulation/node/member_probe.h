@@ -57,7 +57,7 @@ class MemberProbe {
   const replication::ReplicationCore& core_;
   replication::PromoteRequest request_;  // the last one
   Checks::Promotion promotion_;          // what the last Promote asked for
-  uint64_t recovery_at_ = 0;  // the index of this master's own, if any
+  uint64_t recovery_at_ = 0;             // the index of this master's own, if any
   // Of the engine's log. During a switch to another log the core is ahead.
   Lineage lineage_;
   History history_;

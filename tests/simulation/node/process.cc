@@ -29,8 +29,7 @@ NodeClock ClockOf(World& world) {
 }  // namespace
 
 Process::Process(World& world, Calls& calls, ForwardCalls& forward_calls,
-                 const replication::Configuration& members, int machine,
-                 const std::string& dir)
+                 const replication::Configuration& members, int machine, const std::string& dir)
     : world_(world),
       calls_(calls),
       forward_calls_(forward_calls),
@@ -90,54 +89,44 @@ void Process::Start() {
   auto parts = std::make_unique<Parts>();
   parts->tap.Attach(options);
   std::unique_ptr<engine::Storage> storage;
-  if (!profile.memory_only)
-    storage = std::make_unique<engine::MemoryStorage>(disk_);
+  if (!profile.memory_only) storage = std::make_unique<engine::MemoryStorage>(disk_);
   auto engine = engine::Engine::Open(options, std::move(storage), clock_, {});
   if (!engine.ok())
-    return world_.checks.Fail(
-        absl::StrCat(name_, " does not open: ", engine.status().ToString()));
+    return world_.checks.Fail(absl::StrCat(name_, " does not open: ", engine.status().ToString()));
   parts->engine = *std::move(engine);
-  parts->disk =
-      std::make_unique<DiskWorker>(world_, *this, *parts->engine, [this] {
-        if (alive() && !opening_) parts_->member->OnLogMoved();
-      });
+  parts->disk = std::make_unique<DiskWorker>(world_, *this, *parts->engine, [this] {
+    if (alive() && !opening_) parts_->member->OnLogMoved();
+  });
   parts_ = std::move(parts);
   opening_ = true;
   replication::MemberState state = OpenState();
   world_.checks.OnStarted(machine_, state);
-  const auto machine_at = [&network =
-                               world_.network](const std::string& address) {
+  const auto machine_at = [&network = world_.network](const std::string& address) {
     return network.MachineAt(address);
   };
   replication::Options member_options = MemberOptions();
-  member_options.rollback_until =
-      replication::RollbackUntil(state, rollback_window_, clock_);
+  member_options.rollback_until = replication::RollbackUntil(state, rollback_window_, clock_);
   parts_->member = std::make_unique<Member>(
-      Member::Surroundings{world_, *this, *parts_->engine, *parts_->disk,
-                           clock_, machine_at},
+      Member::Surroundings{world_, *this, *parts_->engine, *parts_->disk, clock_, machine_at},
       member_options, std::move(state), DroppedFilesOptions());
-  parts_->writes = std::make_unique<WritePath>(
-      *this, *parts_->engine, *parts_->member, *parts_->disk, clock_, profile);
-  parts_->reads = std::make_unique<ReadPath>(*parts_->engine, *parts_->member,
-                                             *parts_->disk);
-  parts_->serves = std::make_unique<ServePath>(
-      ServePath::Surroundings{world_, *this, *parts_->engine, *parts_->member,
-                              *parts_->writes, clock_});
+  parts_->writes = std::make_unique<WritePath>(*this, *parts_->engine, *parts_->member,
+                                               *parts_->disk, clock_, profile);
+  parts_->reads = std::make_unique<ReadPath>(*parts_->engine, *parts_->member, *parts_->disk);
+  parts_->serves = std::make_unique<ServePath>(ServePath::Surroundings{
+      world_, *this, *parts_->engine, *parts_->member, *parts_->writes, clock_});
   parts_->forwards = std::make_unique<ForwardPath>(ForwardPath::Surroundings{
       world_, *this, forward_calls_, *parts_->member, clock_, machine_at});
-  parts_->transactions =
-      std::make_unique<TransactionPath>(TransactionPath::Surroundings{
-          world_, *this, *parts_->engine, *parts_->writes, *parts_->reads,
-          *parts_->forwards, clock_});
+  parts_->transactions = std::make_unique<TransactionPath>(TransactionPath::Surroundings{
+      world_, *this, *parts_->engine, *parts_->writes, *parts_->reads, *parts_->forwards, clock_});
   parts_->waits = std::make_unique<WaitPath>(*this, *parts_->engine, clock_);
   parts_->monitor = std::make_unique<VirtualMonitor>(
-      VirtualMonitor::Surroundings{world_, *this, calls_, *parts_->engine,
-                                   *parts_->member, clock_, machine_at},
+      VirtualMonitor::Surroundings{world_, *this, calls_, *parts_->engine, *parts_->member, clock_,
+                                   machine_at},
       MonitorOptions());
   if (profile.caches) {
-    parts_->caches = std::make_unique<CachePath>(CachePath::Surroundings{
-        world_, *this, *parts_->engine, *parts_->member, *parts_->writes,
-        *parts_->forwards, *parts_->monitor, clock_});
+    parts_->caches = std::make_unique<CachePath>(
+        CachePath::Surroundings{world_, *this, *parts_->engine, *parts_->member, *parts_->writes,
+                                *parts_->forwards, *parts_->monitor, clock_});
   }
   opening_ = false;
   world_.checks.writes.OnRecovered(machine_, member().branch());
@@ -158,9 +147,8 @@ replication::Configuration Process::Listed() const {
 replication::MemberState Process::OpenState() {
   engine::Engine& engine = *parts_->engine;
   const replication::Configuration members = Listed();
-  const std::string boot = world_.profile.fsync == Fsync::kAlways
-                               ? "-"
-                               : absl::StrCat("boot-", boots_);
+  const std::string boot =
+      world_.profile.fsync == Fsync::kAlways ? "-" : absl::StrCat("boot-", boots_);
   if (engine.ReadMeta(kMemberMeta).empty()) {
     // As OpenMemberState does, but with an identity that depends on the seed.
     replication::MemberState first{.group = "g",
@@ -171,17 +159,15 @@ replication::MemberState Process::OpenState() {
     replication::SaveMemberState(engine, first).IgnoreError();
   }
   auto state = replication::OpenMemberState(
-      engine,
-      {.group = "g",
-       .name = name_,
-       .address = placed ? world_.network.AddressOf(machine_) : "",
-       .may_move = world_.profile.autopilot,
-       .members = members,
-       .boot = boot,
-       .protocol = protocol_,
-       .now = clock_.Wall(),
-       .lineage_tag =
-           placed ? LineageTagOf(placed->route, /*restored=*/false) : 0});
+      engine, {.group = "g",
+               .name = name_,
+               .address = placed ? world_.network.AddressOf(machine_) : "",
+               .may_move = world_.profile.autopilot,
+               .members = members,
+               .boot = boot,
+               .protocol = protocol_,
+               .now = clock_.Wall(),
+               .lineage_tag = placed ? LineageTagOf(placed->route, /*restored=*/false) : 0});
   if (!state.ok()) {
     world_.checks.Fail(absl::StrCat(name_, ": ", state.status().ToString()));
     return {};
@@ -201,8 +187,7 @@ void Process::Die(const std::string& why) {
   calls_.Listen(machine_, nullptr);
   forward_calls_.Listen(machine_, nullptr);
   // Destroy the parts later: this may be called from their own code.
-  world_.scheduler.After({},
-                         [gone = std::shared_ptr<Parts>(std::move(parts_))] {});
+  world_.scheduler.After({}, [gone = std::shared_ptr<Parts>(std::move(parts_))] {});
 }
 
 void Process::Crash(const std::string& when) {
@@ -211,24 +196,21 @@ void Process::Crash(const std::string& when) {
   if (power) CutPower();
   // Its supervisor may start it again before anybody notices.
   if (world_.random.Uniform(3) != 0) return;
-  world_.scheduler.After(world_.random.Between({}, absl::Milliseconds(3)),
-                         [this] {
-                           if (!alive() && !world_.calm) Start();
-                         });
+  world_.scheduler.After(world_.random.Between({}, absl::Milliseconds(3)), [this] {
+    if (!alive() && !world_.calm) Start();
+  });
 }
 
 void Process::CutPower(bool loses_all) {
   if (alive()) Die("power_cut");
   ++boots_;
   world_.checks.OnPowerCut(machine_);
-  disk_->PowerCut(
-      loses_all ? 0 : world_.random.Uniform(disk_->unsynced_writes() + 1));
+  disk_->PowerCut(loses_all ? 0 : world_.random.Uniform(disk_->unsynced_writes() + 1));
 }
 
 bool Process::IsRecordedBy(Process& master) const {
-  return !reader() ||
-         absl::c_any_of(master.member().core().configuration().readers,
-                        [&](const auto& each) { return each.name == name_; });
+  return !reader() || absl::c_any_of(master.member().core().configuration().readers,
+                                     [&](const auto& each) { return each.name == name_; });
 }
 
 void Process::Wipe() {
@@ -247,15 +229,12 @@ void Process::Resume() {
   if (!paused_) return;
   paused_ = false;
   resumed_at_ = world_.scheduler.now();
-  for (auto& run : std::exchange(held_, {}))
-    world_.scheduler.After({}, std::move(run));
+  for (auto& run : std::exchange(held_, {})) world_.scheduler.After({}, std::move(run));
 }
 
 void Process::Post(absl::Duration delay, std::function<void()> run) {
   world_.scheduler.After(delay, [this, life = starts_, run = std::move(run)] {
-    const auto lives = [this, life] {
-      return life_ != nullptr && starts_ == life;
-    };
+    const auto lives = [this, life] { return life_ != nullptr && starts_ == life; };
     if (!lives()) return;
     if (!paused_) return run();
     held_.push_back([lives, run] {
@@ -277,25 +256,21 @@ void Process::MendDisk() {
   disk_->FailSyncs(absl::OkStatus());
 }
 
-bool Process::disk_failed() const {
-  return alive() && !parts_->engine->health().ok();
-}
+bool Process::disk_failed() const { return alive() && !parts_->engine->health().ok(); }
 
 // --- Options, as vigil/internal/node/node_parts.cc makes them
 
 bool Process::AsksForTakeovers() const {
   const FaultProfile& profile = world_.profile;
-  return !asks_strict &&
-         (profile.takeovers() || (profile.mixed_modes && machine_ == 2 &&
-                                  world_.checks.has_committed()));
+  return !asks_strict && (profile.takeovers() ||
+                          (profile.mixed_modes && machine_ == 2 && world_.checks.has_committed()));
 }
 
 replication::Options Process::MemberOptions() const {
   const FaultProfile& profile = world_.profile;
   replication::Options to;
   to.address = world_.network.AddressOf(machine_);
-  if (reader())
-    to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
+  if (reader()) to.replicate_from = std::string(1, static_cast<char>(name_[0] - 1));
   if (profile.priority_zero && machine_ == 1) to.priority = 0;
   if (profile.priority_zero && machine_ == 2) to.priority = 10;
   if (profile.takeovers() && reader()) to.priority = 0;
@@ -333,8 +308,7 @@ sentinel::Options Process::MonitorOptions() {
   to.address = world_.network.AddressOf(machine_);
   to.members = own.configuration.members;
   if (joins()) {
-    for (const auto& member : members_.members)
-      to.join.push_back(member.address);
+    for (const auto& member : members_.members) to.join.push_back(member.address);
   }
   to.members_move = world_.profile.autopilot;
   if (to.members_move) to.join = {kAllPeers};
@@ -346,11 +320,9 @@ sentinel::Options Process::MonitorOptions() {
   if (world_.profile.unclean_elections && !world_.profile.takeovers())
     to.unclean_election_after = to.down_after;
   if (world_.profile.initial_master)
-    to.initial_master =
-        world_.network.AddressOf(world_.initial_master[machine_]);
+    to.initial_master = world_.network.AddressOf(world_.initial_master[machine_]);
   if (placed) {
-    to.members = own.configuration.version == 0 ? own.configuration.members
-                                                : Listed().members;
+    to.members = own.configuration.version == 0 ? own.configuration.members : Listed().members;
     if (to.asks_for_takeovers()) to.takeover_after = absl::Seconds(5);
     ApplyRoute(placed->route, to);
   }
@@ -361,19 +333,17 @@ sentinel::Options Process::MonitorOptions() {
 // --- Dropped writes
 
 replication::DroppedOptions Process::DroppedFilesOptions() {
-  return {
-      .dir = world_.profile.memory_only ? "" : dir_,
-      .listener = [this](const auto& report) { OnDropped(report); },
-      .done_again =
-          [this](const auto& record) { return IsDoneAgain(engine(), record); }};
+  return {.dir = world_.profile.memory_only ? "" : dir_,
+          .listener = [this](const auto& report) { OnDropped(report); },
+          .done_again = [this](const auto& record) { return IsDoneAgain(engine(), record); }};
 }
 
 void Process::OnDropped(const replication::DroppedReport& report) {
   replication::DroppedReader reader(report.source);
   const auto tail = reader.ReadHead();
   if (!tail.ok()) {
-    return world_.checks.Fail(absl::StrCat("7: the file of a report is bad: ",
-                                           tail.status().ToString()));
+    return world_.checks.Fail(
+        absl::StrCat("7: the file of a report is bad: ", tail.status().ToString()));
   }
   for (uint64_t i = 0; i < tail->unread; ++i)
     world_.checks.writes.OnUnread(tail->history.PositionAt(tail->first + i));
@@ -389,8 +359,7 @@ void Process::OnDropped(const replication::DroppedReport& report) {
     if (bytes == nullptr || *bytes != (*next)->bytes)
       world_.checks.Fail("7: told as dropped what was never written");
     // A takeover may have brought it back.
-    if (!parts_->reported_dropped.insert(at).second &&
-        !world_.profile.takeovers())
+    if (!parts_->reported_dropped.insert(at).second && !world_.profile.takeovers())
       world_.checks.Fail("7: one process told the same write as dropped twice");
     world_.checks.writes.OnDropped(at);
   }
@@ -438,15 +407,12 @@ void Process::Observe() {
   const Branch branch = member().branch();
   Checks& checks = world_.checks;
   const auto note = [&](uint64_t& noted, uint64_t last, auto tell) {
-    while (noted < std::min(last, branch.last))
-      tell(branch.history.PositionAt(++noted));
+    while (noted < std::min(last, branch.last)) tell(branch.history.PositionAt(++noted));
   };
-  note(had_noted_, branch.last,
-       [&](const Position& at) { checks.writes.OnHad(machine_, at); });
+  note(had_noted_, branch.last, [&](const Position& at) { checks.writes.OnHad(machine_, at); });
   const NodeId id = member().core().state().id;
   const bool all_synced = member().core().options().all_synced;
-  note(held_noted_,
-       all_synced ? engine().durable_index() : engine().persisted_index(),
+  note(held_noted_, all_synced ? engine().durable_index() : engine().persisted_index(),
        [&](const Position& at) { checks.held.OnHeld(id, at); });
   note(synced_noted_, engine().durable_index(),
        [&](const Position& at) { checks.held.OnSynced(id, at); });
@@ -464,9 +430,8 @@ void Process::CheckData() {
   if (wrong.empty() && world_.profile.collections)
     wrong = tree.CompareCollections(engine(), branch);
   if (!wrong.empty()) {
-    world_.checks.Fail(absl::StrCat(
-        "2: ", name_, " at ", ToString(branch.history.PositionAt(branch.last)),
-        ": ", wrong));
+    world_.checks.Fail(absl::StrCat("2: ", name_, " at ",
+                                    ToString(branch.history.PositionAt(branch.last)), ": ", wrong));
   }
 }
 

@@ -43,8 +43,7 @@ class Process final : public Host {
   // `members`: the founders, in the order of the machines, without identities.
   // The machines after them join the group. `dir`: for files of dropped writes.
   Process(World& world, Calls& calls, ForwardCalls& forward_calls,
-          const replication::Configuration& members, int machine,
-          const std::string& dir);
+          const replication::Configuration& members, int machine, const std::string& dir);
   // On another machine, with a copy of the directory that `original` has now.
   Process(const Process& original, int machine);
   ~Process() override;
@@ -129,8 +128,7 @@ class Process final : public Host {
   std::optional<Placed> placed;
   // REQUIRES: alive, and placed.
   void SetRoute(const NodeRoute& route) {
-    if (std::exchange(placed->route, route) != route)
-      monitor().SetOptions(MonitorOptions());
+    if (std::exchange(placed->route, route) != route) monitor().SetOptions(MonitorOptions());
   }
 
  private:
@@ -175,9 +173,8 @@ class Process final : public Host {
   std::shared_ptr<engine::MemoryDisk> disk_;
   uint64_t boots_ = 1;
   uint64_t starts_ = 0;
-  uint32_t protocol_ = world_.profile.script == Script::kRollingUpgrade
-                           ? replication::kProtocol - 1
-                           : replication::kProtocol;
+  uint32_t protocol_ = world_.profile.script == Script::kRollingUpgrade ? replication::kProtocol - 1
+                                                                        : replication::kProtocol;
   absl::Duration rollback_window_;
   replication::GroupLimits limits_ = {16, 64 << 10, 16 << 20};
   bool wiped_ = false;

@@ -27,8 +27,7 @@ class ReadPath {
 
   // Calls read() when the node is fresh enough, perhaps several times: the last
   // call counts. A staleness counts as zero.
-  void Read(const Freshness& freshness, MonoTime deadline,
-            std::function<void()> read, Done done);
+  void Read(const Freshness& freshness, MonoTime deadline, std::function<void()> read, Done done);
 
  private:
   struct Request {

@@ -23,12 +23,10 @@ Operation Described(const Command& command) {
   using Kind = Operation::Kind;
   Operation op{.ack = command.ack};
   // The writes of caches may be applied twice, and get no value. FreshValues checks them.
-  if (command.kind == Command::Kind::kCacheFills ||
-      command.key.database == engine::kCacheDatabase)
+  if (command.kind == Command::Kind::kCacheFills || command.key.database == engine::kCacheDatabase)
     return op;
   if (command.kind == Command::Kind::kCall) {
-    const bool books =
-        engine::TupleReader(command.arguments).String() == kBookProcedure;
+    const bool books = engine::TupleReader(command.arguments).String() == kBookProcedure;
     op.kind = books ? Kind::kCollection : Kind::kAppend;
     op.key = engine::TupleReader(command.more_keys).String();
     op.value = command.value;
@@ -42,8 +40,7 @@ Operation Described(const Command& command) {
   constexpr internal::RuleId kPublish = "publish", kAppend = "string.append";
   if (command.rule == internal::kBatchRule) {
     for (engine::TupleReader in(command.value); !in.done();) {
-      if (const auto each = in.Read<Command>(); each.rule == kPublish)
-        is(Kind::kTransaction, each);
+      if (const auto each = in.Read<Command>(); each.rule == kPublish) is(Kind::kTransaction, each);
     }
   } else if (command.rule == kPublish || command.rule == kAppend) {
     is(command.rule == kPublish ? Kind::kPublish : Kind::kAppend, command);
@@ -57,47 +54,41 @@ Operation Described(const Command& command) {
 }  // namespace
 
 void ServePath::Serve(const ForwardBatch& batch, Respond respond) {
-  with_.host.Post(
-      absl::Microseconds(20),
-      [this, batch, respond = std::move(respond)] { Apply(batch, respond); });
+  with_.host.Post(absl::Microseconds(20),
+                  [this, batch, respond = std::move(respond)] { Apply(batch, respond); });
 }
 
 void ServePath::Apply(const ForwardBatch& batch, const Respond& respond) {
-  if (batch.repeat)
-    return respond(attached_.Repeat(batch.replica, batch.number));
+  if (batch.repeat) return respond(attached_.Repeat(batch.replica, batch.number));
   ForwardAnswer answer{.batch = batch.number};
   for (const ForwardRequest& request : batch.requests) {
     if (auto reply = Apply(request, batch.completes_quorum, respond))
       answer.replies.push_back(*std::move(reply));
     if (with_.host.dead()) return;
   }
-  const bool needs_disk =
-      std::ranges::any_of(answer.replies, [](const ForwardReply& reply) {
-        return reply.kind == ForwardReply::Kind::kUncommitted;
-      });
+  const bool needs_disk = std::ranges::any_of(answer.replies, [](const ForwardReply& reply) {
+    return reply.kind == ForwardReply::Kind::kUncommitted;
+  });
   if (needs_disk && !with_.world.Bad(kDiskIsLate)) {
     with_.engine.Persist().IgnoreError();
     with_.member.OnLogMoved();
   }
   const bool waits = answer.replies.size() < batch.requests.size();
   if (with_.world.Bad(kStreamIsBusy) ||
-      !with_.member.SendLogTo(
-          batch.replica,
-          EncodeAttachment(batch.requests.front().session, answer), waits))
+      !with_.member.SendLogTo(batch.replica,
+                              EncodeAttachment(batch.requests.front().session, answer), waits))
     return respond(std::move(answer));
   attached_.Keep(batch.replica, std::move(answer), with_.clock.Mono());
 }
 
-std::optional<ForwardReply> ServePath::Apply(const ForwardRequest& request,
-                                             bool completes_quorum,
+std::optional<ForwardReply> ServePath::Apply(const ForwardRequest& request, bool completes_quorum,
                                              const Respond& respond) {
   const uint64_t last = with_.engine.last_index();
   ForwardedAttempt attempt;
-  const std::optional<Written> written = attempt.Apply(
-      request, with_.writes.writer(), with_.clock.Wall(), [] { return true; });
+  const std::optional<Written> written =
+      attempt.Apply(request, with_.writes.writer(), with_.clock.Wall(), [] { return true; });
   Operation op = Described(*request.command);
-  if (!op.value.empty() && written && written->ack.applied &&
-      !attempt.reply.duplicate) {
+  if (!op.value.empty() && written && written->ack.applied && !attempt.reply.duplicate) {
     if (op.kind == Operation::Kind::kAppend)
       op.size = AppendedSize(request.command->kind, attempt.reply.outcome);
     OnApplied(std::move(op), *written);
@@ -108,30 +99,27 @@ std::optional<ForwardReply> ServePath::Apply(const ForwardRequest& request,
   }
   if (!written) return attempt.reply;
   if (completes_quorum && attempt.LeaveAckToSender(request, written->ack)) {
-    with_.writes.Await(*written,
-                       [](const auto&) {});  // for the disk to take it
+    with_.writes.Await(*written, [](const auto&) {});  // for the disk to take it
     return attempt.reply;
   }
   if (written->ack.to_group == Ack::kQuorum) with_.writes.AskQuorum();
   const bool at_once = written->ack.reached();
   const auto reply = std::make_shared<ForwardReply>();
-  with_.writes.Await(
-      *written, [this, attempt, request, respond, at_once,
-                 reply](const absl::StatusOr<Receipt>& receipt) mutable {
-        const Ack ack = request.command->ack;
-        if (receipt.ok() && IsQuorum(ack)) {
-          with_.world.checks.OnToldAsCommitted(
-              with_.member.branch().history.PositionAt(receipt->index),
-              request.epoch, ack == Ack::kQuorumDurable);
-        }
-        if (receipt.ok() && attempt.reply.duplicate) {
-          with_.world.checks.once.OnAnswered(Described(*request.command).value,
-                                             *receipt, with_.host.machine());
-        }
-        attempt.Complete(receipt);
-        *reply = std::move(attempt.reply);
-        if (!at_once) respond({.replies = {*reply}});
-      });
+  with_.writes.Await(*written, [this, attempt, request, respond, at_once,
+                                reply](const absl::StatusOr<Receipt>& receipt) mutable {
+    const Ack ack = request.command->ack;
+    if (receipt.ok() && IsQuorum(ack)) {
+      with_.world.checks.OnToldAsCommitted(with_.member.branch().history.PositionAt(receipt->index),
+                                           request.epoch, ack == Ack::kQuorumDurable);
+    }
+    if (receipt.ok() && attempt.reply.duplicate) {
+      with_.world.checks.once.OnAnswered(Described(*request.command).value, *receipt,
+                                         with_.host.machine());
+    }
+    attempt.Complete(receipt);
+    *reply = std::move(attempt.reply);
+    if (!at_once) respond({.replies = {*reply}});
+  });
   return at_once ? std::optional(*reply) : std::nullopt;
 }
 

@@ -37,8 +37,7 @@ class ServePath final : public ForwardHandler {
  private:
   void Apply(const ForwardBatch& batch, const Respond& respond);
   // Nullopt: the reply waits for its Ack, and then goes to `respond`.
-  std::optional<ForwardReply> Apply(const ForwardRequest& request,
-                                    bool completes_quorum,
+  std::optional<ForwardReply> Apply(const ForwardRequest& request, bool completes_quorum,
                                     const Respond& respond);
   void OnApplied(Operation op, const Written& written);
 

@@ -8,9 +8,8 @@
 
 namespace vigil::simulation {
 
-TransactionPath::Run TransactionPath::RunBody(
-    Call& call, engine::TransactionScope::Mode mode, MonoTime deadline,
-    uint64_t gate) {
+TransactionPath::Run TransactionPath::RunBody(Call& call, engine::TransactionScope::Mode mode,
+                                              MonoTime deadline, uint64_t gate) {
   Run run;
   bool given_up = false;  // by the body alone
   const auto body = [&](engine::Transaction* transaction) {
@@ -23,8 +22,8 @@ TransactionPath::Run TransactionPath::RunBody(
     }
     return run.verdict;
   };
-  run.index = with_.engine.Transact(
-      {.keys = call.keys, .mode = mode, .gate = gate}, body, deadline);
+  run.index =
+      with_.engine.Transact({.keys = call.keys, .mode = mode, .gate = gate}, body, deadline);
   if (given_up) run.index = 0;
   return run;
 }
@@ -34,29 +33,25 @@ void TransactionPath::Update(const std::shared_ptr<Call>& call) {
   absl::StatusOr<Written> written = with_.writes.writer().Apply(
       {.ack = call->ack, .timeout = call->deadline - with_.clock.Mono()}, {},
       [&](const Admitted& admitted) {
-        run = RunBody(*call, engine::TransactionScope::Mode::kWrite,
-                      admitted.deadline.at(), admitted.gate);
+        run = RunBody(*call, engine::TransactionScope::Mode::kWrite, admitted.deadline.at(),
+                      admitted.gate);
         return run.index;
       });
-  if (absl::IsFailedPrecondition(written.status()))
-    return Propose(call, Freshness::Local());
+  if (absl::IsFailedPrecondition(written.status())) return Propose(call, Freshness::Local());
   if (!written.ok()) return call->OnDone(written.status());
   PendingAck& ack = written->ack;
   if (!run.verdict.ok()) ack.verdict = run.verdict;
   if (ack.applied) call->OnApplied({ack.epoch, ack.receipt.index});
-  with_.writes.Await(*written, [call](const absl::StatusOr<Receipt>& receipt) {
-    call->OnDone(receipt);
-  });
+  with_.writes.Await(*written,
+                     [call](const absl::StatusOr<Receipt>& receipt) { call->OnDone(receipt); });
 }
 
-void TransactionPath::Propose(const std::shared_ptr<Call>& call,
-                              const Freshness& freshness) {
+void TransactionPath::Propose(const std::shared_ptr<Call>& call, const Freshness& freshness) {
   const auto run = std::make_shared<Run>();
   with_.reads.Read(
       freshness, call->deadline,
       [this, call, run] {
-        *run = RunBody(*call, engine::TransactionScope::Mode::kPropose,
-                       call->deadline);
+        *run = RunBody(*call, engine::TransactionScope::Mode::kPropose, call->deadline);
       },
       [this, call, run](const absl::StatusOr<Position>& read_at) {
         if (!read_at.ok() || with_.clock.Mono() >= call->deadline)
@@ -68,33 +63,29 @@ void TransactionPath::Propose(const std::shared_ptr<Call>& call,
 
 void TransactionPath::Forward(const std::shared_ptr<Call>& call, const Run& run,
                               const Position& read_at) {
-  absl::StatusOr<Proposal> proposal =
-      Proposal{.commands = run.commands,
-               .now = run.now,
-               .point = ReadPoint(ToLogPosition(read_at)),
-               .verdict = run.verdict,
-               .ack = call->ack};
+  absl::StatusOr<Proposal> proposal = Proposal{.commands = run.commands,
+                                               .now = run.now,
+                                               .point = ReadPoint(ToLogPosition(read_at)),
+                                               .verdict = run.verdict,
+                                               .ack = call->ack};
   internal::Request batch =
       call->loop.BatchOf(proposal, call->deadline - with_.clock.Mono()).value();
   call->OnProposed(read_at);
-  with_.forwards.Write(
-      batch.command(), [this, call, verdict = run.verdict](
-                           const absl::StatusOr<ForwardReply>& reply) {
-        if (absl::IsAborted(reply.status())) {
-          const absl::Duration left = call->deadline - with_.clock.Mono();
-          if (const auto late = call->loop.After({}, reply.status(), left))
-            return call->OnDone(*late);
-          return with_.host.Post(
-              call->loop.Pause(with_.world.random.Next()), [this, call] {
-                Propose(call, Freshness::MaxStaleness(absl::ZeroDuration()));
-              });
-        }
-        if (!reply.ok()) return call->OnDone(reply.status());
-        // What has popped is handed over with a missed Ack, too.
-        if (!reply->status.ok()) return call->OnDone(reply->status);
-        if (!verdict.ok()) return call->OnDone(verdict);
-        call->OnDone(reply->receipt);
+  with_.forwards.Write(batch.command(), [this, call, verdict = run.verdict](
+                                            const absl::StatusOr<ForwardReply>& reply) {
+    if (absl::IsAborted(reply.status())) {
+      const absl::Duration left = call->deadline - with_.clock.Mono();
+      if (const auto late = call->loop.After({}, reply.status(), left)) return call->OnDone(*late);
+      return with_.host.Post(call->loop.Pause(with_.world.random.Next()), [this, call] {
+        Propose(call, Freshness::MaxStaleness(absl::ZeroDuration()));
       });
+    }
+    if (!reply.ok()) return call->OnDone(reply.status());
+    // What has popped is handed over with a missed Ack, too.
+    if (!reply->status.ok()) return call->OnDone(reply->status);
+    if (!verdict.ok()) return call->OnDone(verdict);
+    call->OnDone(reply->receipt);
+  });
 }
 
 }  // namespace vigil::simulation

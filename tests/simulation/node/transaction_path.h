@@ -36,8 +36,7 @@ class TransactionPath {
     ForwardPath& forwards;
     const NodeClock& clock;
   };
-  explicit TransactionPath(const Surroundings& surroundings)
-      : with_(surroundings) {}
+  explicit TransactionPath(const Surroundings& surroundings) : with_(surroundings) {}
 
   class Call {
    public:
@@ -63,11 +62,10 @@ class TransactionPath {
     std::string commands;                // of a proposal
     absl::Time now;
   };
-  Run RunBody(Call& call, engine::TransactionScope::Mode mode,
-              MonoTime deadline, uint64_t gate = 0);
+  Run RunBody(Call& call, engine::TransactionScope::Mode mode, MonoTime deadline,
+              uint64_t gate = 0);
   void Propose(const std::shared_ptr<Call>& call, const Freshness& freshness);
-  void Forward(const std::shared_ptr<Call>& call, const Run& run,
-               const Position& read_at);
+  void Forward(const std::shared_ptr<Call>& call, const Run& run, const Position& read_at);
 
   const Surroundings with_;
 };

@@ -16,8 +16,8 @@ using replication::RewindKeys;
 // A FeedSource, one message at a time.
 class VirtualLinks::Feeder {
  public:
-  Feeder(const replication::Options& options, replication::Feed feed,
-         engine::Engine& engine, const replication::FeedMarks& marks)
+  Feeder(const replication::Options& options, replication::Feed feed, engine::Engine& engine,
+         const replication::FeedMarks& marks)
       : nonce(feed.nonce),
         heartbeat_(options.heartbeat),
         refuses_(std::holds_alternative<replication::Refused>(feed.answer)),
@@ -28,8 +28,7 @@ class VirtualLinks::Feeder {
     const auto keep = std::bind_front(&Feeder::Keep, this);
     const FeedSource::Wanted wanted{
         .read = read,
-        .heartbeat =
-            std::exchange(asks_for_ack, false) || now >= sent_at_ + heartbeat_};
+        .heartbeat = std::exchange(asks_for_ack, false) || now >= sent_at_ + heartbeat_};
     for (auto progress = FeedSource::kBehind;
          unsent_.empty() && !ended && progress == FeedSource::kBehind;) {
       progress = source_.SendNext(wanted, keep);
@@ -44,14 +43,11 @@ class VirtualLinks::Feeder {
 
   // What is new in the log, in one message, if that can be sent next.
   std::optional<replication::Records> TakeRecent(MonoTime now) {
-    if (ended || !unsent_.empty() || !source_.follows_log())
-      return std::nullopt;
-    source_.SendRecent({.read = read, .heartbeat = true},
-                       std::bind_front(&Feeder::Keep, this));
+    if (ended || !unsent_.empty() || !source_.follows_log()) return std::nullopt;
+    source_.SendRecent({.read = read, .heartbeat = true}, std::bind_front(&Feeder::Keep, this));
     if (unsent_.empty()) return std::nullopt;
     sent_at_ = now;
-    return std::get<replication::Records>(
-        std::move(std::exchange(unsent_, {}).front()));
+    return std::get<replication::Records>(std::move(std::exchange(unsent_, {}).front()));
   }
 
   // False: the keys were not expected, or cannot be looked up.
@@ -80,15 +76,13 @@ class VirtualLinks::Feeder {
   MonoTime sent_at_;
 };
 
-VirtualLinks::VirtualLinks(Surroundings surroundings,
-                           const replication::Options& options)
+VirtualLinks::VirtualLinks(Surroundings surroundings, const replication::Options& options)
     : in_(std::move(surroundings)), options_(options) {}
 
 VirtualLinks::~VirtualLinks() = default;
 
 void VirtualLinks::Execute(replication::Dial action) {
-  in_.streams.Dial(in_.end, action.link, in_.machine_at(action.address),
-                   std::move(action.hello));
+  in_.streams.Dial(in_.end, action.link, in_.machine_at(action.address), std::move(action.hello));
 }
 
 void VirtualLinks::Execute(replication::SendAck action) {
@@ -101,9 +95,8 @@ void VirtualLinks::Execute(replication::SendToMaster action) {
 
 void VirtualLinks::Execute(replication::Feed action) {
   const LinkId link = action.link;
-  feeders_.try_emplace(
-      link, std::make_unique<Feeder>(options_, std::move(action), in_.engine,
-                                     marks_));
+  feeders_.try_emplace(link,
+                       std::make_unique<Feeder>(options_, std::move(action), in_.engine, marks_));
   Wake(link);
 }
 
@@ -114,8 +107,7 @@ void VirtualLinks::Execute(replication::FeedKeys action) {
 }
 
 void VirtualLinks::Execute(replication::TellRead action) {
-  if (Feeder* const feeder = Find(action.link))
-    feeder->read = {action.read, action.index};
+  if (Feeder* const feeder = Find(action.link)) feeder->read = {action.read, action.index};
   Wake(action.link);
 }
 
@@ -123,12 +115,10 @@ void VirtualLinks::SendLogNow() {
   for (const auto& [link, feeder] : feeders_) Wake(link);
 }
 
-bool VirtualLinks::SendLogTo(uint64_t nonce, std::string attachment,
-                             bool acknowledge) {
+bool VirtualLinks::SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge) {
   for (const auto& [link, feeder] : feeders_) {
     if (feeder->nonce != nonce || !in_.streams.HasRoom(in_.end, link)) continue;
-    std::optional<replication::Records> records =
-        feeder->TakeRecent(in_.clock.Mono());
+    std::optional<replication::Records> records = feeder->TakeRecent(in_.clock.Mono());
     if (!records) continue;
     records->attachment = std::move(attachment);
     records->ack_later = !acknowledge;

@@ -13,14 +13,12 @@ constexpr char kMeta[] = "sentinel";
 
 sentinel::PersistentState SavedState(const engine::Engine& engine) {
   const std::string saved = engine.ReadMeta(kMeta);
-  return saved.empty() ? sentinel::PersistentState{}
-                       : *sentinel::DecodePersistentState(saved);
+  return saved.empty() ? sentinel::PersistentState{} : *sentinel::DecodePersistentState(saved);
 }
 
 }  // namespace
 
-VirtualMonitor::VirtualMonitor(const Surroundings& surroundings,
-                               const sentinel::Options& options)
+VirtualMonitor::VirtualMonitor(const Surroundings& surroundings, const sentinel::Options& options)
     : world_(surroundings.world),
       host_(surroundings.host),
       calls_(surroundings.calls),
@@ -36,15 +34,13 @@ void VirtualMonitor::Start() {
   Put(sentinel::TimePassed{});
 }
 
-void VirtualMonitor::OnQuestion(const sentinel::Question& question,
-                                Reply reply) {
+void VirtualMonitor::OnQuestion(const sentinel::Question& question, Reply reply) {
   const uint64_t token = ++tokens_;
   replies_[token] = {question, std::move(reply)};
   Put(sentinel::QuestionAsked{token, question});
 }
 
-void VirtualMonitor::AskFailover(const std::string& target, MonoTime deadline,
-                                 bool leaving,
+void VirtualMonitor::AskFailover(const std::string& target, MonoTime deadline, bool leaving,
                                  std::function<void(absl::Status)> done) {
   const uint64_t token = ++tokens_;
   ++failover_calls_;
@@ -56,19 +52,16 @@ void VirtualMonitor::AskFailover(const std::string& target, MonoTime deadline,
 }
 
 void VirtualMonitor::Put(sentinel::Event event) {
-  host_.Post(absl::Microseconds(10),
-             [this, event = std::move(event)] { Step(event); });
+  host_.Post(absl::Microseconds(10), [this, event = std::move(event)] { Step(event); });
 }
 
 void VirtualMonitor::Step(const sentinel::Event& event) {
   const replication::MemberView own = member_.view();
   if (const auto next = core_->OptionsIfDetached(own))
     core_.emplace(*next, sentinel::PersistentState{}, clock_.Mono());
-  std::vector<sentinel::Action> actions =
-      core_->Step(event, own, clock_.Mono());
+  std::vector<sentinel::Action> actions = core_->Step(event, own, clock_.Mono());
   for (sentinel::Action& action : actions) {
-    if (world_.profile.crash_one_in > 0 &&
-        world_.Bad(world_.profile.crash_one_in)) {
+    if (world_.profile.crash_one_in > 0 && world_.Bad(world_.profile.crash_one_in)) {
       return host_.Crash("between_actions");
     }
     if (!save_failure_.empty()) {
@@ -79,14 +72,13 @@ void VirtualMonitor::Step(const sentinel::Event& event) {
     std::visit([&](auto& what) { Execute(what); }, action);
     if (host_.dead()) return;
   }
-  if (!save_failure_.empty())
-    return Step(sentinel::SaveFailed{std::exchange(save_failure_, {})});
+  if (!save_failure_.empty()) return Step(sentinel::SaveFailed{std::exchange(save_failure_, {})});
   PlanWake();
 }
 
 void VirtualMonitor::PlanWake() {
-  const MonoTime at = std::max(clock_.When(core_->wake()),
-                               world_.scheduler.now() + absl::Microseconds(1));
+  const MonoTime at =
+      std::max(clock_.When(core_->wake()), world_.scheduler.now() + absl::Microseconds(1));
   if (std::exchange(wake_, at) == at) return;  // planned already
   host_.Post(at - world_.scheduler.now(), [this, at] {
     if (at == wake_) Step(sentinel::TimePassed{});
@@ -95,39 +87,34 @@ void VirtualMonitor::PlanWake() {
 
 void VirtualMonitor::Execute(sentinel::Ask& action) {
   if (action.to == options_.name) {
-    return AskOwnMember(
-        action.question, [this, from = action.to,
-                          round = action.round](sentinel::Answer answer) {
-          Put(sentinel::Answered{from, round, std::move(answer)});
-        });
+    return AskOwnMember(action.question,
+                        [this, from = action.to, round = action.round](sentinel::Answer answer) {
+                          Put(sentinel::Answered{from, round, std::move(answer)});
+                        });
   }
-  if (const auto* vote =
-          std::get_if<sentinel::VoteRequest>(&action.question.body);
+  if (const auto* vote = std::get_if<sentinel::VoteRequest>(&action.question.body);
       vote != nullptr && !vote->pre) {
     TellVote(vote->number, options_.id);
   }
   const auto done = [&](const std::string& name) {
-    return host_.Guarded<sentinel::AskResult>([this, to = name,
-                                               round = action.round,
-                                               topic = TopicOf(
-                                                   action.question.body)](
-                                                  sentinel::AskResult result) {
-      if (result.answer.ok() && TopicOf(*result.answer) == topic) {
-        return Put(sentinel::Answered{to, round, *std::move(result.answer)});
-      }
-      Put(sentinel::AskFailed{to, topic, round, result.failure, "no answer"});
-    });
+    return host_.Guarded<sentinel::AskResult>(
+        [this, to = name, round = action.round,
+         topic = TopicOf(action.question.body)](sentinel::AskResult result) {
+          if (result.answer.ok() && TopicOf(*result.answer) == topic) {
+            return Put(sentinel::Answered{to, round, *std::move(result.answer)});
+          }
+          Put(sentinel::AskFailed{to, topic, round, result.failure, "no answer"});
+        });
   };
   if (action.all_listed && action.address == kAllPeers) {
     for (int machine = 0; machine < world_.profile.members; ++machine) {
       if (machine == host_.machine()) continue;
       calls_.Ask(host_.machine(), machine, action.question, action.timeout,
-                 done(sentinel::Discovery::ProbeOf(
-                     world_.network.AddressOf(machine))));
+                 done(sentinel::Discovery::ProbeOf(world_.network.AddressOf(machine))));
     }
   }
-  calls_.Ask(host_.machine(), machine_at_(action.address), action.question,
-             action.timeout, done(action.to));
+  calls_.Ask(host_.machine(), machine_at_(action.address), action.question, action.timeout,
+             done(action.to));
 }
 
 void VirtualMonitor::Execute(sentinel::SendReply& action) {
@@ -135,10 +122,9 @@ void VirtualMonitor::Execute(sentinel::SendReply& action) {
 }
 
 void VirtualMonitor::Execute(sentinel::PassToMember& action) {
-  AskOwnMember(action.question,
-               [this, token = action.token](sentinel::Answer answer) {
-                 Answer(token, std::move(answer));
-               });
+  AskOwnMember(action.question, [this, token = action.token](sentinel::Answer answer) {
+    Answer(token, std::move(answer));
+  });
 }
 
 void VirtualMonitor::Execute(sentinel::SaveState& action) {
@@ -147,16 +133,12 @@ void VirtualMonitor::Execute(sentinel::SaveState& action) {
 }
 
 void VirtualMonitor::Execute(sentinel::Announce& action) {
-  world_.trace.Say(host_.name(),
-                   absl::StrCat(action.event.name, " ", action.event.text));
-  if (action.event.name == sentinel::event_names::kHandoverDrained)
-    host_.OnHandoverDrained();
-  if (action.event.name == sentinel::event_names::kClaimed)
-    host_.OnClaimed(action.event.text);
+  world_.trace.Say(host_.name(), absl::StrCat(action.event.name, " ", action.event.text));
+  if (action.event.name == sentinel::event_names::kHandoverDrained) host_.OnHandoverDrained();
+  if (action.event.name == sentinel::event_names::kClaimed) host_.OnClaimed(action.event.text);
 }
 
-void VirtualMonitor::Answer(uint64_t token,
-                            absl::StatusOr<sentinel::Answer> answer) {
+void VirtualMonitor::Answer(uint64_t token, absl::StatusOr<sentinel::Answer> answer) {
   auto reply = replies_.extract(token);
   if (reply.empty()) return;
   const auto& [question, tell] = reply.mapped();
@@ -179,12 +161,10 @@ void VirtualMonitor::AskOwnMember(const sentinel::Question& question,
   using replication::ReplicaOfRequest;
   if (const auto* fence = std::get_if<FenceRequest>(&question.body)) {
     member_.Fence(*fence, std::move(done));
-  } else if (const auto* promote =
-                 std::get_if<PromoteRequest>(&question.body)) {
+  } else if (const auto* promote = std::get_if<PromoteRequest>(&question.body)) {
     world_.checks.OnPromoteAsked(promote->epoch, host_.machine());
     member_.Promote(*promote, std::move(done));
-  } else if (const auto* follow =
-                 std::get_if<ReplicaOfRequest>(&question.body)) {
+  } else if (const auto* follow = std::get_if<ReplicaOfRequest>(&question.body)) {
     member_.ReplicaOf(*follow, std::move(done));
   }
 }

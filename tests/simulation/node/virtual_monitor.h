@@ -37,8 +37,7 @@ class VirtualMonitor final : public Callee {
     std::function<int(const std::string&)> machine_at;
   };
   // Listens for calls; the process stops the listening when it dies.
-  VirtualMonitor(const Surroundings& surroundings,
-                 const sentinel::Options& options);
+  VirtualMonitor(const Surroundings& surroundings, const sentinel::Options& options);
 
   void Start();
   void MemberChanged() { Put(sentinel::TimePassed{}); }
@@ -47,18 +46,14 @@ class VirtualMonitor final : public Callee {
                    std::function<void(absl::Status)> done);
   // A handover is under way, or is being asked for.
   bool hands_over() const {
-    return failover_calls_ > 0 ||
-           core_->status(clock_.Mono()).failover != "none";
+    return failover_calls_ > 0 || core_->status(clock_.Mono()).failover != "none";
   }
   sentinel::Status status() const { return core_->status(clock_.Mono()); }
   void TakeOver(MonoTime deadline) { Put(sentinel::TakeoverAsked{deadline}); }
-  void SetOptions(const sentinel::Options& options) {
-    Put(sentinel::OptionsChanged{options});
-  }
+  void SetOptions(const sentinel::Options& options) { Put(sentinel::OptionsChanged{options}); }
   void Recover(sentinel::RecoveryAsked asked) { Put(std::move(asked)); }
-  void OnQuestion(
-      const sentinel::Question& question,
-      std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override;
+  void OnQuestion(const sentinel::Question& question,
+                  std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override;
 
  private:
   using Reply = std::function<void(absl::StatusOr<sentinel::Answer>)>;
@@ -71,8 +66,7 @@ class VirtualMonitor final : public Callee {
   void Execute(sentinel::SaveState& action);
   void Execute(sentinel::Announce& action);
   void Execute(sentinel::DrainMember& action) { member_.Drain(action.request); }
-  void AskOwnMember(const sentinel::Question& question,
-                    std::function<void(sentinel::Answer)> done);
+  void AskOwnMember(const sentinel::Question& question, std::function<void(sentinel::Answer)> done);
   void TellVote(uint64_t number, NodeId candidate);
   void Answer(uint64_t token, absl::StatusOr<sentinel::Answer> answer);
 

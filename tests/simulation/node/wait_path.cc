@@ -23,8 +23,8 @@ void WaitPath::Await(const engine::MadeCall& pop, const WaitStep& step,
   const internal::Command command = request.command();
   engine::RuleCall call(command);
   call.Decode({}).IgnoreError();
-  wait.ticket = engine_.waiters()->Join(
-      call.AwaitedKeys(), call.Queue(), step.since, [this, number, &wait] {
+  wait.ticket =
+      engine_.waiters()->Join(call.AwaitedKeys(), call.Queue(), step.since, [this, number, &wait] {
         if (!std::exchange(wait.woken, true))
           host_.Post(kWakingTime, [this, number] { Look(number); });
       });
@@ -33,9 +33,8 @@ void WaitPath::Await(const engine::MadeCall& pop, const WaitStep& step,
 
 bool WaitPath::WouldAnswer(const Wait& wait) const {
   internal::Outcome outcome;
-  const auto ran =
-      engine_.Execute(engine::RequestOf(wait.pop.mutation()).command(), outcome,
-                      {.mode = engine::TransactionScope::Mode::kPropose});
+  const auto ran = engine_.Execute(engine::RequestOf(wait.pop.mutation()).command(), outcome,
+                                   {.mode = engine::TransactionScope::Mode::kPropose});
   return ran.ok() && !outcome.tuple.empty();
 }
 
@@ -49,14 +48,13 @@ void WaitPath::Look(uint64_t number) {
 }
 
 void WaitPath::End(uint64_t number) {
-  if (const auto wait = waits_.extract(number))
-    engine_.waiters()->Leave(wait.mapped().ticket);
+  if (const auto wait = waits_.extract(number)) engine_.waiters()->Leave(wait.mapped().ticket);
 }
 
 bool WaitPath::LostAWakeUp() const {
-  return !waits_.empty() && std::ranges::none_of(waits_, [](auto& each) {
-    return each.second.woken;
-  }) && WouldAnswer(waits_.begin()->second);
+  return !waits_.empty() &&
+         std::ranges::none_of(waits_, [](auto& each) { return each.second.woken; }) &&
+         WouldAnswer(waits_.begin()->second);
 }
 
 }  // namespace vigil::simulation

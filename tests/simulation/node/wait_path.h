@@ -24,8 +24,7 @@ class WaitPath {
       : host_(host), engine_(engine), clock_(clock) {}
 
   // Calls again() when the pop should be tried again, unless its time is up before.
-  void Await(const engine::MadeCall& pop, const WaitStep& step,
-             std::function<void()> again);
+  void Await(const engine::MadeCall& pop, const WaitStep& step, std::function<void()> again);
   // Whether all callers sleep, although there is something to pop.
   bool LostAWakeUp() const;
 

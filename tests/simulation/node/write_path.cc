@@ -24,8 +24,7 @@ absl::StatusOr<std::string> BookInProcedure(Transaction& transaction,
   const auto job = transaction.List(keys[0]).PopFront();
   if (absl::IsNotFound(job.status())) return "";
   if (!job.ok()) return job.status();
-  const auto booked =
-      transaction.Set(keys[1].name, booking, {.database = keys[1].database});
+  const auto booked = transaction.Set(keys[1].name, booking, {.database = keys[1].database});
   if (!booked.ok()) return booked.status();
   return job->value;
 }
@@ -42,9 +41,8 @@ std::string NameOf(const Command& command) {
   return std::to_string(command.rule.number).append(command.arguments);
 }
 
-WritePath::WritePath(Host& host, engine::Engine& engine, Member& member,
-                     DiskWorker& disk, const NodeClock& clock,
-                     const FaultProfile& faults)
+WritePath::WritePath(Host& host, engine::Engine& engine, Member& member, DiskWorker& disk,
+                     const NodeClock& clock, const FaultProfile& faults)
     : host_(host),
       member_(member),
       disk_(disk),
@@ -54,21 +52,18 @@ WritePath::WritePath(Host& host, engine::Engine& engine, Member& member,
               {.sync_all = faults.fsync == Fsync::kAlways,
                .bounds = faults.write_bounds ? kLowBounds : WriteBounds{},
                .refuses_when_isolated = faults.refuse_writes_when_isolated}),
-      append_procedure_(
-          *writer_.procedures().Register(kAppendProcedure, AppendInProcedure)),
-      book_procedure_(
-          *writer_.procedures().Register(kBookProcedure, BookInProcedure)) {}
+      append_procedure_(*writer_.procedures().Register(kAppendProcedure, AppendInProcedure)),
+      book_procedure_(*writer_.procedures().Register(kBookProcedure, BookInProcedure)) {}
 
-absl::Status WritePath::Write(
-    absl::Span<const engine::Mutation> mutations, Ack ack,
-    absl::Duration timeout, const std::function<void(const Applied&)>& applied,
-    AckQueue::Done done) {
+absl::Status WritePath::Write(absl::Span<const engine::Mutation> mutations, Ack ack,
+                              absl::Duration timeout,
+                              const std::function<void(const Applied&)>& applied,
+                              AckQueue::Done done) {
   const bool is_batch = mutations.size() > 1;
   const std::string commands = is_batch ? engine::CommandsOf(mutations) : "";
   internal::Request request =
-      is_batch
-          ? internal::Request({.rule = internal::kBatchRule, .value = commands})
-          : engine::RequestOf(mutations[0]);
+      is_batch ? internal::Request({.rule = internal::kBatchRule, .value = commands})
+               : engine::RequestOf(mutations[0]);
   Command& command = request.command();
   command.ack = ack;
   command.timeout = timeout;
@@ -76,8 +71,7 @@ absl::Status WritePath::Write(
   const absl::StatusOr<Written> written = writer_.Apply(command, {}, outcome);
   if (!written.ok()) return written.status();
   engine::TupleReader in(outcome.tuple.view());
-  engine::MutationResult first =
-      engine::ResultOf(mutations[0], is_batch ? in.String() : in.rest());
+  engine::MutationResult first = engine::ResultOf(mutations[0], is_batch ? in.String() : in.rest());
   first.index = written->ack.applied ? written->ack.receipt.index : 0;
   applied({.epoch = written->ack.epoch, .result = first});
   Await(*written, std::move(done));
@@ -94,8 +88,7 @@ void WritePath::Await(const Written& written, AckQueue::Done done) {
 
 void WritePath::Advance() {
   if (queue_.empty()) return;
-  for (AckQueue::Answer& answer :
-       queue_.Advance(writer_.progress(), clock_.Mono()))
+  for (AckQueue::Answer& answer : queue_.Advance(writer_.progress(), clock_.Mono()))
     answer.done(std::move(answer.result));
 }
 

@@ -38,9 +38,8 @@ uint64_t AppendedSize(Command::Kind kind, std::string_view tuple);
 
 class WritePath final : private ReplicationPort {
  public:
-  WritePath(Host& host, engine::Engine& engine, Member& member,
-            DiskWorker& disk, const NodeClock& clock,
-            const FaultProfile& faults);
+  WritePath(Host& host, engine::Engine& engine, Member& member, DiskWorker& disk,
+            const NodeClock& clock, const FaultProfile& faults);
 
   struct Applied {
     Epoch epoch;
@@ -48,10 +47,8 @@ class WritePath final : private ReplicationPort {
   };
   // One mutation, or a batch of them. `done` may be called before it returns; on
   // an error it is not called.
-  absl::Status Write(absl::Span<const engine::Mutation> mutations, Ack ack,
-                     absl::Duration timeout,
-                     const std::function<void(const Applied&)>& applied,
-                     AckQueue::Done done);
+  absl::Status Write(absl::Span<const engine::Mutation> mutations, Ack ack, absl::Duration timeout,
+                     const std::function<void(const Applied&)>& applied, AckQueue::Done done);
   // Waits for the Ack of what writer() has decided.
   void Await(const Written& written, AckQueue::Done done);
   // Answers the writes that have reached their Ack, or their time-out.
@@ -71,12 +68,8 @@ class WritePath final : private ReplicationPort {
     terms.strict |= expects_takeovers_;
     return terms;
   }
-  replication::CommitPoint commit_point() const override {
-    return member_.commit_point();
-  }
-  replication::EndedEpoch ended_epoch() const override {
-    return member_.ended_epoch();
-  }
+  replication::CommitPoint commit_point() const override { return member_.commit_point(); }
+  replication::EndedEpoch ended_epoch() const override { return member_.ended_epoch(); }
   bool isolated() const override { return member_.isolated(); }
   Lineage lineage() const override { return member_.view().lineage; }
   Epoch EpochAt(uint64_t index) const override {
@@ -88,9 +81,7 @@ class WritePath final : private ReplicationPort {
   void RequestSync(uint64_t index) override { disk_.RequestSync(index); }
   void AskHeld(uint64_t) override {}  // Member reports every acknowledgement
   void AskDurable(uint64_t index) override { member_.AskDurable(index); }
-  void AwaitCommits(MonoTime, absl::FunctionRef<bool()> done) override {
-    done();
-  }
+  void AwaitCommits(MonoTime, absl::FunctionRef<bool()> done) override { done(); }
 
   Host& host_;
   Member& member_;

@@ -15,20 +15,15 @@ struct Seed {
   static inline uint64_t seeds = 0;
   const char* const traced = std::getenv("VIGIL_SEED");
   const uint64_t seed = traced != nullptr ? std::stoull(traced) : ++seeds;
-  const testing::ScopedTrace trace{__FILE__, __LINE__,
-                                   "VIGIL_SEED=" + std::to_string(seed)};
+  const testing::ScopedTrace trace{__FILE__, __LINE__, "VIGIL_SEED=" + std::to_string(seed)};
 };
 
-class Deployment : public testing::TestWithParam<int>,
-                   private Seed,
-                   protected Site {
+class Deployment : public testing::TestWithParam<int>, private Seed, protected Site {
  protected:
   using Site::Run;
 
-  explicit Deployment(bool strict = false, bool stores = true,
-                      bool always_tight = false)
-      : Site(seed, strict, stores, always_tight || seed % 2 == 1,
-             traced != nullptr) {}
+  explicit Deployment(bool strict = false, bool stores = true, bool always_tight = false)
+      : Site(seed, strict, stores, always_tight || seed % 2 == 1, traced != nullptr) {}
 
   // Ends with the key "old" on all servers.
   void Deploy(bool watched = true) {
@@ -52,9 +47,7 @@ class Deployment : public testing::TestWithParam<int>,
       if (has_hints) server->hints = {"a", "b", "c"};
     }
   }
-  void TearDown() override {
-    EXPECT_TRUE(!stranger().serves() || stranger().Has("strange"));
-  }
+  void TearDown() override { EXPECT_TRUE(!stranger().serves() || stranger().Has("strange")); }
 
   void DetachForGood() {
     Deploy(/*watched=*/false);
@@ -118,8 +111,7 @@ class Deployment : public testing::TestWithParam<int>,
       a().Start();
       for (int i = 0; i < 50; ++i, Run(0.1))
         ASSERT_FALSE(a().Set("alone")) << "a second group, at step " << step;
-      ASSERT_TRUE(a().serves() && BecomesOneGroupWith("old"))
-          << "step " << step;
+      ASSERT_TRUE(a().serves() && BecomesOneGroupWith("old")) << "step " << step;
     }
   }
 
@@ -137,8 +129,8 @@ class Deployment : public testing::TestWithParam<int>,
     const uint64_t first = world_.random.Uniform(3);
     for (size_t i = 0; i < 3; ++i) {
       Server& server = servers_[(first + i) % 3];
-      while (!HasFailure() && absl::IsUnavailable(server.ReplicaOf(
-                                  &server == &master ? "" : master.address())))
+      while (!HasFailure() &&
+             absl::IsUnavailable(server.ReplicaOf(&server == &master ? "" : master.address())))
         Run(0.1);
       RunUpTo(1);
     }
@@ -176,8 +168,7 @@ TEST_P(Deployment, AnOperatorMendsStrayOrders) {
     if (fault == 0) server.Kill();
     if (fault == 1) server.Wipe();
     if (fault == 2) server.ReplicaOf("").IgnoreError();
-    if (fault == 3 || fault == 4)
-      server.ReplicaOf(other.address()).IgnoreError();
+    if (fault == 3 || fault == 4) server.ReplicaOf(other.address()).IgnoreError();
     if (fault == 4) other.ReplicaOf(server.address()).IgnoreError();
     if (fault > 4) server.Start();
     RunUpTo(3);
@@ -229,13 +220,9 @@ TEST_P(Deployment, SentinelsTakeBackAReplicaThatWasDetachedInTheirAbsence) {
   DetachUnderSentinels();
 }
 
-TEST_P(Deployment, WithoutSentinelsADetachedReplicaStaysMaster) {
-  DetachForGood();
-}
+TEST_P(Deployment, WithoutSentinelsADetachedReplicaStaysMaster) { DetachForGood(); }
 
-TEST_P(Deployment, AWipedMajorityTakesNoWritesWhileTheLastCopyTakesOver) {
-  WipeTwoAtOnce();
-}
+TEST_P(Deployment, AWipedMajorityTakesNoWritesWhileTheLastCopyTakesOver) { WipeTwoAtOnce(); }
 
 TEST_P(Deployment, AWipedMasterYieldsToItsReplicasHoweverLateTheyReturn) {
   Deploy();
@@ -259,8 +246,7 @@ TEST_P(Deployment, ACopyForStagingLeavesProductionAlone) {
   EXPECT_TRUE(a().Has("old") && b().Has("old") && a().Set("new"));
   EXPECT_EQ(a().facts().Find("c"), nullptr) << "the voter was not dropped";
   RunUpTo(4);
-  for (VirtualWitness& sentinel : sentinels_)
-    sentinel.RestartWith({"a"});  // SENTINEL RESET
+  for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith({"a"});  // SENTINEL RESET
   Run(30);
   EXPECT_TRUE(c().Set("own") && !c().Has("new") && a().Has("old"));
 }
@@ -275,8 +261,7 @@ TEST_P(Deployment, AReplicaOfAReplicaVotesOnlyWhenThatIsMaster) {
   ASSERT_TRUE(b().Set("strange"));
   Run(1);
   EXPECT_TRUE(stranger().Has("strange"));
-  EXPECT_EQ(sentinels_[0].report().nodes.size(), 3)
-      << "it is offered to clients";
+  EXPECT_EQ(sentinels_[0].report().nodes.size(), 3) << "it is offered to clients";
   b().Failover(c());
   Run(8);
   EXPECT_TRUE(stranger().facts().votes);
@@ -424,8 +409,7 @@ TEST_P(Deployment, AFormerMasterWaitsForItsVotersButNotForEver) {
 
 TEST_P(Deployment, AFirewallThatRefusesTheReplicasCausesNoFailover) {
   Deploy();
-  for (Server* replica : {&b(), &c()})
-    world_.network.Reject(replica->machine(), a().machine());
+  for (Server* replica : {&b(), &c()}) world_.network.Reject(replica->machine(), a().machine());
   RunUpTo(30);
   ASSERT_TRUE(a().Set("new"));
   EXPECT_FALSE(b().Set("split") || c().Set("split"));
@@ -455,8 +439,7 @@ TEST_P(Deployment, AGroupThatHasDeletedAllItsKeysStillOutranksAWipedMaster) {
   StartSentinels();
   Run(8);
   // No server sees the key between two of its decisions.
-  ASSERT_TRUE(a().Set("gone") && a().Delete("gone") &&
-              stranger().Set("strange"));
+  ASSERT_TRUE(a().Set("gone") && a().Delete("gone") && stranger().Set("strange"));
   Run(1);
   const uint64_t lineage = a().facts().lineage;
   BeginAnew();
@@ -465,9 +448,7 @@ TEST_P(Deployment, AGroupThatHasDeletedAllItsKeysStillOutranksAWipedMaster) {
   EXPECT_EQ(a().facts().lineage, lineage);
 }
 
-TEST_P(Deployment, WithoutSentinelsOnlyAnOperatorDecidesForAWipedMaster) {
-  WaitForAnOperator();
-}
+TEST_P(Deployment, WithoutSentinelsOnlyAnOperatorDecidesForAWipedMaster) { WaitForAnOperator(); }
 
 // Servers that store nothing.
 class Caches : public Deployment {
@@ -504,8 +485,7 @@ TEST_P(Caches, FailOverByHand) {
   RunUpTo(3);
   b().ReplicaOf("").IgnoreError();
   Run(1);
-  for (Server* other : {&a(), &c()})
-    RunUpTo(15), other->ReplicaOf("b").IgnoreError();
+  for (Server* other : {&a(), &c()}) RunUpTo(15), other->ReplicaOf("b").IgnoreError();
   EXPECT_TRUE(BecomesOneGroupWith("old"));
   EXPECT_EQ(Master(), &b());
 }
@@ -514,13 +494,9 @@ TEST_P(Caches, SentinelsTakeBackADetachedReplica) { DetachUnderSentinels(); }
 
 TEST_P(Caches, WithoutSentinelsADetachedReplicaStaysMaster) { DetachForGood(); }
 
-TEST_P(Caches, ARestartedMajorityTakesNoWritesWhileTheLastCopyTakesOver) {
-  WipeTwoAtOnce();
-}
+TEST_P(Caches, ARestartedMajorityTakesNoWritesWhileTheLastCopyTakesOver) { WipeTwoAtOnce(); }
 
-TEST_P(Caches, ReplicasDoNotFollowAMasterThatIsBackEmpty) {
-  WaitForAnOperator();
-}
+TEST_P(Caches, ReplicasDoNotFollowAMasterThatIsBackEmpty) { WaitForAnOperator(); }
 
 // A second fault strikes while replicas with nearly full memory are in a full sync. The parameter's
 // bits say whether the group is strict, and whether its servers store nothing.
@@ -610,8 +586,7 @@ class StrictDeployment : public Deployment {
         world_.network.Cut(inside->machine(), outside->machine());
         world_.network.Cut(outside->machine(), inside->machine());
       }
-      for (VirtualWitness& sentinel : sentinels_)
-        sentinel.Lose(inside->machine());
+      for (VirtualWitness& sentinel : sentinels_) sentinel.Lose(inside->machine());
     }
     a().initial_members = std::move(initial_members);
     stranger().file = {"a"};
@@ -627,8 +602,7 @@ TEST_P(StrictDeployment, BeginsWhenAllInitialMembersAnswer) {
   if (Toss()) b().file = c().file = {};
   a().Start(), b().Start();
   Run(30);
-  ASSERT_FALSE(a().facts().has_group() || b().facts().has_group())
-      << "a second group";
+  ASSERT_FALSE(a().facts().has_group() || b().facts().has_group()) << "a second group";
   c().Start();
   for (int i = 0; i < 100 && !a().Set("first"); ++i) Run(0.1);
   EXPECT_EQ(a().facts().voters(), 3);
@@ -636,8 +610,7 @@ TEST_P(StrictDeployment, BeginsWhenAllInitialMembersAnswer) {
 }
 
 TEST_P(StrictDeployment, AWipedMasterFoundsNoSecondGroup) {
-  RestartApart(GetParam() == 0 ? a().initial_members
-                               : std::vector<std::string>());
+  RestartApart(GetParam() == 0 ? a().initial_members : std::vector<std::string>());
   EXPECT_FALSE(a().facts().has_group()) << "a second group";
   EXPECT_THAT(a().Explanation(), testing::HasSubstr("initial-members"));
   EXPECT_FALSE(a().ReplicaOf("").ok());
@@ -645,9 +618,7 @@ TEST_P(StrictDeployment, AWipedMasterFoundsNoSecondGroup) {
   EXPECT_TRUE(BecomesOneGroupWith("old"));
 }
 
-TEST_P(StrictDeployment, ARepairSurvivesACrashAtEachStep) {
-  RepairWithCrashes();
-}
+TEST_P(StrictDeployment, ARepairSurvivesACrashAtEachStep) { RepairWithCrashes(); }
 
 TEST_P(StrictDeployment, AVoterRefusesToDetach) {
   DeployWithoutStranger();
@@ -663,8 +634,7 @@ TEST_P(StrictDeployment, TheYoungerOfTwoGroupsStopsAndKeepsItsKeysUntilTold) {
   Run(30);
   a().Terminate();
   a().Start();
-  for (int i = 0; i < 50; ++i, Run(0.1))
-    ASSERT_FALSE(a().Set("late") || stranger().Set("late"));
+  for (int i = 0; i < 50; ++i, Run(0.1)) ASSERT_FALSE(a().Set("late") || stranger().Set("late"));
   EXPECT_TRUE(a().Has("apart") && stranger().facts().pending);
   EXPECT_TRUE(b().Set("late") || c().Set("late"));
   ASSERT_EQ(a().ReplicaOf("b"), absl::OkStatus());

@@ -33,8 +33,7 @@ struct Combination {
     };
     // b and c are alike until they stop, so b is whichever stops before the other.
     stops = std::array<Turns, 3>{{{0, 1, 2}, {1, 0, 2}, {1, 2, 0}}}[digit(3)];
-    for (uint64_t i = digit(6); i > 0; --i)
-      std::ranges::next_permutation(starts);
+    for (uint64_t i = digit(6); i > 0; --i) std::ranges::next_permutation(starts);
     for (size_t i = 0; i < 3; ++i) {
       directories[i] = static_cast<Directory>(digit(3));
       first_files[i] = digit(2) == 1;
@@ -45,9 +44,9 @@ struct Combination {
   }
 
   std::string ToString() const {
-    std::string text = absl::StrCat(
-        strict ? "strict" : "available", stores ? "" : ", stores nothing",
-        sentinels_restart ? ", sentinels restart" : "");
+    std::string text =
+        absl::StrCat(strict ? "strict" : "available", stores ? "" : ", stores nothing",
+                     sentinels_restart ? ", sentinels restart" : "");
     for (const Turns* turns : {&stops, &starts}) {
       text += turns == &stops ? "; stops " : "; starts ";
       for (const size_t i : *turns) text += "abc"[i];
@@ -86,8 +85,7 @@ class Restart : Site {
     for (int second = 0; second < 150; second += 2) {
       RunWithClient(2);
       ending = Judge();
-      if (ending == kOneGroup || (second >= 40 && !ending.starts_with("BAD")))
-        break;
+      if (ending == kOneGroup || (second >= 40 && !ending.starts_with("BAD"))) break;
     }
     return ending;
   }
@@ -108,8 +106,7 @@ class Restart : Site {
     for (const size_t i : given_.stops) {
       servers_[i].Terminate();
       RunUpTo(2);
-      if (const std::string name = sentinels_[0].master(); !name.empty())
-        last_master_ = name;
+      if (const std::string name = sentinels_[0].master(); !name.empty()) last_master_ = name;
     }
   }
 
@@ -123,26 +120,22 @@ class Restart : Site {
         server.GiveDump("old", Origin::kOwnDump);
       if (given_.first_files[i]) server.file = {i == 0 ? "" : "a"};
       has_founder_ |= server.file.replicaof.empty();
-      has_waiting_backup_ |=
-          directory == Combination::kBackup && !server.file.replicaof.empty();
+      has_waiting_backup_ |= directory == Combination::kBackup && !server.file.replicaof.empty();
       // A replica by an operator's word follows its master, whatever its dir holds.
-      has_backup_to_restore_ |=
-          directory == Combination::kBackup &&
-          server.file.replicaof == server.file.known.last_master;
+      has_backup_to_restore_ |= directory == Combination::kBackup &&
+                                server.file.replicaof == server.file.known.last_master;
     }
     if (!given_.sentinels_restart) return;
     // With the files that they have rewritten, or with their first ones.
-    const auto known =
-        Toss() ? std::vector<std::string>{"a"}
-               : std::vector<std::string>{last_master_, "a", "b", "c"};
+    const auto known = Toss() ? std::vector<std::string>{"a"}
+                              : std::vector<std::string>{last_master_, "a", "b", "c"};
     for (VirtualWitness& sentinel : sentinels_) sentinel.RestartWith(known);
   }
 
   void StartAgain() {
     has_client_ = Toss();
     Run(0.1);
-    if (Toss())
-      Any().CrashAtStep(1 + static_cast<int>(world_.random.Uniform(12)));
+    if (Toss()) Any().CrashAtStep(1 + static_cast<int>(world_.random.Uniform(12)));
     const uint64_t pause_max = Toss() ? 1 : 10;
     for (const size_t i : given_.starts) {
       servers_[i].Start();
@@ -153,8 +146,7 @@ class Restart : Site {
   void RunWithClient(uint64_t seconds) {
     for (uint64_t i = 0; i < 4 * seconds; ++i) {
       const std::string name = sentinels_[i % 3].master();
-      if (has_client_ && !name.empty())
-        servers_[static_cast<size_t>(name[0] - 'a')].Set("new");
+      if (has_client_ && !name.empty()) servers_[static_cast<size_t>(name[0] - 'a')].Set("new");
       Run(0.25);
     }
   }
@@ -170,38 +162,30 @@ class Restart : Site {
     if (available_masters > 1) return "BAD: two masters";
     Server* master = nullptr;
     for (Server* server : all()) {
-      if (!server->facts().is_master() || !server->Explanation().empty())
-        continue;
+      if (!server->facts().is_master() || !server->Explanation().empty()) continue;
       if (std::exchange(master, server)) return "BAD: two masters";
     }
     bool is_whole = master != nullptr;
     for (Server* server : all()) {
-      if (master != nullptr && server->facts().master == master->facts().name)
-        continue;
+      if (master != nullptr && server->facts().master == master->facts().name) continue;
       is_whole = false;
-      if (server->Explanation().empty())
-        return "BAD: one is out, and says nothing";
+      if (server->Explanation().empty()) return "BAD: one is out, and says nothing";
     }
     const int64_t kept = given_.stores ? Count(Combination::kKept) : 0;
     if (master == nullptr) {
       // Somebody must have data, or no replicaof. A strict master needs a majority of its old group,
       // or a replica for a new one.
-      const bool may_wait =
-          kept == 0 ? !has_founder_ || (given_.strict && has_waiting_backup_)
-                    : kept == 1 && given_.strict;
+      const bool may_wait = kept == 0 ? !has_founder_ || (given_.strict && has_waiting_backup_)
+                                      : kept == 1 && given_.strict;
       return may_wait ? "no master, explained" : "BAD: no master";
     }
-    if (is_whole && Master() != master)
-      return "BAD: the sentinels name another";
-    if (kept >= 2 && given_.strict && !master->Has("old"))
-      return "BAD: a quorum's write is lost";
+    if (is_whole && Master() != master) return "BAD: the sentinels name another";
+    if (kept >= 2 && given_.strict && !master->Has("old")) return "BAD: a quorum's write is lost";
     const bool has_data = master->Has("old") || master->Has("backup");
-    if (is_whole && Count(Combination::kBackup) > 0 && !has_data &&
-        !master->Has("new"))
+    if (is_whole && Count(Combination::kBackup) > 0 && !has_data && !master->Has("new"))
       return "BAD: a backup is replaced by nothing";
     // Only the clocks tell that a backup was there before an empty master began.
-    if (!has_data && (kept > 0 || (given_.stores && clocks_agree_ &&
-                                   has_backup_to_restore_)))
+    if (!has_data && (kept > 0 || (given_.stores && clocks_agree_ && has_backup_to_restore_)))
       return "BAD: a master that started empty has won";
     return is_whole ? kOneGroup : "one master, and a refusal";
   }
@@ -231,22 +215,18 @@ void Enumerate(uint64_t stride) {
   Mutex mutex;
   std::map<std::string, int> endings;
   const auto work = [&] {
-    for (uint64_t number;
-         (number = next.fetch_add(stride)) < Combination::kCount;) {
+    for (uint64_t number; (number = next.fetch_add(stride)) < Combination::kCount;) {
       const std::string ending = Restart(number, /*traced=*/false).Ending();
       EXPECT_FALSE(ending.starts_with("BAD"))
-          << ending << "; VIGIL_SEED=" << number << ": "
-          << Combination(number).ToString();
+          << ending << "; VIGIL_SEED=" << number << ": " << Combination(number).ToString();
       const MutexLock lock(mutex);
       ++endings[ending];
     }
   };
-  std::vector<std::thread> threads(
-      std::max(1u, std::thread::hardware_concurrency()));
+  std::vector<std::thread> threads(std::max(1u, std::thread::hardware_concurrency()));
   for (std::thread& thread : threads) thread = std::thread(work);
   for (std::thread& thread : threads) thread.join();
-  for (const auto& [ending, count] : endings)
-    std::cout << count << " times " << ending << "\n";
+  for (const auto& [ending, count] : endings) std::cout << count << " times " << ending << "\n";
 }
 
 // The stride has no factor in common with any count of choices.

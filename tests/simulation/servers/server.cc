@@ -18,8 +18,7 @@ void Server::Start() {
   if (serves()) return;
   const bool stores = !world_.profile.memory_only;
   if (!stores) disk_ = {.dump = disk_.dump};
-  redis::PlacementState state =
-      disk_.state.value_or(redis::PlacementState{.name = node_.name()});
+  redis::PlacementState state = disk_.state.value_or(redis::PlacementState{.name = node_.name()});
   state.address = address();
   state.down_after = world_.profile.down_after;
   redis::PlacementSettings settings{
@@ -29,10 +28,8 @@ void Server::Start() {
       .hints = hints,
       .new_name = node_.name(),
       .dump = disk_.dump ? disk_.dump->origin : Origin::kEmpty};
-  if (stores && settings.dump == Origin::kBackup)
-    settings.backup_ms = disk_.dump->arrived_ms;
-  driver_.emplace(static_cast<Host&>(*this), state, settings, file.known,
-                  !disk_.has_node);
+  if (stores && settings.dump == Origin::kBackup) settings.backup_ms = disk_.dump->arrived_ms;
+  driver_.emplace(static_cast<Host&>(*this), state, settings, file.known, !disk_.has_node);
   Open();
 }
 
@@ -44,24 +41,20 @@ void Server::Open() {
   shown_ = {};
   detaching_ = {};
   disk_.has_node = true;
-  if (disk_.dump && !world_.profile.memory_only)
-    disk_.dump->origin = Origin::kOwnDump;
+  if (disk_.dump && !world_.profile.memory_only) disk_.dump->origin = Origin::kOwnDump;
   node_.placed = {driver_->placement().route()};
   if (node_.placed->route.origin != Origin::kEmpty) phase_ = Phase::kLoading;
   node_.Start();
-  node_.Post(world_.random.Between({}, absl::Milliseconds(100)),
-             [this] { Tick(); });
+  node_.Post(world_.random.Between({}, absl::Milliseconds(100)), [this] { Tick(); });
 }
 
 // As NodeParts::SetDamagedDataAside.
 bool Server::Repair() {
   std::vector<replication::MemberView> views;
   for (const std::string& each : ServersOfGroup(driver_->placement())) {
-    if (Server* other = Reach(each))
-      views.push_back(other->node_.member().view());
+    if (Server* other = Reach(each)) views.push_back(other->node_.member().view());
   }
-  if (!sentinel::HasQuorumWithout(node_.name(), views) || !SurvivesStep())
-    return false;
+  if (!sentinel::HasQuorumWithout(node_.name(), views) || !SurvivesStep()) return false;
   node_.Wipe();
   disk_.is_damaged = false;
   return true;
@@ -80,15 +73,12 @@ bool Server::FinishOpening() {
 
 void Server::Tick() {
   if (phase_ == Phase::kClosing) return;
-  const auto again = [this] {
-    node_.Post(absl::Milliseconds(200), [this] { Tick(); });
-  };
+  const auto again = [this] { node_.Post(absl::Milliseconds(200), [this] { Tick(); }); };
   if (driver_->wants_reopen()) {
     node_.Kill("reopen");
     return Open();
   }
-  if ((phase_ != Phase::kServing && !FinishOpening()) || !TakesCommands())
-    return again();
+  if ((phase_ != Phase::kServing && !FinishOpening()) || !TakesCommands()) return again();
   if (std::string& claimer = node_.placed->claimed_by; !claimer.empty())
     driver_->OnClaimed(std::exchange(claimer, ""), world_.scheduler.now());
   const std::optional<Query> query = driver_->Plan(world_.scheduler.now());
@@ -96,8 +86,7 @@ void Server::Tick() {
   const redis::Probes probes = redis::PlacementDriver::Probe(*this, *query);
   const absl::Duration longest = absl::Milliseconds(probes.empty() ? 1 : 200);
   node_.Post(world_.random.Between({}, longest), [=, this] {
-    if (TakesCommands())
-      driver_->Advance(*query, probes, world_.scheduler.now()).IgnoreError();
+    if (TakesCommands()) driver_->Advance(*query, probes, world_.scheduler.now()).IgnoreError();
     again();
   });
 }
@@ -114,8 +103,7 @@ void Server::Terminate() {
   const absl::Duration time = absl::Milliseconds(300);
   node_.monitor().AskFailover({}, node_.clock().Mono() + time, /*leaving=*/true,
                               [](const absl::Status&) {});
-  world_.scheduler.RunUntil(world_.scheduler.now() + time,
-                            [] { return false; });
+  world_.scheduler.RunUntil(world_.scheduler.now() + time, [] { return false; });
   const ServerFacts own = facts();
   const auto* const successor = own.Find(node_.monitor().status().master);
   if (was_master && successor && successor->name != own.name)
@@ -167,8 +155,7 @@ void Server::Failover(const Server& to) {
 }
 
 bool Server::AdmitsWrites() const {
-  return TakesCommands() && node_.member().core().is_settled_master() &&
-         shown_.refusal.empty();
+  return TakesCommands() && node_.member().core().is_settled_master() && shown_.refusal.empty();
 }
 
 bool Server::Set(const std::string& key, const std::string& value) {
@@ -176,15 +163,14 @@ bool Server::Set(const std::string& key, const std::string& value) {
 }
 
 bool Server::Delete(const std::string& key) {
-  return AdmitsWrites() &&
-         Write({.kind = engine::Mutation::Kind::kDelete, .key = key});
+  return AdmitsWrites() && Write({.kind = engine::Mutation::Kind::kDelete, .key = key});
 }
 
 bool Server::Write(const engine::Mutation& mutation) {
   return node_.writes()
       .Write(
-          {mutation}, world_.profile.memory_only ? Ack::kMemory : Ack::kDisk,
-          absl::Seconds(1), [](const auto&) {}, [](const auto&) {})
+          {mutation}, world_.profile.memory_only ? Ack::kMemory : Ack::kDisk, absl::Seconds(1),
+          [](const auto&) {}, [](const auto&) {})
       .ok();
 }
 
@@ -193,8 +179,7 @@ bool Server::Has(const std::string& key) const {
 }
 
 std::string Server::Explanation() const {
-  return shown_.refusal.empty() ? node_.monitor().status().unavailable_reason
-                                : shown_.refusal;
+  return shown_.refusal.empty() ? node_.monitor().status().unavailable_reason : shown_.refusal;
 }
 
 ServerFacts Server::facts() const {
@@ -204,12 +189,9 @@ ServerFacts Server::facts() const {
 }
 
 const Server* Server::YieldsTo() const {
-  if (!serves() || !driver_->wants_reopen() || !facts().is_master())
-    return nullptr;
+  if (!serves() || !driver_->wants_reopen() || !facts().is_master()) return nullptr;
   const Server* const target = find_(driver_->placement().state().master);
-  return target != nullptr && target->serves()
-             ? find_(target->facts().master_address)
-             : nullptr;
+  return target != nullptr && target->serves() ? find_(target->facts().master_address) : nullptr;
 }
 
 // --- PlacementDriver::Host
@@ -221,15 +203,14 @@ ServerFacts Server::ReadFacts() {
 }
 
 bool Server::HasWrites() {
-  return engine::MayHaveWritesAfter(0, [&](uint64_t from, size_t bytes_max) {
-    return node_.engine().ReadLog(from, bytes_max);
-  });
+  return engine::MayHaveWritesAfter(
+      0, [&](uint64_t from, size_t bytes_max) { return node_.engine().ReadLog(from, bytes_max); });
 }
 
 Server* Server::Reach(const std::string& at) const {
   Server* const other = find_(at);
-  const bool answers = other != nullptr && other->serves() &&
-                       world_.network.Reaches(machine(), other->machine());
+  const bool answers =
+      other != nullptr && other->serves() && world_.network.Reaches(machine(), other->machine());
   return answers ? other : nullptr;
 }
 
@@ -246,13 +227,11 @@ redis::Probes Server::Probe(const Query& query) {
   return probes;
 }
 
-void Server::Publish(const redis::Placement& placement,
-                     const ServerFacts& own) {
+void Server::Publish(const redis::Placement& placement, const ServerFacts& own) {
   if (!serves()) return;
-  const Shown before = std::exchange(
-      shown_, {own.ToNote(), placement.Refusal(own), placement.alarm()});
-  if (before.note != shown_.note)
-    world_.trace.Say(node_.name(), "NOTE " + shown_.note);
+  const Shown before =
+      std::exchange(shown_, {own.ToNote(), placement.Refusal(own), placement.alarm()});
+  if (before.note != shown_.note) world_.trace.Say(node_.name(), "NOTE " + shown_.note);
 
   node_.SetRoute(placement.route());
 }
@@ -263,25 +242,20 @@ absl::Status Server::Execute(const redis::Placement::Step& step) {
     Server* const other = serves() ? Reach(at) : nullptr;
     if (other == nullptr) continue;
     other->node_.monitor().OnQuestion(
-        {.group = "g",
-         .from = "probe",
-         .body = sentinel::Ping{.claimed_by = step.claimer}},
+        {.group = "g", .from = "probe", .body = sentinel::Ping{.claimed_by = step.claimer}},
         [](const auto&) {});
   }
   if (step.kind == kStay || !SurvivesStep()) return absl::OkStatus();
-  world_.trace.Say(
-      node_.name(),
-      absl::StrCat("STEP ", step.kind, " ", step.text, "; replicaof ",
-                   driver_->placement().state().master));
+  world_.trace.Say(node_.name(), absl::StrCat("STEP ", step.kind, " ", step.text, "; replicaof ",
+                                              driver_->placement().state().master));
   const MonoTime deadline = node_.clock().Mono() + absl::Seconds(5);
   const auto ignore = [](const absl::Status&) {};
   if (step.kind == kHandOver)
     node_.monitor().AskFailover(step.text, deadline, /*leaving=*/false, ignore);
   if (step.kind == kTakeOver) node_.monitor().TakeOver(deadline);
   if (step.kind == kRemoveMember)
-    node_.member().ChangeMembers(
-        {replication::ChangeRequest::Kind::kRemove, step.text}, deadline,
-        ignore);
+    node_.member().ChangeMembers({replication::ChangeRequest::Kind::kRemove, step.text}, deadline,
+                                 ignore);
   if (step.kind == kDetach) {
     detaching_ = node_.member().core().state().id;
     node_.member().Detach();
@@ -294,8 +268,7 @@ absl::Status Server::Save(const redis::PlacementState& state) {
   return absl::OkStatus();
 }
 
-absl::Status Server::RewriteConfig(const std::string& replicaof,
-                                   const redis::KnownServers& known) {
+absl::Status Server::RewriteConfig(const std::string& replicaof, const redis::KnownServers& known) {
   if (!rewrites) return absl::PermissionDeniedError("the file is read-only");
   if (SurvivesStep()) file = {replicaof, known};
   return absl::OkStatus();

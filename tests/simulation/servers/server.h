@@ -47,11 +47,8 @@ class Server final : private redis::PlacementDriver::Host {
   bool Has(const std::string& key) const;
 
   bool serves() const { return node_.alive(); }
-  redis::ServerFacts facts()
-      const;  // as another server sees them. REQUIRES: serves
-  const std::string& address() const {
-    return world_.network.AddressOf(machine());
-  }
+  redis::ServerFacts facts() const;  // as another server sees them. REQUIRES: serves
+  const std::string& address() const { return world_.network.AddressOf(machine()); }
   int machine() const { return node_.machine(); }
   // The master for whose group this master has decided to leave its own; nullptr: none.
   const Server* YieldsTo() const;
@@ -76,8 +73,7 @@ class Server final : private redis::PlacementDriver::Host {
   redis::ServerFacts ReadFacts() override;
   bool HasWrites() override;
   redis::Probes Probe(const Query& query) override;
-  void Publish(const redis::Placement& placement,
-               const redis::ServerFacts& own) override;
+  void Publish(const redis::Placement& placement, const redis::ServerFacts& own) override;
   absl::Status Execute(const redis::Placement::Step& step) override;
   absl::Status Save(const redis::PlacementState& state) override;
   absl::Status RewriteConfig(const std::string& replicaof,
@@ -110,13 +106,7 @@ class Server final : private redis::PlacementDriver::Host {
     bool is_damaged = false;
   } disk_;
 
-  enum class Phase {
-    kDead,
-    kLoading,
-    kOpening,
-    kServing,
-    kClosing
-  } phase_ = Phase::kDead;
+  enum class Phase { kDead, kLoading, kOpening, kServing, kClosing } phase_ = Phase::kDead;
   std::optional<redis::PlacementDriver> driver_;
   struct Shown {
     std::string note = redis::ServerFacts{.loading = true}.ToNote();

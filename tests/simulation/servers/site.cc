@@ -27,17 +27,14 @@ FaultProfile ProfileOfSite(bool strict, bool stores, bool tight) {
 }  // namespace
 
 Site::Site(uint64_t seed, bool strict, bool stores, bool tight, bool traced)
-    : world_(seed, ProfileOfSite(strict, stores, tight),
-             traced ? stderr : nullptr) {
+    : world_(seed, ProfileOfSite(strict, stores, tight), traced ? stderr : nullptr) {
   for (int i = 0; i < 4; ++i) {
-    nodes_.emplace_back(world_, calls_, forward_calls_,
-                        replication::Configuration{}, i, dir_.path());
-    servers_.emplace_back(
-        world_, nodes_.back(), [this](const std::string& address) {
-          const int machine = world_.network.MachineAt(address);
-          return machine < 4 ? &servers_[static_cast<size_t>(machine)]
-                             : nullptr;
-        });
+    nodes_.emplace_back(world_, calls_, forward_calls_, replication::Configuration{}, i,
+                        dir_.path());
+    servers_.emplace_back(world_, nodes_.back(), [this](const std::string& address) {
+      const int machine = world_.network.MachineAt(address);
+      return machine < 4 ? &servers_[static_cast<size_t>(machine)] : nullptr;
+    });
   }
   b().file = c().file = {"a"};
   if (!strict) return;
@@ -46,8 +43,7 @@ Site::Site(uint64_t seed, bool strict, bool stores, bool tight, bool traced)
 
 void Site::SynchronizeClocks() {
   for (Process& node : nodes_)
-    node.JumpClock(absl::Milliseconds(nodes_[0].clock().Wall().ms -
-                                      node.clock().Wall().ms));
+    node.JumpClock(absl::Milliseconds(nodes_[0].clock().Wall().ms - node.clock().Wall().ms));
 }
 
 void Site::StartAll() {
@@ -58,8 +54,7 @@ void Site::StartAll() {
 }
 
 void Site::StartSentinels() {
-  for (int i = 0; i < 3; ++i)
-    sentinels_.emplace_back(world_, calls_, i).Restart();
+  for (int i = 0; i < 3; ++i) sentinels_.emplace_back(world_, calls_, i).Restart();
 }
 
 void Site::Run(double seconds) {
@@ -67,11 +62,8 @@ void Site::Run(double seconds) {
     const Server* const other = server.YieldsTo();
     return other != nullptr && other != &server && other->YieldsTo() == &server;
   };
-  const auto is_broken = [&] {
-    return std::ranges::any_of(servers_, yields_in_vain);
-  };
-  world_.scheduler.RunUntil(world_.scheduler.now() + absl::Seconds(seconds),
-                            is_broken);
+  const auto is_broken = [&] { return std::ranges::any_of(servers_, yields_in_vain); };
+  world_.scheduler.RunUntil(world_.scheduler.now() + absl::Seconds(seconds), is_broken);
   EXPECT_FALSE(is_broken()) << "two servers yield to each other";
 }
 
@@ -85,8 +77,7 @@ void Site::Fill(Server& master) {
   constexpr size_t kValueBytes = 500;
   const size_t keys = world_.profile.max_memory * 3 / 4 / kValueBytes;
   for (size_t i = 0; i < keys; ++i, Run(0.002)) {
-    EXPECT_TRUE(master.Set("ballast" + std::to_string(i),
-                           std::string(kValueBytes - 50, 'b')));
+    EXPECT_TRUE(master.Set("ballast" + std::to_string(i), std::string(kValueBytes - 50, 'b')));
   }
   // The log in memory shrinks by whole chunks, and the log on disk only after a checkpoint.
   constexpr size_t kPadBytes = 2 << 10;
@@ -101,8 +92,8 @@ void Site::Fill(Server& master) {
   }
 }
 
-testing::AssertionResult Site::StallFullSyncs(
-    Server& master, const std::vector<Server*>& replicas) {
+testing::AssertionResult Site::StallFullSyncs(Server& master,
+                                              const std::vector<Server*>& replicas) {
   for (Server* replica : replicas) NodeOf(*replica).Pause();
   Fill(master);
   for (Server* replica : replicas) {
@@ -134,22 +125,18 @@ Server* Site::Master() {
     if (!master->serves()) continue;
     const std::string name = master->facts().name;
     const auto follows = [&](Server* each) {
-      return !each->serves() ||
-             (each->facts().master == name && !each->facts().pending);
+      return !each->serves() || (each->facts().master == name && !each->facts().pending);
     };
-    const auto names = [&](const VirtualWitness& each) {
-      return each.master() == name;
-    };
-    if (std::ranges::all_of(all(), follows) &&
-        std::ranges::all_of(sentinels_, names))
+    const auto names = [&](const VirtualWitness& each) { return each.master() == name; };
+    if (std::ranges::all_of(all(), follows) && std::ranges::all_of(sentinels_, names))
       return master;
   }
   return nullptr;
 }
 
 bool Site::AllHave(const std::string& key) {
-  return std::ranges::all_of(
-      all(), [&](Server* each) { return !each->serves() || each->Has(key); });
+  return std::ranges::all_of(all(),
+                             [&](Server* each) { return !each->serves() || each->Has(key); });
 }
 
 testing::AssertionResult Site::BecomesOneGroup() {
@@ -157,17 +144,14 @@ testing::AssertionResult Site::BecomesOneGroup() {
     const std::string key = std::to_string(world_.scheduler.now().ns);
     const bool written = Master() != nullptr && Master()->Set(key);
     Run(2);
-    if (written && Master() != nullptr && AllHave(key))
-      return testing::AssertionSuccess();
+    if (written && Master() != nullptr && AllHave(key)) return testing::AssertionSuccess();
   }
   return testing::AssertionFailure() << "they have no common master";
 }
 
 testing::AssertionResult Site::BecomesOneGroupWith(const std::string& key) {
   const testing::AssertionResult one = BecomesOneGroup();
-  return !one || AllHave(key)
-             ? one
-             : testing::AssertionFailure() << key << " is lost";
+  return !one || AllHave(key) ? one : testing::AssertionFailure() << key << " is lost";
 }
 
 }  // namespace vigil::simulation

@@ -48,8 +48,7 @@ class Site {
   void Fill(Server& master);
   // Makes `replicas` miss more than the log holds. Returns in the middle of their full syncs, which
   // hang until the network is mended. REQUIRES: tight
-  testing::AssertionResult StallFullSyncs(Server& master,
-                                          const std::vector<Server*>& replicas);
+  testing::AssertionResult StallFullSyncs(Server& master, const std::vector<Server*>& replicas);
 
   // The master of all servers that run, and of all sentinels; nullptr: there is no such.
   Server* Master();
@@ -58,9 +57,7 @@ class Site {
   testing::AssertionResult BecomesOneGroupWith(const std::string& key);
 
  protected:
-  Process& NodeOf(const Server& server) {
-    return nodes_[static_cast<size_t>(server.machine())];
-  }
+  Process& NodeOf(const Server& server) { return nodes_[static_cast<size_t>(server.machine())]; }
 
   TempDir dir_;
   World world_;

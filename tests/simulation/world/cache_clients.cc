@@ -17,8 +17,7 @@ namespace vigil::simulation {
 // Its keys are its name and a digit.
 struct CacheClients::CacheShape {
   static const std::vector<CacheShape>& All() {
-    static const std::vector<CacheShape> all = {{"p", 9, false},
-                                                {"o", 3, true}};
+    static const std::vector<CacheShape> all = {{"p", 9, false}, {"o", 3, true}};
     return all;
   }
   std::string Key(uint64_t nth) const { return absl::StrCat(name, nth); }
@@ -69,22 +68,18 @@ void CacheClients::Start() {
 }
 
 void CacheClients::Next() {
-  const absl::Duration pause =
-      world_.random.Between({}, absl::Milliseconds(20));
+  const absl::Duration pause = world_.random.Between({}, absl::Milliseconds(20));
   world_.scheduler.After(pause, [this] {
     if (others_.stopped()) return;
     Random& random = world_.random;
-    const Process* const chosen =
-        processes_[random.Uniform(processes_.size())].get();
+    const Process* const chosen = processes_[random.Uniform(processes_.size())].get();
     for (const auto& process : processes_) {
       if (!process->alive() || process->paused()) continue;
       Application& application = ApplicationIn(*process);
       // Fills and loads from before such a change are soon gone, so all keys are read at once.
-      const std::pair state(process->member().log_end().epoch,
-                            process->engine().loading());
+      const std::pair state(process->member().log_end().epoch, process->engine().loading());
       if (std::exchange(application.state, state) != state) {
-        for (const CacheShape& cache : CacheShape::All())
-          Read(application, cache, cache.AllKeys());
+        for (const CacheShape& cache : CacheShape::All()) Read(application, cache, cache.AllKeys());
       }
       if (process.get() != chosen) continue;
       if (random.Uniform(6) == 0) ChangeSource(application);
@@ -99,10 +94,8 @@ void CacheClients::Next() {
 
 CacheClients::Application& CacheClients::ApplicationIn(Process& process) {
   const FreshValues::ProcessId id(process.machine(), process.starts());
-  if (const auto known = applications_.find(id); known != applications_.end())
-    return known->second;
-  Application& application =
-      applications_.emplace(id, Application{process, id}).first->second;
+  if (const auto known = applications_.find(id); known != applications_.end()) return known->second;
+  Application& application = applications_.emplace(id, Application{process, id}).first->second;
   const std::shared_ptr<CacheService>& service = process.caches().service();
   for (const CacheShape& cache : CacheShape::All()) {
     application.caches[cache.name] = std::make_shared<const CacheRef>(
@@ -127,8 +120,7 @@ const CacheClients::CacheShape& CacheClients::AnyCache() {
 
 // Callers meet on the first keys. The last ones keep their fills for long.
 std::string CacheClients::AnyKey(const CacheShape& cache) {
-  return cache.Key(
-      world_.random.Uniform(1 + world_.random.Uniform(cache.keys)));
+  return cache.Key(world_.random.Uniform(1 + world_.random.Uniform(cache.keys)));
 }
 
 // --- Reads
@@ -138,12 +130,12 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
                         std::vector<std::string> keys) {
   Process& process = application.process;
   const std::shared_ptr<const CacheRef>& ref = application.caches[cache.name];
-  const auto call = std::make_shared<Call>(Call{
-      application,
-      cache,
-      std::move(keys),
-      {application.id, process.member().branch(), fresh_.Tick(), has_healed_},
-      world_.scheduler.now()});
+  const auto call = std::make_shared<Call>(
+      Call{application,
+           cache,
+           std::move(keys),
+           {application.id, process.member().branch(), fresh_.Tick(), has_healed_},
+           world_.scheduler.now()});
   call->values.resize(call->keys.size());
   last_calls_ += has_healed_;
   const auto parse = [call](size_t index, std::string& bytes) {
@@ -165,8 +157,8 @@ void CacheClients::Read(Application& application, const CacheShape& cache,
       continue;
     }
     misses->AddKey(i, key).IgnoreError();  // this is not inside a loader
-    not_stored += !data->Find(ref->cache->entry_prefix + key, ref->cache->hash,
-                              process.clock().Wall());
+    not_stored +=
+        !data->Find(ref->cache->entry_prefix + key, ref->cache->hash, process.clock().Wall());
   }
   misses->Begin([this, call, ref, not_stored](const absl::Status& status) {
     if (ref->service->stopped()) return;
@@ -185,26 +177,22 @@ void CacheClients::Load(const Call& call, const std::vector<std::string>& keys,
   absl::StatusOr<internal::LoadedEntries> entries = internal::LoadedEntries();
   for (const std::string& key : keys) {
     ++application.loads_running[key];
-    world_.trace.Say(application.process.name(),
-                     absl::StrCat("loads ", key, " = ", source_[key]));
+    world_.trace.Say(application.process.name(), absl::StrCat("loads ", key, " = ", source_[key]));
     entries->push_back({absl::StrCat(source_[key]), {.tags = TagsOf(key)}});
-    if (random.Uniform(3) == 0)
-      entries->back().options.ttl = absl::Milliseconds(100);
+    if (random.Uniform(3) == 0) entries->back().options.ttl = absl::Milliseconds(100);
   }
   if (!has_healed_ && random.Uniform(8) == 0) entries = SourceIsDown();
-  const absl::Duration longest = !has_healed_ && random.Uniform(5) == 0
-                                     ? 3 * kCacheTimeout
-                                     : absl::Milliseconds(40);
-  application.process.Post(
-      random.Between(absl::Microseconds(1), longest),
-      [this, &application, keys, entries,
-       loaded = std::make_shared<decltype(loaded)>(std::move(loaded))] {
-        for (const std::string& key : keys) {
-          --application.loads_running[key];
-          application.load_ended[key] = world_.scheduler.now();
-        }
-        (*loaded)(entries);
-      });
+  const absl::Duration longest =
+      !has_healed_ && random.Uniform(5) == 0 ? 3 * kCacheTimeout : absl::Milliseconds(40);
+  application.process.Post(random.Between(absl::Microseconds(1), longest),
+                           [this, &application, keys, entries,
+                            loaded = std::make_shared<decltype(loaded)>(std::move(loaded))] {
+                             for (const std::string& key : keys) {
+                               --application.loads_running[key];
+                               application.load_ended[key] = world_.scheduler.now();
+                             }
+                             (*loaded)(entries);
+                           });
 }
 
 void CacheClients::OnAnswer(const Call& call, const absl::Status& status) {
@@ -216,32 +204,26 @@ void CacheClients::OnAnswer(const Call& call, const absl::Status& status) {
     if (value.empty()) {
       if (status.ok()) Fail(application, "a call ends without a value");
     } else if (std::stoull(value) != source_[call.keys[i]]) {
-      Fail(application,
-           fresh_.OnValue(call.checked, data, call.keys[i], std::stoull(value),
-                          value.ends_with(kSetSuffix)));
+      Fail(application, fresh_.OnValue(call.checked, data, call.keys[i], std::stoull(value),
+                                       value.ends_with(kSetSuffix)));
     }
   }
   // A node's clock runs up to 5 % fast.
-  const bool has_timed_out =
-      world_.scheduler.now() - call.began >= 0.9 * kCacheTimeout;
+  const bool has_timed_out = world_.scheduler.now() - call.began >= 0.9 * kCacheTimeout;
   if (!status.ok() && status != SourceIsDown() &&
       !(absl::IsDeadlineExceeded(status) && has_timed_out))
     Fail(application, "a call fails: " + status.ToString());
-  const bool awaits_a_load =
-      std::ranges::any_of(call.keys, [&](const std::string& key) {
-        return application.loads_running[key] > 0;
-      });
+  const bool awaits_a_load = std::ranges::any_of(
+      call.keys, [&](const std::string& key) { return application.loads_running[key] > 0; });
   if (!has_timed_out || !awaits_a_load) CheckInstant(call);
 }
 
 void CacheClients::CheckInstant(const Call& call) {
   const MonoTime now = world_.scheduler.now();
   Application& application = call.application;
-  if (call.cache.once_per_group || now == call.began ||
-      now == application.process.resumed_at() ||
-      std::ranges::any_of(call.keys, [&](const std::string& key) {
-        return now == application.load_ended[key];
-      }))
+  if (call.cache.once_per_group || now == call.began || now == application.process.resumed_at() ||
+      std::ranges::any_of(
+          call.keys, [&](const std::string& key) { return now == application.load_ended[key]; }))
     return;
   Fail(application, "a call has waited for something other than a load");
 }
@@ -256,93 +238,80 @@ void CacheClients::ChangeSource(Application& application) {
   const std::string key = AnyKey(cache);
   // An increment by 0 writes the present value again. It must bring no invalidated one back.
   const std::string updated = ref.cache->entry_prefix + key;
-  internal::Request update(
-      {.rule = "cache.update",
-       .key = {updated, {engine::kCacheDatabase}},
-       .timeout = kCacheTimeout},
-      static_cast<int64_t>(engine::CacheUpdateKind::kIncrement), 0);
+  internal::Request update({.rule = "cache.update",
+                            .key = {updated, {engine::kCacheDatabase}},
+                            .timeout = kCacheTimeout},
+                           static_cast<int64_t>(engine::CacheUpdateKind::kIncrement), 0);
   update.AddKey({ref.cache->clear_key, {engine::kCacheDatabase}});
-  if (world_.random.Uniform(4) == 0 &&
-      application.process.caches().CheckDeliverable().ok())
+  if (world_.random.Uniform(4) == 0 && application.process.caches().CheckDeliverable().ok())
     application.process.caches().Send(update.command(), [](const auto&) {});
   const uint64_t kind = world_.random.Uniform(12);
-  const std::string name =
-      kind == 0 ? ref.cache->clear_key
-      : kind < 4
-          ? engine::CacheKeyOf(cache.name, CacheScope::kTag,
-                               absl::StrCat("t", 1 + world_.random.Uniform(2)))
-          : ref.cache->entry_prefix + key;
+  const std::string name = kind == 0 ? ref.cache->clear_key
+                           : kind < 4
+                               ? engine::CacheKeyOf(cache.name, CacheScope::kTag,
+                                                    absl::StrCat("t", 1 + world_.random.Uniform(2)))
+                               : ref.cache->entry_prefix + key;
   const bool sets = kind >= 10;
   const uint64_t version = fresh_.Tick();
   std::string changed;
-  for (const auto& [each, before] :
-       InvalidationOf(application, name).versions) {
+  for (const auto& [each, before] : InvalidationOf(application, name).versions) {
     source_[each] = version;
     absl::StrAppend(&changed, " ", each);
   }
   world_.trace.Say(application.process.name(),
-                   absl::StrCat(sets ? "sets" : "invalidates", changed,
-                                " for version ", version));
+                   absl::StrCat(sets ? "sets" : "invalidates", changed, " for version ", version));
   fresh_.OnCalled(InvalidationOf(application, name));
 
   CachePath& backend = application.process.caches();
   const auto write = std::make_shared<InvalidatingWrite>(ref, name);
   if (const absl::Status refused = backend.CheckDeliverable(); !refused.ok())
     return write->End(refused).IgnoreError();
-  Command command{
-      .rule = "cache.invalidate",
-      .key = {name, {engine::kCacheDatabase}},
-      .ack = backend.keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory,
-      .timeout =
-          world_.random.Uniform(2) == 0 ? kCacheTimeout : kFailoverTimeout};
+  Command command{.rule = "cache.invalidate",
+                  .key = {name, {engine::kCacheDatabase}},
+                  .ack = backend.keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory,
+                  .timeout = world_.random.Uniform(2) == 0 ? kCacheTimeout : kFailoverTimeout};
   SharedCommand sent = CopyCommand(command);
   if (sets) {
     engine::CacheEntry entry = *ref.service->MakeEntry(
-        *ref.cache, ref.options,
-        {absl::StrCat(version, kSetSuffix), {.tags = TagsOf(key)}},
+        *ref.cache, ref.options, {absl::StrCat(version, kSetSuffix), {.tags = TagsOf(key)}},
         backend.clock().Wall());
     entry.position = engine::kOwnIndex;
     const std::string value = entry.Encode();
     command.rule = "cache.set";
     command.value = value;
-    sent = CopyCommand(
-        internal::Request(command, entry.cell_expiry().ms).command());
+    sent = CopyCommand(internal::Request(command, entry.cell_expiry().ms).command());
   }
-  std::ignore =
-      backend.Begin(*sent, [this, write, sets, version](const auto& outcome) {
-        if (write->End(outcome).ok() && sets) fresh_.OnSetAcked(version);
-      });
+  std::ignore = backend.Begin(*sent, [this, write, sets, version](const auto& outcome) {
+    if (write->End(outcome).ok() && sets) fresh_.OnSetAcked(version);
+  });
 }
 
-FreshValues::Invalidation CacheClients::InvalidationOf(
-    const Application& application, std::string_view name) {
+FreshValues::Invalidation CacheClients::InvalidationOf(const Application& application,
+                                                       std::string_view name) {
   const std::string_view cache = engine::CacheNameIn(name);
   const std::string_view rest = name.substr(cache.size() + 1);
   const engine::CacheScope scope = engine::MarkId::Of(name).scope;
   FreshValues::Invalidation invalidation{
       .by = application.id, .name = std::string(name), .time = fresh_.Tick()};
   for (const auto& [key, version] : source_) {
-    if (key.starts_with(cache) &&
-        (scope == engine::CacheScope::kCache || key == rest ||
-         std::ranges::count(TagsOf(key), rest) > 0))
+    if (key.starts_with(cache) && (scope == engine::CacheScope::kCache || key == rest ||
+                                   std::ranges::count(TagsOf(key), rest) > 0))
       invalidation.versions[key] = version;
   }
   return invalidation;
 }
 
-std::function<void(const Receipt&)> CacheClients::OnSent(
-    const Application& application, const Command& command) {
+std::function<void(const Receipt&)> CacheClients::OnSent(const Application& application,
+                                                         const Command& command) {
   std::vector<FreshValues::Invalidation> sent;
-  ForEachKey(command, [&](const KeyName& key) {
-    sent.push_back(InvalidationOf(application, key.name));
-  });
+  ForEachKey(command,
+             [&](const KeyName& key) { sent.push_back(InvalidationOf(application, key.name)); });
   // The service has a time-out of its own.
   const bool is_redelivery =
       command.timeout != kCacheTimeout && command.timeout != kFailoverTimeout;
   return [=, this, &application](const Receipt& receipt) {
     const Position record = ToPosition(receipt);
-    world_.trace.Say(application.process.name(),
-                     "has invalidated at " + ToString(record));
+    world_.trace.Say(application.process.name(), "has invalidated at " + ToString(record));
     if (is_redelivery) world_.faults["cache_redelivery"] += sent.size();
     for (const FreshValues::Invalidation& each : sent)
       fresh_.OnAcked(each, record, IsQuorum(receipt.reached));
@@ -361,18 +330,14 @@ void CacheClients::CheckAtEnd() {
            });
   };
   if (!Await("cache: an invalidation is never delivered, or is kept for ever",
-             [&] {
-               return group.IsLevel() &&
-                      std::ranges::all_of(processes_, has_delivered);
-             }))
+             [&] { return group.IsLevel() && std::ranges::all_of(processes_, has_delivered); }))
     return;
   has_healed_ = true;
   for (const auto& process : processes_) {
     for (const CacheShape& cache : CacheShape::All())
       Read(ApplicationIn(*process), cache, cache.AllKeys());
   }
-  if (!Await("cache: a call never ends",
-             [&] { return last_calls_ == 0 && group.IsLevel(); }))
+  if (!Await("cache: a call never ends", [&] { return last_calls_ == 0 && group.IsLevel(); }))
     return;
   CheckProtocol(processes_[0]->member().branch());
   for (const auto& [id, application] : applications_) {
@@ -384,22 +349,19 @@ void CacheClients::CheckAtEnd() {
   }
 }
 
-bool CacheClients::Await(const char* otherwise,
-                         absl::FunctionRef<bool()> done) {
+bool CacheClients::Await(const char* otherwise, absl::FunctionRef<bool()> done) {
   const auto is_violated = [&] { return !world_.checks.violation().empty(); };
   const MonoTime end = world_.scheduler.now() + absl::Seconds(30);
   while (!is_violated() && !done()) {
     if (world_.scheduler.now() >= end) world_.checks.Fail(otherwise);
-    world_.scheduler.RunUntil(world_.scheduler.now() + absl::Milliseconds(50),
-                              is_violated);
+    world_.scheduler.RunUntil(world_.scheduler.now() + absl::Milliseconds(50), is_violated);
   }
   return !is_violated();
 }
 
 void CacheClients::CheckProtocol(const Branch& branch) {
   uint32_t protocol = 0;
-  world_.checks.tree.ForEach(branch, [&](const Position& at,
-                                         const engine::RecordView& record) {
+  world_.checks.tree.ForEach(branch, [&](const Position& at, const engine::RecordView& record) {
     if (record.type == engine::RecordType::kConfiguration)
       protocol = replication::DecodeConfiguration(record.value)->protocol;
     engine::ForEachEffect(record, [&](const engine::RecordView& effect) {
@@ -410,11 +372,9 @@ void CacheClients::CheckProtocol(const Branch& branch) {
   });
 }
 
-void CacheClients::Fail(const Application& application,
-                        const std::string& what) {
+void CacheClients::Fail(const Application& application, const std::string& what) {
   if (what.empty()) return;
-  world_.checks.Fail(
-      absl::StrCat("cache: on ", application.process.name(), " ", what));
+  world_.checks.Fail(absl::StrCat("cache: on ", application.process.name(), " ", what));
 }
 
 }  // namespace vigil::simulation

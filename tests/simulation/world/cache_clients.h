@@ -60,8 +60,7 @@ class CacheClients {
   const CacheShape& AnyCache();
   std::string AnyKey(const CacheShape& cache);
 
-  void Read(Application& application, const CacheShape& cache,
-            std::vector<std::string> keys);
+  void Read(Application& application, const CacheShape& cache, std::vector<std::string> keys);
   void Load(const Call& call, const std::vector<std::string>& keys,
             Done<internal::LoadedEntries> loaded);
   void OnAnswer(const Call& call, const absl::Status& status);
@@ -69,8 +68,7 @@ class CacheClients {
 
   void ChangeSource(Application& application);
   // The invalidation of the key `name` of kCacheDatabase, if it is made now.
-  FreshValues::Invalidation InvalidationOf(const Application& application,
-                                           std::string_view name);
+  FreshValues::Invalidation InvalidationOf(const Application& application, std::string_view name);
   std::function<void(const Receipt&)> OnSent(const Application& application,
                                              const Command& command);
 
@@ -81,8 +79,7 @@ class CacheClients {
   World& world_;
   std::vector<std::unique_ptr<Process>>& processes_;
   const Clients& others_;
-  FreshValues fresh_{
-      [this](const Position& at) { return world_.checks.Excused(at); }};
+  FreshValues fresh_{[this](const Position& at) { return world_.checks.Excused(at); }};
   std::map<FreshValues::ProcessId, Application> applications_;
   std::map<std::string, uint64_t> source_;  // the version of each key
   bool has_healed_ = false;

@@ -11,9 +11,8 @@ namespace {
 void ClearStoredEntries(Process& master) {
   for (const CacheStatus& cache : master.caches().service()->status()) {
     const CacheKey all = CacheKey::OfCache(cache.name);
-    master.caches().Send(
-        {.rule = "cache.invalidate", .key = all, .ack = Ack::kMemory},
-        [](const auto&) {});
+    master.caches().Send({.rule = "cache.invalidate", .key = all, .ack = Ack::kMemory},
+                         [](const auto&) {});
   }
 }
 
@@ -44,8 +43,8 @@ void Scripts::FailOverUnderCaches(Process& first) {
     return Await(
         "script: a replica has invalidations all the time, or never",
         [&] {
-          return sender.caches().service()->WithCore(
-                     std::mem_fn(&CacheCore::has_invalidations)) == wanted;
+          return sender.caches().service()->WithCore(std::mem_fn(&CacheCore::has_invalidations)) ==
+                 wanted;
         },
         absl::Microseconds(50));
   };

@@ -9,8 +9,7 @@ using sentinel::AskResult;
 using sentinel::Failure;
 using sentinel::Question;
 
-void Calls::Ask(int from, int to, const Question& question,
-                absl::Duration timeout, Done done) {
+void Calls::Ask(int from, int to, const Question& question, absl::Duration timeout, Done done) {
   CheckRate();
   const uint64_t id = ++asked_;
   calls_[id] = {from, to, std::move(done)};
@@ -20,8 +19,7 @@ void Calls::Ask(int from, int to, const Question& question,
   const int copies = world_.network.Duplicates() ? 2 : 1;
   for (int i = 0; i < copies; ++i) {
     if (world_.network.Loses()) continue;
-    world_.scheduler.After(world_.network.Delay(),
-                           [this, id, question] { Arrive(id, question); });
+    world_.scheduler.After(world_.network.Delay(), [this, id, question] { Arrive(id, question); });
   }
 }
 
@@ -47,14 +45,12 @@ void Calls::Arrive(uint64_t id, const Question& question) {
   Callee* const callee = callees_[call.to];
   const auto answer = [this, id, from = call.to, to = call.from](auto result) {
     if (!world_.network.Reaches(from, to) || world_.network.Loses()) return;
-    world_.scheduler.After(world_.network.Delay(),
-                           [this, id, result = std::move(result)]() mutable {
-                             Finish(id, std::move(result));
-                           });
+    world_.scheduler.After(
+        world_.network.Delay(),
+        [this, id, result = std::move(result)]() mutable { Finish(id, std::move(result)); });
   };
   if (callee == nullptr) {
-    return answer(
-        AskResult{absl::UnavailableError("refused"), Failure::kRefused});
+    return answer(AskResult{absl::UnavailableError("refused"), Failure::kRefused});
   }
   callee->OnQuestion(question, [answer](absl::StatusOr<Answer> reply) {
     answer(AskResult{std::move(reply), Failure::kOther});

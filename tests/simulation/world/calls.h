@@ -20,9 +20,8 @@ class Callee {
  public:
   virtual ~Callee() = default;
   // `reply` may be called several times, or never.
-  virtual void OnQuestion(
-      const sentinel::Question& question,
-      std::function<void(absl::StatusOr<sentinel::Answer>)> reply) = 0;
+  virtual void OnQuestion(const sentinel::Question& question,
+                          std::function<void(absl::StatusOr<sentinel::Answer>)> reply) = 0;
 };
 
 class Calls {
@@ -34,8 +33,7 @@ class Calls {
   // `callee`: the process on this machine; nullptr: none runs.
   void Listen(int machine, Callee* callee) { callees_[machine] = callee; }
   // `done` is called once, even if the caller has died by then.
-  void Ask(int from, int to, const sentinel::Question& question,
-           absl::Duration timeout, Done done);
+  void Ask(int from, int to, const sentinel::Question& question, absl::Duration timeout, Done done);
 
  private:
   struct Call {

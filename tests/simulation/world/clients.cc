@@ -28,17 +28,16 @@ void Clients::Start(int clients) {
 }
 
 void Clients::Next(int client) {
-  world_.scheduler.After(
-      world_.random.Between(absl::Milliseconds(1), absl::Milliseconds(60)),
-      [this, client] {
-        if (stopped_) return;
-        if (!IsLull()) {
-          Attempt(client);
-          if (world_.random.Uniform(5) < 2) WriteAnywhere();
-        }
-        if (world_.random.Uniform(3) == 0) ReadAnywhere(client);
-        Next(client);
-      });
+  world_.scheduler.After(world_.random.Between(absl::Milliseconds(1), absl::Milliseconds(60)),
+                         [this, client] {
+                           if (stopped_) return;
+                           if (!IsLull()) {
+                             Attempt(client);
+                             if (world_.random.Uniform(5) < 2) WriteAnywhere();
+                           }
+                           if (world_.random.Uniform(3) == 0) ReadAnywhere(client);
+                           Next(client);
+                         });
 }
 
 bool Clients::IsLull() {
@@ -46,8 +45,7 @@ bool Clients::IsLull() {
   const MonoTime now = world_.scheduler.now();
   if (now < lull_until_) return true;
   if (world_.random.Uniform(30) == 0) {
-    lull_until_ = now + world_.random.Between(absl::Milliseconds(200),
-                                              absl::Milliseconds(1500));
+    lull_until_ = now + world_.random.Between(absl::Milliseconds(200), absl::Milliseconds(1500));
   }
   return false;
 }
@@ -57,12 +55,10 @@ void Clients::Burst(int operations) {
 }
 
 void Clients::Attempt(int client) {
-  if (world_.random.Uniform(10) == 0)
-    master_ = world_.random.Uniform(processes_.size());
+  if (world_.random.Uniform(10) == 0) master_ = world_.random.Uniform(processes_.size());
   for (size_t tried = 0; tried < processes_.size(); ++tried) {
     Process& process = *processes_[master_];
-    if (process.alive() && !process.paused() &&
-        process.member().commit_point().epoch) {
+    if (process.alive() && !process.paused() && process.member().commit_point().epoch) {
       const size_t before = world_.checks.operations.size();
       WriteTo(process);
       const auto& operations = world_.checks.operations;
@@ -84,8 +80,7 @@ void Clients::ReadAnywhere(int client) {
 }
 
 std::string Clients::AnyKey() {
-  constexpr const char* kFolders[] = {"register/", "list/", "counter/",
-                                      "forwarded/"};
+  constexpr const char* kFolders[] = {"register/", "list/", "counter/", "forwarded/"};
   const uint64_t nth = world_.random.Uniform(3);
   if (world_.random.Uniform(4) == 0)
     return absl::StrCat("expiring/", world_.random.Uniform(kExpiringKeys));
@@ -108,8 +103,7 @@ void Clients::ReadLinearizably(Process& process) {
       },
       [this, &process, &noted](const absl::StatusOr<Position>& seen) {
         if (!seen.ok()) return;
-        world_.checks.OnRead(noted, *seen,
-                             process.member().branch().history.last_epoch(),
+        world_.checks.OnRead(noted, *seen, process.member().branch().history.last_epoch(),
                              world_.scheduler.now());
       });
 }
@@ -118,8 +112,7 @@ void Clients::ReadOwnWrites(Process& process, int client) {
   const Position session = sessions_[client];
   if (session.index == 0) return;
   process.reads().Read(
-      Freshness::AtLeast(ToLogPosition(session)),
-      process.clock().Mono() + kTimeout, [] {},
+      Freshness::AtLeast(ToLogPosition(session)), process.clock().Mono() + kTimeout, [] {},
       [this, &process, client, session](const absl::StatusOr<Position>& seen) {
         if (absl::IsAborted(seen.status())) sessions_[client] = {};
         if (!seen.ok()) return;
@@ -131,19 +124,15 @@ void Clients::ReadOwnWrites(Process& process, int client) {
 // --- Writes
 
 Ack Clients::AnyAck() {
-  constexpr Ack kAcks[] = {Ack::kMemory,   Ack::kMemory,       Ack::kDisk,
-                           Ack::kReplicas, Ack::kQuorum,       Ack::kQuorum,
-                           Ack::kQuorum,   Ack::kQuorumDurable};
+  constexpr Ack kAcks[] = {Ack::kMemory, Ack::kMemory, Ack::kDisk,   Ack::kReplicas,
+                           Ack::kQuorum, Ack::kQuorum, Ack::kQuorum, Ack::kQuorumDurable};
   return kAcks[world_.random.Uniform(8)];
 }
 
-std::string Clients::AnyChannel() {
-  return absl::StrCat("news/", world_.random.Uniform(2));
-}
+std::string Clients::AnyChannel() { return absl::StrCat("news/", world_.random.Uniform(2)); }
 
 void Clients::WriteTo(Process& process) {
-  if (world_.profile.versions && world_.random.Uniform(4) == 0)
-    return CompareAndEnd(process);
+  if (world_.profile.versions && world_.random.Uniform(4) == 0) return CompareAndEnd(process);
   const uint64_t nth = world_.random.Uniform(3);
   Operation op{.value = absl::StrCat("v", ++written_), .ack = AnyAck()};
   Mutation mutation;
@@ -205,9 +194,7 @@ void Clients::WriteTo(Process& process) {
 const Operation* Clients::Probe(Process& process) {
   const auto& operations = world_.checks.operations;
   const size_t before = operations.size();
-  Operation op{.key = "probe",
-               .value = absl::StrCat("v", ++written_),
-               .ack = Ack::kQuorum};
+  Operation op{.key = "probe", .value = absl::StrCat("v", ++written_), .ack = Ack::kQuorum};
   Do(process, op, {{.key = op.key, .value = op.value}});
   if (operations.size() > before) return &operations[before];
   op.value.clear();
@@ -221,13 +208,10 @@ const Operation* Clients::Probe(Process& process) {
 
 bool Clients::Fill(Process& process, int keys) {
   std::vector<std::string> names;
-  for (int i = 0; i < keys; ++i)
-    names.push_back(absl::StrCat("filled/", ++written_));
-  const Operation op{.key = names[0],
-                     .value = names[0] + std::string(100, '.')};
+  for (int i = 0; i < keys; ++i) names.push_back(absl::StrCat("filled/", ++written_));
+  const Operation op{.key = names[0], .value = names[0] + std::string(100, '.')};
   std::vector<Mutation> mutations;
-  for (const std::string& name : names)
-    mutations.push_back({.key = name, .value = op.value});
+  for (const std::string& name : names) mutations.push_back({.key = name, .value = op.value});
   const size_t before = world_.checks.operations.size();
   Do(process, op, mutations);
   return world_.checks.operations.size() > before;
@@ -240,8 +224,7 @@ void Clients::Overwrite(Process& process) {
 }
 
 void Clients::Update(Process& process) {
-  const auto update =
-      std::make_shared<LedgerUpdate>(world_, process, ++written_, AnyChannel());
+  const auto update = std::make_shared<LedgerUpdate>(world_, process, ++written_, AnyChannel());
   update->ack = AnyAck();
   update->deadline = process.clock().Mono() + kLongTimeout;
   process.transactions().Update(update);
@@ -254,41 +237,35 @@ void Clients::WriteAnywhere() {
   if (kind < 3) return Update(process);
   const bool publishes = kind == 3;
   const std::string key =
-      publishes ? AnyChannel()
-                : absl::StrCat("forwarded/", world_.random.Uniform(3));
+      publishes ? AnyChannel() : absl::StrCat("forwarded/", world_.random.Uniform(3));
   const std::string value = absl::StrCat("v", ++written_, ";");
   world_.checks.once.OnSent(value, world_.scheduler.now());
   const Ack ack = AnyAck();
   const WriteOptions options{.ack = ack, .timeout = kLongTimeout};
-  internal::Request request =
-      kind >= 6   ? internal::CallRequest(kAppendProcedure, {key}, value,
-                                          {.ack = ack, .timeout = kLongTimeout})
-      : publishes ? internal::PublishRequest(key, value, options)
-                  : internal::AppendRequest(key, value, options);
-  process.forwards().Write(
-      request.command(), [this, value, sent = request.command().kind](
-                             const absl::StatusOr<ForwardReply>& reply) {
-        Checks& checks = world_.checks;
-        if (!reply.ok()) {
-          return checks.Fail(checks.once.OnError(value, reply.status(),
-                                                 ReceiptOf(reply.status())));
-        }
-        const uint64_t size = AppendedSize(sent, reply->outcome);
-        checks.Fail(checks.once.OnDone(value, reply->receipt, size,
-                                       world_.scheduler.now()));
-      });
+  internal::Request request = kind >= 6
+                                  ? internal::CallRequest(kAppendProcedure, {key}, value,
+                                                          {.ack = ack, .timeout = kLongTimeout})
+                              : publishes ? internal::PublishRequest(key, value, options)
+                                          : internal::AppendRequest(key, value, options);
+  process.forwards().Write(request.command(), [this, value, sent = request.command().kind](
+                                                  const absl::StatusOr<ForwardReply>& reply) {
+    Checks& checks = world_.checks;
+    if (!reply.ok()) {
+      return checks.Fail(checks.once.OnError(value, reply.status(), ReceiptOf(reply.status())));
+    }
+    const uint64_t size = AppendedSize(sent, reply->outcome);
+    checks.Fail(checks.once.OnDone(value, reply->receipt, size, world_.scheduler.now()));
+  });
 }
 
 void Clients::CompareAndEnd(Process& process) {
-  Operation op{
-      .kind = Kind::kCompareAndEnd,
-      .key = absl::StrCat("expiring/", world_.random.Uniform(kExpiringKeys)),
-      .ack = AnyAck()};
+  Operation op{.kind = Kind::kCompareAndEnd,
+               .key = absl::StrCat("expiring/", world_.random.Uniform(kExpiringKeys)),
+               .ack = AnyAck()};
   const auto present = process.engine().Get(op.key);
   if (!present) return;
   op.version = present->version + world_.random.Uniform(2);  // half are wrong
-  Mutation mutation{
-      .kind = Mutation::Kind::kDelete, .key = op.key, .version = op.version};
+  Mutation mutation{.kind = Mutation::Kind::kDelete, .key = op.key, .version = op.version};
   if (world_.random.Uniform(2) == 0) {
     mutation.kind = Mutation::Kind::kExpire;
     mutation.expires_at = {process.clock().Wall().ms + 1000};
@@ -307,8 +284,7 @@ void Clients::Transfer(Process& process) {
   if (!balances[from].has_value()) {  // no account is open yet
     for (size_t i = 0; i < accounts.size(); ++i) {
       values[i] = std::to_string(WholeBatches::kEach);
-      mutations.push_back(
-          {.key = accounts[i], .value = values[i], .version = 0});
+      mutations.push_back({.key = accounts[i], .value = values[i], .version = 0});
     }
     op.key = accounts[0];
     op.version = 0;
@@ -317,9 +293,8 @@ void Clients::Transfer(Process& process) {
       int64_t balance = 0;
       if (!absl::SimpleAtoi(balances[i]->value, &balance)) return;
       values[i] = std::to_string(balance + amount);
-      mutations.push_back({.key = accounts[i],
-                           .value = values[i],
-                           .version = balances[i]->version});
+      mutations.push_back(
+          {.key = accounts[i], .value = values[i], .version = balances[i]->version});
     }
     op.key = accounts[from];
     op.version = balances[from]->version;
@@ -332,8 +307,7 @@ void Clients::Transfer(Process& process) {
   Do(process, op, mutations);
 }
 
-void Clients::Do(Process& process, Operation op,
-                 const std::vector<Mutation>& mutations) {
+void Clients::Do(Process& process, Operation op, const std::vector<Mutation>& mutations) {
   op.machine = process.machine();
   op.invoked = world_.scheduler.now();
   Operation& noted = world_.checks.operations.emplace_back(std::move(op));

@@ -56,8 +56,7 @@ class Clients {
   Ack AnyAck();
   void CompareAndEnd(Process& process);
   void Transfer(Process& process);
-  void Do(Process& process, Operation op,
-          const std::vector<engine::Mutation>& mutations);
+  void Do(Process& process, Operation op, const std::vector<engine::Mutation>& mutations);
   // A key that clients write to.
   std::string AnyKey();
   std::string AnyChannel();

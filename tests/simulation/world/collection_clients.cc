@@ -10,8 +10,7 @@ namespace vigil::simulation {
 namespace {
 
 template <typename... Arguments>
-engine::MadeCall CallOnJobs(std::string_view rule,
-                            const Arguments&... arguments) {
+engine::MadeCall CallOnJobs(std::string_view rule, const Arguments&... arguments) {
   engine::MadeCall call{.database = DeliveredJobs::kQueue.database,
                         .key = std::string(DeliveredJobs::kQueue.name)};
   engine::TupleWriter(call.value).Add(rule, /*other keys=*/false, arguments...);
@@ -28,37 +27,31 @@ void CollectionClients::Start() {
 }
 
 void CollectionClients::Next() {
-  world_.scheduler.After(
-      world_.random.Between({}, absl::Milliseconds(30)), [this] {
-        if (world_.calm) return;
-        for (const auto& each : processes_) {
-          if (each->alive() && each->waits().LostAWakeUp())
-            world_.checks.Fail("jobs: on " + each->name() +
-                               " a consumer waits on a filled list");
-        }
-        Process& process =
-            *processes_[world_.random.Uniform(processes_.size())];
-        if (process.alive() && !process.paused()) Act(process);
-        Next();
-      });
+  world_.scheduler.After(world_.random.Between({}, absl::Milliseconds(30)), [this] {
+    if (world_.calm) return;
+    for (const auto& each : processes_) {
+      if (each->alive() && each->waits().LostAWakeUp())
+        world_.checks.Fail("jobs: on " + each->name() + " a consumer waits on a filled list");
+    }
+    Process& process = *processes_[world_.random.Uniform(processes_.size())];
+    if (process.alive() && !process.paused()) Act(process);
+    Next();
+  });
 }
 
 void CollectionClients::Act(Process& process) {
   const uint64_t kind = world_.random.Uniform(100);
   if (kind < 10) return Produce(process);
   if (kind < 14) return Book(process);
-  if (kind < 30)
-    return Consume(process, WaitLoop(process.clock().Mono(), absl::Seconds(1)));
+  if (kind < 30) return Consume(process, WaitLoop(process.clock().Mono(), absl::Seconds(1)));
   const engine::MadeCall call = maker_.Next(process.clock().Wall());
-  if (kind > 30 && !call.rule().empty())
-    return Execute(process, Numbered(call), kIgnoreAnswer);
+  if (kind > 30 && !call.rule().empty()) return Execute(process, Numbered(call), kIgnoreAnswer);
   // These have no room for a number, so they are not forwarded.
-  const auto command = kind > 30
-                           ? CommandOf(call)
-                           : CopyCommand(internal::FlushRequest(
-                                             false, {.ack = Ack::kMemory,
-                                                     .database = call.database})
-                                             .command());
+  const auto command =
+      kind > 30 ? CommandOf(call)
+                : CopyCommand(internal::FlushRequest(
+                                  false, {.ack = Ack::kMemory, .database = call.database})
+                                  .command());
   for (const auto& each : processes_) {
     if (each->alive() && !each->paused())
       ExecuteHere(*each, *command, std::to_string(++numbers_), kIgnoreAnswer);
@@ -66,8 +59,7 @@ void CollectionClients::Act(Process& process) {
 }
 
 void CollectionClients::Produce(Process& process) {
-  engine::MadeCall push =
-      CallOnJobs("list.push", /*back=*/true, /*only if it exists=*/false);
+  engine::MadeCall push = CallOnJobs("list.push", /*back=*/true, /*only if it exists=*/false);
   engine::TupleWriter jobs(push.value);
   for (uint64_t n = 1 + world_.random.Uniform(2); n > 0; --n) {
     // Of any other write, a master would not remember so large an outcome.
@@ -78,8 +70,7 @@ void CollectionClients::Produce(Process& process) {
 }
 
 void CollectionClients::Consume(Process& process, const WaitLoop& loop) {
-  const engine::MadeCall pop =
-      Numbered(CallOnJobs("list.pop", /*back=*/false, /*count=*/1));
+  const engine::MadeCall pop = Numbered(CallOnJobs("list.pop", /*back=*/false, /*count=*/1));
   Execute(process, pop, [this, &process, loop, pop](const Answer& answer) {
     if (!process.alive()) return;
     DeliveredJobs::Answer got;
@@ -87,11 +78,9 @@ void CollectionClients::Consume(Process& process, const WaitLoop& loop) {
       engine::TupleReader jobs(answer->tuple.view());
       got = {std::string(jobs.More() ? jobs.String() : ""), answer->receipt};
     }
-    world_.checks.jobs.OnAnswered(
-        NameOf(engine::RequestOf(pop.mutation()).command()), got);
+    world_.checks.jobs.OnAnswered(NameOf(engine::RequestOf(pop.mutation()).command()), got);
     if (const auto step = loop.After(answer, process.clock().Mono()))
-      process.waits().Await(pop, *step,
-                            [this, &process, loop] { Consume(process, loop); });
+      process.waits().Await(pop, *step, [this, &process, loop] { Consume(process, loop); });
   });
 }
 
@@ -100,18 +89,14 @@ void CollectionClients::Book(Process& process) {
   const std::string booking = "booking " + std::to_string(++numbers_);
   const WriteOptions options = AnyOptions();
   internal::Request call = internal::CallRequest(
-      kBookProcedure,
-      {{jobs, {database}}, {DeliveredJobs::kBooking, {database}}}, booking,
+      kBookProcedure, {{jobs, {database}}, {DeliveredJobs::kBooking, {database}}}, booking,
       {.ack = options.ack, .timeout = options.timeout});
-  Execute(process, call.command(), booking,
-          [this, &process, booking](const Answer& answer) {
-            if (!process.alive()) return;
-            DeliveredJobs::Answer got{
-                UnconfirmedResultOf(answer.status()).value_or("")};
-            if (answer.ok())
-              got = {answer->As<CallResult>().value, answer->receipt};
-            world_.checks.jobs.OnAnswered(booking, got);
-          });
+  Execute(process, call.command(), booking, [this, &process, booking](const Answer& answer) {
+    if (!process.alive()) return;
+    DeliveredJobs::Answer got{UnconfirmedResultOf(answer.status()).value_or("")};
+    if (answer.ok()) got = {answer->As<CallResult>().value, answer->receipt};
+    world_.checks.jobs.OnAnswered(booking, got);
+  });
 }
 
 engine::MadeCall CollectionClients::Numbered(engine::MadeCall call) {
@@ -122,12 +107,10 @@ engine::MadeCall CollectionClients::Numbered(engine::MadeCall call) {
 // The short time-outs let pops miss their Ack.
 WriteOptions CollectionClients::AnyOptions() {
   return {.ack = world_.random.Uniform(3) == 0 ? Ack::kMemory : Ack::kQuorum,
-          .timeout =
-              world_.random.Between(absl::Milliseconds(20), absl::Seconds(1))};
+          .timeout = world_.random.Between(absl::Milliseconds(20), absl::Seconds(1))};
 }
 
-std::shared_ptr<const Command> CollectionClients::CommandOf(
-    const engine::MadeCall& call) {
+std::shared_ptr<const Command> CollectionClients::CommandOf(const engine::MadeCall& call) {
   const WriteOptions options = AnyOptions();
   internal::Request request = engine::RequestOf(call.mutation());
   Command command = request.command();
@@ -136,24 +119,20 @@ std::shared_ptr<const Command> CollectionClients::CommandOf(
   return CopyCommand(command);
 }
 
-void CollectionClients::Execute(Process& process, const Command& command,
-                                const std::string& name, const Done& done) {
+void CollectionClients::Execute(Process& process, const Command& command, const std::string& name,
+                                const Done& done) {
   if (ExecuteHere(process, command, name, done)) return;
-  process.forwards().Write(
-      command, [this, name, done, command](const auto& reply) {
-        if (absl::IsDataLoss(reply.status()))
-          world_.checks.Fail("2: " + reply.status().ToString());
-        if (absl::IsDeadlineExceeded(reply.status()))
-          world_.checks.jobs.OnUnanswered(name);
-        done(ForwardedOutcome(command, reply));
-      });
+  process.forwards().Write(command, [this, name, done, command](const auto& reply) {
+    if (absl::IsDataLoss(reply.status())) world_.checks.Fail("2: " + reply.status().ToString());
+    if (absl::IsDeadlineExceeded(reply.status())) world_.checks.jobs.OnUnanswered(name);
+    done(ForwardedOutcome(command, reply));
+  });
 }
 
 bool CollectionClients::ExecuteHere(Process& process, const Command& command,
                                     const std::string& name, const Done& done) {
   Outcome outcome;
-  const absl::StatusOr<Written> written =
-      process.writes().writer().Apply(command, {}, outcome);
+  const absl::StatusOr<Written> written = process.writes().writer().Apply(command, {}, outcome);
   if (absl::IsFailedPrecondition(written.status())) return false;
   if (!written.ok()) {
     done(written.status());
@@ -168,8 +147,8 @@ bool CollectionClients::ExecuteHere(Process& process, const Command& command,
                             .at = at},
                            process.member().branch());
   }
-  process.writes().Await(*written, [this, at, applied, done, command, outcome](
-                                       const absl::StatusOr<Receipt>& receipt) {
+  process.writes().Await(*written, [this, at, applied, done, command,
+                                    outcome](const absl::StatusOr<Receipt>& receipt) {
     if (applied && receipt.ok() && IsQuorum(receipt->reached))
       world_.checks.OnToldAsCommitted(at, at.epoch);
     done(Concluded(command, receipt, outcome));

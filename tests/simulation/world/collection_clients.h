@@ -22,8 +22,7 @@ namespace vigil::simulation {
 
 class CollectionClients {
  public:
-  CollectionClients(World& world,
-                    std::vector<std::unique_ptr<Process>>& processes)
+  CollectionClients(World& world, std::vector<std::unique_ptr<Process>>& processes)
       : world_(world), processes_(processes) {}
 
   using Answer = absl::StatusOr<internal::Outcome>;
@@ -31,8 +30,7 @@ class CollectionClients {
 
   void Start();
   // As CommandExecutor does: here, or else forwarded.
-  void Execute(Process& process, const Command& command,
-               const std::string& name, const Done& done);
+  void Execute(Process& process, const Command& command, const std::string& name, const Done& done);
 
  private:
   void Next();
@@ -44,14 +42,13 @@ class CollectionClients {
   engine::MadeCall Numbered(engine::MadeCall call);
   WriteOptions AnyOptions();
   std::shared_ptr<const Command> CommandOf(const engine::MadeCall& call);
-  void Execute(Process& process, const engine::MadeCall& rule,
-               const Done& done) {
+  void Execute(Process& process, const engine::MadeCall& rule, const Done& done) {
     const auto command = CommandOf(rule);
     Execute(process, *command, NameOf(*command), done);
   }
   // False: this node is not the master.
-  bool ExecuteHere(Process& process, const Command& command,
-                   const std::string& name, const Done& done);
+  bool ExecuteHere(Process& process, const Command& command, const std::string& name,
+                   const Done& done);
 
   World& world_;
   std::vector<std::unique_ptr<Process>>& processes_;

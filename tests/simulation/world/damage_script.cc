@@ -27,8 +27,8 @@ std::string ValueOn(Process& node) {
 void Scripts::Damage(Process& master) {
   if (!AddReaders(master)) return;
   world_.damaged = true;
-  if (DamageAMinority() && DamageAMinority() && DamageAMajority() &&
-      CopyDamage() && (world_.profile.memory_only || DamageFiles()))
+  if (DamageAMinority() && DamageAMinority() && DamageAMajority() && CopyDamage() &&
+      (world_.profile.memory_only || DamageFiles()))
     world_.damaged = false;
 }
 
@@ -38,9 +38,8 @@ bool Scripts::AwaitHealthyCopies() {
     return std::ranges::all_of(All(), [&](Process* node) {
       const replication::MemberView view = node->member().view();
       return view.formed && view.exact && !view.damaged &&
-             (view.linked || view.role == replication::Role::kMaster) &&
-             !ValueOn(*node).empty() && ValueOn(*node) == ValueOn(*All()[0]) &&
-             DifferingCopies(ReportOf(*node)).empty() &&
+             (view.linked || view.role == replication::Role::kMaster) && !ValueOn(*node).empty() &&
+             ValueOn(*node) == ValueOn(*All()[0]) && DifferingCopies(ReportOf(*node)).empty() &&
              !node->member().core().state().unverified;
     });
   });
@@ -64,8 +63,7 @@ bool Scripts::DamageAMinority() {
   const uint64_t damaged_at = victim.engine().last_index();
   if (!Await("damage: it is not found", [&] {
         const CheckReport& report = ReportOf(victim);
-        const auto copy =
-            std::ranges::find(report.copies, victim.name(), &CopyReport::name);
+        const auto copy = std::ranges::find(report.copies, victim.name(), &CopyReport::name);
         if (victim.member().view().damaged || ValueOn(victim) == right ||
             victim.member().core().replica().counters().repairs > 0)
           return true;
@@ -76,11 +74,9 @@ bool Scripts::DamageAMinority() {
     return false;
   if (!world_.profile.memory_only && world_.random.Uniform(2) == 0) {
     const auto repairs = [&] {
-      return victim.member().core().replica().replacing() ||
-             ValueOn(victim) == right;
+      return victim.member().core().replica().replacing() || ValueOn(victim) == right;
     };
-    if (!Await("damage: no repair begins", repairs, absl::Milliseconds(1)))
-      return false;
+    if (!Await("damage: no repair begins", repairs, absl::Milliseconds(1))) return false;
     world_.Fault("aimed_at_repair", victim.name());
     Process& other = After(victim, static_cast<int>(world_.random.Uniform(3)));
     other.Kill("kill");
@@ -136,8 +132,7 @@ bool Scripts::CopyDamage() {
   FlipBit(master->engine(), kKey, 0);
   Wipe({&After(*master, 1)});
   RunFor(8 * world_.profile.check_period);
-  if (std::ranges::none_of(
-          All(), [&](Process* node) { return ValueOn(*node) == right; }))
+  if (std::ranges::none_of(All(), [&](Process* node) { return ValueOn(*node) == right; }))
     world_.checks.Fail("damage: a copy of it has outvoted the sound data");
   return AwaitWrite(All()) != nullptr && AwaitHealthyCopies();
 }
@@ -155,19 +150,15 @@ bool Scripts::DamageFiles() {
   if (master == nullptr) return false;
   const int first = static_cast<int>(world_.random.Uniform(processes_.size()));
   Side down;
-  for (int i = 0; i <= world_.profile.members / 2; ++i)
-    down.push_back(&After(*master, first + i));
+  for (int i = 0; i <= world_.profile.members / 2; ++i) down.push_back(&After(*master, first + i));
   for (Process* each : down) each->Kill("damaged_files");
   RunFor(world_.random.Between({}, 3 * world_.profile.down_after));
   Process& victim = *down.back();
-  if (may_rejoin(victim))
-    world_.checks.Fail("damage: a directory is given up without a quorum");
+  if (may_rejoin(victim)) world_.checks.Fail("damage: a directory is given up without a quorum");
   for (Process* each : down) {
     if (each != &victim) each->Start();
   }
-  if (!Await("damage: a node never rejoins",
-             [&] { return may_rejoin(victim); }))
-    return false;
+  if (!Await("damage: a node never rejoins", [&] { return may_rejoin(victim); })) return false;
   Wipe({&victim});
   return AwaitHealthyCopies();
 }

@@ -10,8 +10,7 @@ using engine::SourceStream;
 // As a RedisFollower does on each node that believes itself the master.
 void ApplySourceCommand(Process& node) {
   const auto written = node.writes().writer().Apply(
-      {.ack = Ack::kMemory}, {.from_source = true},
-      [&](const Admitted& admitted) {
+      {.ack = Ack::kMemory}, {.from_source = true}, [&](const Admitted& admitted) {
         return SourceStream::Advance(node.engine(), admitted.gate);
       });
   if (written.ok()) node.writes().Await(*written, [](const auto&) {});
@@ -47,8 +46,7 @@ void Scripts::FollowOverFailovers(Process& first) {
     };
     const auto is_back = [&] {
       const replication::MemberView view = former.member().view();
-      return view.formed &&
-             view.position.epoch == master->member().view().position.epoch;
+      return view.formed && view.position.epoch == master->member().view().position.epoch;
     };
     if (!follow_a_while()) return;
     Isolate({&former});
@@ -62,17 +60,15 @@ void Scripts::FollowOverFailovers(Process& first) {
     if (!follow_until(is_back)) return;
   }
   const auto is_promoted = [&] {
-    return master->engine().external_replica_phase() ==
-           engine::ExternalReplicaPhase::kOff;
+    return master->engine().external_replica_phase() == engine::ExternalReplicaPhase::kOff;
   };
   if (!follow_until(is_promoted)) return;
   const uint64_t promoted_at = SourceStream::Inspect(master->engine()).offset;
   if (Merge(master->member().view().position) == nullptr) return;
   for (Process* node : All()) {
     const auto [offset, defect] = SourceStream::Inspect(node->engine());
-    world_.checks.Fail(offset == promoted_at
-                           ? defect
-                           : "external replica: a node has another offset");
+    world_.checks.Fail(offset == promoted_at ? defect
+                                             : "external replica: a node has another offset");
   }
 }
 

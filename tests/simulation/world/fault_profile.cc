@@ -54,8 +54,7 @@ constexpr std::pair<std::string_view, bool FaultProfile::*> kKinds[] = {
 };
 
 // The group that a script needs. nullopt: there is no such script.
-std::optional<FaultProfile> Scripted(std::string_view name,
-                                     const FaultProfile& drawn) {
+std::optional<FaultProfile> Scripted(std::string_view name, const FaultProfile& drawn) {
   if (name == "missed_changes") {
     return FaultProfile{.script = Script::kMissedChanges,
                         .members = 5,
@@ -64,10 +63,8 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .rejoins = true};
   }
   if (name == "outdated_lists") {
-    return FaultProfile{.script = Script::kOutdatedLists,
-                        .members = 5,
-                        .joiners = 2,
-                        .memory_only = true};
+    return FaultProfile{
+        .script = Script::kOutdatedLists, .members = 5, .joiners = 2, .memory_only = true};
   }
   if (name == "stale_takeover") {
     return FaultProfile{.script = Script::kStaleTakeover,
@@ -78,15 +75,13 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .unclean_elections = true};
   }
   if (name == "witnessed_pair") {
-    return FaultProfile{
-        .script = Script::kWitnessedPair, .members = 2, .witnesses = 1};
+    return FaultProfile{.script = Script::kWitnessedPair, .members = 2, .witnesses = 1};
   }
   // As vigil-server sets a group up.
-  for (const auto& [each, script] :
-       {std::pair("witnesses_judge", Script::kWitnessesJudge),
-        {"last_survivor", Script::kLastSurvivor},
-        {"stray_takeover", Script::kStrayTakeover},
-        {"ordered_restart", Script::kOrderedRestart}}) {
+  for (const auto& [each, script] : {std::pair("witnesses_judge", Script::kWitnessesJudge),
+                                     {"last_survivor", Script::kLastSurvivor},
+                                     {"stray_takeover", Script::kStrayTakeover},
+                                     {"ordered_restart", Script::kOrderedRestart}}) {
     if (name == each)
       return FaultProfile{.script = script,
                           .unclean_elections = true,
@@ -102,8 +97,7 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .autopilot = true};
   }
   if (name == "master_returns") {
-    return FaultProfile{.script = Script::kMasterReturns,
-                        .message_bytes = kSmallMessage};
+    return FaultProfile{.script = Script::kMasterReturns, .message_bytes = kSmallMessage};
   }
   if (name == "copied_directory") {
     return FaultProfile{.script = Script::kCopiedDirectory, .autopilot = true};
@@ -117,13 +111,11 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .autopilot = true};
   }
   if (name == "missed_epochs") {
-    return FaultProfile{.script = Script::kMissedEpochs,
-                        .memory_only = true,
-                        .unclean_elections = true};
+    return FaultProfile{
+        .script = Script::kMissedEpochs, .memory_only = true, .unclean_elections = true};
   }
   if (name == "lonely_change") {
-    return FaultProfile{
-        .script = Script::kLonelyChange, .members = 4, .joiners = 1};
+    return FaultProfile{.script = Script::kLonelyChange, .members = 4, .joiners = 1};
   }
   if (name == "long_copy") {
     return FaultProfile{.script = Script::kLongCopy,
@@ -153,12 +145,11 @@ std::optional<FaultProfile> Scripted(std::string_view name,
                         .memory_only = drawn.kills};
   }
   if (name == "gray_master") {
-    return FaultProfile{
-        .script = Script::kGrayMaster,
-        .members = drawn.members == 5 ? 5 : 3,
-        // Syncs and checkpoints would move a slow disk on in between.
-        .fsync = Fsync::kNever,
-        .checkpoint_period = absl::Minutes(1)};
+    return FaultProfile{.script = Script::kGrayMaster,
+                        .members = drawn.members == 5 ? 5 : 3,
+                        // Syncs and checkpoints would move a slow disk on in between.
+                        .fsync = Fsync::kNever,
+                        .checkpoint_period = absl::Minutes(1)};
   }
   if (name == "damage") {
     return FaultProfile{.script = Script::kDamage,
@@ -171,8 +162,7 @@ std::optional<FaultProfile> Scripted(std::string_view name,
   }
   if (name == "caches_over_failovers")
     return FaultProfile{.script = Script::kCachesOverFailovers, .caches = true};
-  if (name == "external_replica")
-    return FaultProfile{.script = Script::kExternalReplica};
+  if (name == "external_replica") return FaultProfile{.script = Script::kExternalReplica};
   if (name == "rolling_upgrade") {
     return FaultProfile{.script = Script::kRollingUpgrade, .readers = 1};
   }
@@ -191,19 +181,16 @@ FaultProfile FaultProfile::Draw(Random& random) {
   FaultProfile profile;
   constexpr int kMembers[] = {3, 3, 3, 3, 5, 2, 4};
   profile.members = kMembers[random.Uniform(7)];
-  constexpr Fsync kPolicies[] = {Fsync::kEverySecond, Fsync::kNever,
-                                 Fsync::kAlways};
+  constexpr Fsync kPolicies[] = {Fsync::kEverySecond, Fsync::kNever, Fsync::kAlways};
   profile.fsync = kPolicies[random.Uniform(3)];
-  profile.down_after =
-      random.Between(absl::Milliseconds(100), absl::Milliseconds(500));
+  profile.down_after = random.Between(absl::Milliseconds(100), absl::Milliseconds(500));
   if (one_in(2)) profile.log_memory_bytes = kSmallLogMemory;
   if (one_in(2)) profile.log_disk_bytes = kSmallLogDisk;
   if (one_in(3)) profile.Force("tiny_logs");
   if (one_in(3)) profile.message_bytes = kSmallMessage;
   if (one_in(8)) profile.Force("syncs");
   if (one_in(2)) profile.max_memory = kLittleMemory;
-  profile.checkpoint_period =
-      random.Between(absl::Milliseconds(100), absl::Seconds(3));
+  profile.checkpoint_period = random.Between(absl::Milliseconds(100), absl::Seconds(3));
   if (one_in(2)) profile.loss = random.Uniform(15);
   if (one_in(2)) profile.duplicates = random.Uniform(20);
   if (one_in(6)) profile.loss = kMuchLoss + random.Uniform(30);
@@ -339,17 +326,15 @@ bool FaultProfile::Force(std::string_view kind) {
   return true;
 }
 
-FaultProfile FaultProfile::Draw(Random& random,
-                                const std::vector<std::string>& kinds) {
+FaultProfile FaultProfile::Draw(Random& random, const std::vector<std::string>& kinds) {
   FaultProfile profile = Draw(random);
   // These would undo some of the other kinds. From a copy of `random`, so that
   // `--faults` changes nothing else about a seed.
   Random rare = random;
   // Whatever the kinds are. The other draws use the low bits of this number.
   const bool caches = Random(random).Next() >> 62 == 0;
-  for (const char* kind :
-       {"black_holes", "lulls", "memory_only", "replayed_welcomes", "relapses",
-        "damaged_messages", "rogue_leaders", "write_bounds"}) {
+  for (const char* kind : {"black_holes", "lulls", "memory_only", "replayed_welcomes", "relapses",
+                           "damaged_messages", "rogue_leaders", "write_bounds"}) {
     if (kinds.empty() && rare.Uniform(16) == 0) profile.Force(kind);
   }
   for (const auto& [kind, one_in] : {std::pair("unclean_elections", 5),
@@ -363,17 +348,13 @@ FaultProfile FaultProfile::Draw(Random& random,
   profile.handovers = kinds.empty() && rare.Uniform(4) == 0;
   profile.priority_zero = kinds.empty() && rare.Uniform(8) == 0;
   profile.collections = kinds.empty() && rare.Uniform(4) == 0;
-  if (kinds.empty() && !profile.wipes && !profile.majority_is_lost &&
-      rare.Uniform(8) == 0)
+  if (kinds.empty() && !profile.wipes && !profile.majority_is_lost && rare.Uniform(8) == 0)
     profile.Force(rare.Uniform(2) == 0 ? "autopilot" : "moves");
-  if (kinds.empty() &&
-      rare.Uniform(profile.members == 2 || profile.changes ? 2 : 8) == 0)
+  if (kinds.empty() && rare.Uniform(profile.members == 2 || profile.changes ? 2 : 8) == 0)
     profile.witnesses = rare.Uniform(2) == 0 ? 1 : 3;
-  if (kinds.empty() && !profile.wipes && !profile.majority_is_lost &&
-      rare.Uniform(12) == 0)
+  if (kinds.empty() && !profile.wipes && !profile.majority_is_lost && rare.Uniform(12) == 0)
     profile.Force("takeovers");
-  if (kinds.empty() && profile.autopilot && !profile.takeovers() &&
-      rare.Uniform(2) == 0)
+  if (kinds.empty() && profile.autopilot && !profile.takeovers() && rare.Uniform(2) == 0)
     profile.Force("mixed_modes");
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("copied_directory");
   if (kinds.empty() && rare.Uniform(32) == 0) profile.Force("damage");

@@ -110,7 +110,7 @@ struct FaultProfile {
   // A process starts anew, and soon afterwards its machine loses power and all
   // that it has not synced: it is back where it began.
   bool relapses = false;
-  bool wipes = false;  // never so many that a record held by a quorum is gone
+  bool wipes = false;          // never so many that a record held by a quorum is gone
   bool wipes_of_many = false;  // of all members but one
   // Now and then a member is removed, and added again later. REQUIRES: an odd
   // number of members, so that the quorum is as large with one member fewer; no
@@ -145,9 +145,7 @@ struct FaultProfile {
   bool minority_stays_down = false;
   bool majority_is_lost = false;
 
-  bool takeovers() const {
-    return unclean_elections && autopilot && witnesses > 0;
-  }
+  bool takeovers() const { return unclean_elections && autopilot && witnesses > 0; }
   // The members that the group begins with.
   int founders() const { return one_founder ? 1 : members - joiners; }
 
@@ -162,8 +160,7 @@ struct FaultProfile {
   // False: there is no such kind.
   bool Force(std::string_view kind);
   // Draws, and forces each of `kinds`. REQUIRES: all kinds exist.
-  static FaultProfile Draw(Random& random,
-                           const std::vector<std::string>& kinds);
+  static FaultProfile Draw(Random& random, const std::vector<std::string>& kinds);
 };
 
 }  // namespace vigil::simulation

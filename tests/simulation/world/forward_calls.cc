@@ -21,10 +21,8 @@ void ForwardCalls::Listen(int machine, ForwardHandler* handler) {
   });
 }
 
-void ForwardCalls::Call(int from, int to, const ForwardBatch& batch,
-                        Answered answered) {
-  const auto connection =
-      std::make_shared<Connection>(Connection{from, to, std::move(answered)});
+void ForwardCalls::Call(int from, int to, const ForwardBatch& batch, Answered answered) {
+  const auto connection = std::make_shared<Connection>(Connection{from, to, std::move(answered)});
   // A repeat may be about an earlier batch than the newest.
   if (!batch.repeat) newest_[{to, from}] = connection;
   absl::Duration delay = world_.network.Delay();
@@ -33,28 +31,22 @@ void ForwardCalls::Call(int from, int to, const ForwardBatch& batch,
     Break(connection);
     delay += world_.random.Between({}, kLate);
   }
-  world_.scheduler.After(
-      delay, [this, connection, batch] { Arrive(connection, batch); });
+  world_.scheduler.After(delay, [this, connection, batch] { Arrive(connection, batch); });
 }
 
 void ForwardCalls::Arrive(const Shared& connection, const ForwardBatch& batch) {
   ForwardHandler* const handler = handlers_[connection->to];
-  if (!world_.network.Reaches(connection->from, connection->to))
-    return Break(connection);
+  if (!world_.network.Reaches(connection->from, connection->to)) return Break(connection);
   if (handler == nullptr) {
     // Not the last word: the end of the process may have broken earlier ones.
-    if (connection->answered)
-      connection->answered(NotSentError(batch, "connection refused"));
+    if (connection->answered) connection->answered(NotSentError(batch, "connection refused"));
     return;
   }
   handler->Serve(batch, [this, connection](ForwardAnswer answer) {
-    if (!world_.network.Reaches(connection->to, connection->from))
-      return Break(connection);
-    world_.scheduler.After(world_.network.Delay(),
-                           [connection, answer = std::move(answer)] {
-                             if (connection->answered)
-                               connection->answered(answer);
-                           });
+    if (!world_.network.Reaches(connection->to, connection->from)) return Break(connection);
+    world_.scheduler.After(world_.network.Delay(), [connection, answer = std::move(answer)] {
+      if (connection->answered) connection->answered(answer);
+    });
   });
 }
 

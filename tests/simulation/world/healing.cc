@@ -38,8 +38,7 @@ void Healing::Run() {
     world_.checks.Fail("3: the write of the healed group is gone");
   if (!world_.profile.collections) return;
   Await("5: dead pages remain", [&] {
-    return group.IsLevel() &&
-           engine::Forest(engine::CellsOf(Master()->engine())).orphans == 0;
+    return group.IsLevel() && engine::Forest(engine::CellsOf(Master()->engine())).orphans == 0;
   });
 }
 
@@ -51,8 +50,7 @@ void Healing::HealWithoutAMinority() {
   if (world_.profile.memory_only) {
     // Each death is a wipe: only those stay down that are.
     for (const auto& process : processes_) {
-      if (!process->alive() && !process->reader())
-        down_ |= Machines{1} << process->machine();
+      if (!process->alive() && !process->reader()) down_ |= Machines{1} << process->machine();
     }
   } else {
     KeepDown((members - 1) / 2);
@@ -89,8 +87,7 @@ bool Healing::OthersMustHeal() const {
 
 void Healing::LoseAMajority() {
   const int members = world_.profile.members;
-  const int survivors =
-      1 + static_cast<int>(world_.random.Uniform(members / 2));
+  const int survivors = 1 + static_cast<int>(world_.random.Uniform(members / 2));
   // min_replicas_to_write would refuse every write of too few survivors.
   if (survivors <= world_.profile.min_replicas_to_write) return;
   KeepDown(members - survivors);
@@ -110,9 +107,8 @@ bool Healing::Recover() {
     recovered_ = true;
     world_.checks.OnGivenUp(down_);
     process->monitor().Recover({plan->survivors, kHealing});
-    return Await("5: a forced recovery does not end", [&] {
-      return process->monitor().status().recovered > plan->previous;
-    });
+    return Await("5: a forced recovery does not end",
+                 [&] { return process->monitor().status().recovered > plan->previous; });
   }
   return false;
 }
@@ -135,8 +131,7 @@ void Healing::BringBackTheLost() {
     }
     RunFor(kSettling);
   }
-  if (!Await("5: the recovered group has no master", [&] { return Master(); }))
-    return;
+  if (!Await("5: the recovered group has no master", [&] { return Master(); })) return;
   const replication::MemberView master = Master()->member().view();
   // Those that can tell that the master is of their group.
   std::vector<Process*> expelled;
@@ -145,10 +140,8 @@ void Healing::BringBackTheLost() {
   for (const auto& lost : processes_) {
     if (!IsDown(*lost)) continue;
     const replication::MemberView view = lost->member().view();
-    needs_epoch |=
-        !view.configuration.Names(view.id) && view.promise > master.epoch;
-    if (view.configuration.Names(view.id) &&
-        view.configuration.Names(master.id)) {
+    needs_epoch |= !view.configuration.Names(view.id) && view.promise > master.epoch;
+    if (view.configuration.Names(view.id) && view.configuration.Names(master.id)) {
       expelled.push_back(lost.get());
     }
   }
@@ -158,8 +151,7 @@ void Healing::BringBackTheLost() {
     if (!lost->member().view().old_copy)
       world_.checks.Fail("5: a lost member has returned, and is not refused");
   }
-  if (Master() == nullptr ||
-      (Master()->member().view().epoch != master.epoch && !needs_epoch) ||
+  if (Master() == nullptr || (Master()->member().view().epoch != master.epoch && !needs_epoch) ||
       !Master()->member().branch().Holds(written_)) {
     world_.checks.Fail("5: lost members have disturbed the recovered group");
   }
@@ -187,8 +179,7 @@ void Healing::Operate() {
   if (world_.majority_wiped && !profile.unclean_elections &&
       (!profile.memory_only || profile.rejoins) &&
       processes_[0]->monitor().status().unavailable_reason.starts_with(
-          profile.memory_only ? "waiting for Recover"
-                              : "waiting for the lost data_dir")) {
+          profile.memory_only ? "waiting for Recover" : "waiting for the lost data_dir")) {
     Recover();
   }
   Process* const master = Master();
@@ -196,21 +187,18 @@ void Healing::Operate() {
   // A read replica may be all that is left of a first master, and the group has begun anew.
   for (const auto& process : processes_) {
     const Lineage own = process->member().view().lineage;
-    if (!process->reader() || !own || own == master->member().view().lineage)
-      continue;
+    if (!process->reader() || !own || own == master->member().view().lineage) continue;
     world_.Operate("data_of_another_group", process->name());
     process->Kill("restart");
     return process->Wipe();
   }
   if (!recovered_) return;
   for (const auto& process : processes_) {
-    if (process->reader() ||
-        master->member().core().configuration().Find(process->name()))
+    if (process->reader() || master->member().core().configuration().Find(process->name()))
       continue;
     world_.Operate("node_not_added", process->name());
     return master->member().ChangeMembers(
-        {.kind = replication::ChangeRequest::Kind::kAddMember,
-         .name = process->name()},
+        {.kind = replication::ChangeRequest::Kind::kAddMember, .name = process->name()},
         master->clock().Mono() + kSettling, [](const absl::Status&) {});
   }
 }
@@ -219,8 +207,7 @@ void Healing::Operate() {
 
 void Healing::KeepDown(int members) {
   while (std::popcount(down_) < members) {
-    Process& process =
-        *processes_[world_.random.Uniform(world_.profile.members)];
+    Process& process = *processes_[world_.random.Uniform(world_.profile.members)];
     process.Kill("kill");
     down_ |= Machines{1} << process.machine();
   }
@@ -242,9 +229,8 @@ void Healing::StartTheOthers() {
 void Healing::RunFor(absl::Duration d) {
   for (; d > absl::ZeroDuration(); d -= kLook) {
     StartTheOthers();
-    world_.scheduler.RunUntil(world_.scheduler.now() + kLook, [this] {
-      return !world_.checks.violation().empty();
-    });
+    world_.scheduler.RunUntil(world_.scheduler.now() + kLook,
+                              [this] { return !world_.checks.violation().empty(); });
   }
 }
 
@@ -268,8 +254,7 @@ bool Healing::AwaitWrite() {
       return true;
     }
     Process* const master = Master();
-    if (const Operation* op = master ? clients_.Probe(*master) : nullptr)
-      tried.push_back(op);
+    if (const Operation* op = master ? clients_.Probe(*master) : nullptr) tried.push_back(op);
     return false;
   });
 }
@@ -280,8 +265,7 @@ Process* Healing::Master() const {
     if (IsDown(*process) || !process->alive()) continue;
     const replication::ReplicationCore& core = process->member().core();
     if (core.is_settled_master() &&
-        (master == nullptr ||
-         core.master_epoch() > master->member().core().master_epoch())) {
+        (master == nullptr || core.master_epoch() > master->member().core().master_epoch())) {
       master = process.get();
     }
   }

@@ -26,8 +26,7 @@ namespace vigil::simulation {
 
 class Healing {
  public:
-  Healing(World& world, std::vector<std::unique_ptr<Process>>& processes,
-          Clients& clients)
+  Healing(World& world, std::vector<std::unique_ptr<Process>>& processes, Clients& clients)
       : world_(world), processes_(processes), clients_(clients) {}
 
   // Tells World::checks what is wrong.
@@ -49,9 +48,7 @@ class Healing {
   // Fails with `otherwise` unless `done` becomes true in time.
   bool Await(const char* otherwise, absl::FunctionRef<bool()> done);
   bool AwaitWrite();
-  bool IsDown(const Process& process) const {
-    return down_ >> process.machine() & 1;
-  }
+  bool IsDown(const Process& process) const { return down_ >> process.machine() & 1; }
   // The settled master of the highest epoch, not among `down_`; nullptr: none.
   Process* Master() const;
 

@@ -13,8 +13,7 @@ constexpr KeyName kSignatures{"signatures", {.database = 4}};
 
 }  // namespace
 
-LedgerUpdate::LedgerUpdate(World& world, Process& process, uint64_t unique,
-                           std::string channel)
+LedgerUpdate::LedgerUpdate(World& world, Process& process, uint64_t unique, std::string channel)
     : world_(world),
       process_(process),
       channel_(std::move(channel)),
@@ -22,17 +21,15 @@ LedgerUpdate::LedgerUpdate(World& world, Process& process, uint64_t unique,
       deletes_(world.random.Uniform(4) == 0),
       gives_up_(world.random.Uniform(8) == 0) {
   const uint64_t first = world.random.Uniform(3);
-  names_ = {absl::StrCat("ledger/", first),
-            absl::StrCat("ledger/", (first + 1) % 3), "ledger/signed"};
-  for (const std::string& name : names_)
-    keys.push_back({name, {.database = 0}});
+  names_ = {absl::StrCat("ledger/", first), absl::StrCat("ledger/", (first + 1) % 3),
+            "ledger/signed"};
+  for (const std::string& name : names_) keys.push_back({name, {.database = 0}});
   if (world.profile.collections) keys.push_back(kSignatures);
   number = unique;
 }
 
 // The end of the list stands for the signed key, so the checks notice if it is stale.
-absl::Status LedgerUpdate::SignList(Transaction& transaction,
-                                    SerialTransactions::Run& run) {
+absl::Status LedgerUpdate::SignList(Transaction& transaction, SerialTransactions::Run& run) {
   constexpr uint64_t kKept = 20;  // several pages
   const auto list = transaction.List(kSignatures);
   const auto last = list.Get(-1);
@@ -40,8 +37,7 @@ absl::Status LedgerUpdate::SignList(Transaction& transaction,
   run.read[names_[2]] = last.ok() ? std::optional(*last) : std::nullopt;
   const auto size = list.PushBack(text_);
   if (!size.ok() || size->value <= kKept) return size.status();
-  if (size->value > kKept + 1)
-    world_.checks.Fail("serial: the pop of a transaction is lost");
+  if (size->value > kKept + 1) world_.checks.Fail("serial: the pop of a transaction is lost");
   return list.PopFront().status();
 }
 
@@ -57,30 +53,27 @@ absl::Status LedgerUpdate::Body(Transaction& transaction) {
   run.written = {{names_[1], text_}, {names_[2], text_}};
   if (deletes_ && run.read[names_[1]]) run.written[names_[1]].reset();
   for (const auto& [key, value] : run.written) {
-    const absl::Status written = value ? transaction.Set(key, *value).status()
-                                       : transaction.Delete(key).status();
+    const absl::Status written =
+        value ? transaction.Set(key, *value).status() : transaction.Delete(key).status();
     if (!written.ok()) return written;
-    if (get(key) != value)
-      world_.checks.Fail("serial: a body does not see its own write");
+    if (get(key) != value) world_.checks.Fail("serial: a body does not see its own write");
   }
   if (world_.profile.collections) {
     if (absl::Status s = SignList(transaction, run); !s.ok()) return s;
   }
   world_.checks.transactions.OnRun(text_, std::move(run));
-  if (const auto sent = transaction.Publish(channel_, text_); !sent.ok())
-    return sent.status();
+  if (const auto sent = transaction.Publish(channel_, text_); !sent.ok()) return sent.status();
   return gives_up_ ? absl::OutOfRangeError("gives up") : absl::OkStatus();
 }
 
 void LedgerUpdate::OnApplied(const Position& at) {
-  applied_ = &world_.checks.operations.emplace_back(
-      Operation{.kind = Operation::Kind::kTransaction,
-                .machine = process_.machine(),
-                .key = channel_,
-                .value = text_,
-                .ack = ack,
-                .invoked = invoked_,
-                .at = at});
+  applied_ = &world_.checks.operations.emplace_back(Operation{.kind = Operation::Kind::kTransaction,
+                                                              .machine = process_.machine(),
+                                                              .key = channel_,
+                                                              .value = text_,
+                                                              .ack = ack,
+                                                              .invoked = invoked_,
+                                                              .at = at});
   world_.checks.OnApplied(*applied_, process_.member().branch());
 }
 

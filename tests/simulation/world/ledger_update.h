@@ -23,8 +23,7 @@ namespace vigil::simulation {
 class LedgerUpdate final : public TransactionPath::Call {
  public:
   // No other call has this `unique` number.
-  LedgerUpdate(World& world, Process& process, uint64_t unique,
-               std::string channel);
+  LedgerUpdate(World& world, Process& process, uint64_t unique, std::string channel);
 
   absl::Status Body(Transaction& transaction) override;
   void OnApplied(const Position& at) override;

@@ -20,8 +20,7 @@ namespace vigil::simulation {
 class Network {
  public:
   // Counts in `faults` what it does to messages.
-  Network(const FaultProfile& profile, Random& random,
-          std::map<std::string, uint64_t>& faults)
+  Network(const FaultProfile& profile, Random& random, std::map<std::string, uint64_t>& faults)
       : profile_(profile), random_(random), faults_(faults) {}
 
   bool Reaches(int from, int to) const { return !cuts_.contains({from, to}); }
@@ -55,8 +54,7 @@ class Network {
     return addresses_[static_cast<size_t>(machine)];
   }
   int MachineAt(const std::string& address) const {
-    return static_cast<int>(std::ranges::find(addresses_, address) -
-                            addresses_.begin());
+    return static_cast<int>(std::ranges::find(addresses_, address) - addresses_.begin());
   }
   void Move(int machine) {
     addresses_[static_cast<size_t>(machine)] = "ip" + std::to_string(++moves_);
@@ -66,14 +64,11 @@ class Network {
   }
 
   absl::Duration Delay() {
-    const absl::Duration most =
-        calm_ ? absl::Milliseconds(1) : profile_.delay_max;
+    const absl::Duration most = calm_ ? absl::Milliseconds(1) : profile_.delay_max;
     return random_.Between(absl::Microseconds(50), most);
   }
   bool Loses() { return Happens("lost_message", profile_.loss); }
-  bool Duplicates() {
-    return Happens("duplicate_message", profile_.duplicates);
-  }
+  bool Duplicates() { return Happens("duplicate_message", profile_.duplicates); }
 
  private:
   bool Happens(const char* kind, uint64_t percent) {
@@ -86,8 +81,7 @@ class Network {
   Random& random_;
   std::map<std::string, uint64_t>& faults_;
   bool calm_ = false;
-  std::vector<std::string> addresses_ = {"a", "b", "c", "d", "e",
-                                         "f", "g", "h", "i"};
+  std::vector<std::string> addresses_ = {"a", "b", "c", "d", "e", "f", "g", "h", "i"};
   int moves_ = 0;
   std::set<std::pair<int, int>> cuts_;
   std::set<std::pair<int, int>> rejects_;

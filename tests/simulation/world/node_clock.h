@@ -21,18 +21,14 @@ class NodeClock final : public Clock {
     const int64_t ns = scheduler_.now().ns;
     return {ns + ns * fast_ppm_ / kMillion + offset_ms_ * kMillion};
   }
-  WallTime Wall() const override {
-    return {kEpochMs + Mono().ns / kMillion + jumped_ms_};
-  }
+  WallTime Wall() const override { return {kEpochMs + Mono().ns / kMillion + jumped_ms_}; }
   // The scheduler's time at which Mono() will be `local`, or soon after.
   // REQUIRES: that is within a day, or the product overflows.
   MonoTime When(MonoTime local) const {
     const int64_t ns = local.ns - offset_ms_ * kMillion;
     return {ns - ns * fast_ppm_ / (kMillion + fast_ppm_) + kMillion / 1000};
   }
-  void JumpWall(absl::Duration by) {
-    jumped_ms_ += absl::ToInt64Milliseconds(by);
-  }
+  void JumpWall(absl::Duration by) { jumped_ms_ += absl::ToInt64Milliseconds(by); }
 
  private:
   static constexpr int64_t kMillion = 1'000'000;

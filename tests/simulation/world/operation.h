@@ -44,15 +44,12 @@ struct Operation {
   bool acked = false;  // else its outcome is unknown
   MonoTime answered;
 
-  bool of_quorum() const {
-    return acked && (ack == Ack::kQuorum || ack == Ack::kQuorumDurable);
-  }
+  bool of_quorum() const { return acked && (ack == Ack::kQuorum || ack == Ack::kQuorumDurable); }
 };
 
 // Whether a write that ended with the error `why` may have been applied.
 inline bool MayBeApplied(const absl::Status& why) {
-  return absl::IsDeadlineExceeded(why) || absl::IsInternal(why) ||
-         absl::IsCancelled(why);
+  return absl::IsDeadlineExceeded(why) || absl::IsInternal(why) || absl::IsCancelled(why);
 }
 
 // A linearizable read, through any node.

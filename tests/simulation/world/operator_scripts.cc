@@ -17,8 +17,7 @@ bool ExpectsFailover(const WitnessReport& report, bool available, int members) {
     survivors += votes;
     has_successor |= node.promotable && (votes || available);
   }
-  return has_successor &&
-         (available || survivors >= (members == 2 ? 1 : members / 2 + 1));
+  return has_successor && (available || survivors >= (members == 2 ? 1 : members / 2 + 1));
 }
 
 }  // namespace
@@ -43,8 +42,7 @@ void Scripts::CopyDirectory() {
       case 1:
         world_.Fault("failover_call", other.name());
         other.monitor().AskFailover({}, other.clock().Mono() + absl::Seconds(1),
-                                    /*leaving=*/false,
-                                    [](const absl::Status&) {});
+                                    /*leaving=*/false, [](const absl::Status&) {});
         break;
       case 2:
         if (world_.streams.BreakOne()) world_.Fault("broken_stream", "*");
@@ -52,8 +50,7 @@ void Scripts::CopyDirectory() {
       default:
         world_.Fault("one_way_cut", other.name());
         world_.network.Cut(other.machine(), copy->machine());
-        world_.network.Cut(other.machine(),
-                           After(original, 3 - steps).machine());
+        world_.network.Cut(other.machine(), After(original, 3 - steps).machine());
     }
     RunFor(world_.random.Between({}, 4 * world_.profile.down_after));
     world_.network.Mend();
@@ -65,8 +62,7 @@ void Scripts::CopyDirectory() {
   }
   copy->Kill("kill");
   // Also after a violation, its parts must go before it does.
-  world_.scheduler.RunUntil(world_.scheduler.now() + kContextSwitch,
-                            [] { return false; });
+  world_.scheduler.RunUntil(world_.scheduler.now() + kContextSwitch, [] { return false; });
 }
 
 // A member is down for so long that it is removed. The others are restarted in turn, and ask for
@@ -78,8 +74,7 @@ void Scripts::ChangeMode(Process& master) {
   stale.Kill("kill");
   const auto all = [&](auto holds) {
     return [&rest, holds] {
-      return std::ranges::all_of(
-          rest, [&](Process* each) { return holds(each->member().view()); });
+      return std::ranges::all_of(rest, [&](Process* each) { return holds(each->member().view()); });
     };
   };
   const auto is_one_of_three = [](const replication::MemberView& view) {
@@ -87,10 +82,8 @@ void Scripts::ChangeMode(Process& master) {
   };
   for (Process* each : rest) {
     if (!Await("5: the three do not settle", all(is_one_of_three))) return;
-    if (each->member().view().configuration.policy->mode !=
-        replication::Mode::kAvailable)
-      return world_.checks.Fail(
-          "3: the mode has changed before all voters asked");
+    if (each->member().view().configuration.policy->mode != replication::Mode::kAvailable)
+      return world_.checks.Fail("3: the mode has changed before all voters asked");
     each->Kill("kill");
     each->asks_strict = true;
     each->Start();
@@ -155,8 +148,7 @@ void Scripts::CheckQuorum(Process& master) {
   master.Kill("expected_failover");
   Await("5: a failover that the witnesses expect does not succeed", [&] {
     return std::ranges::any_of(replicas, [&](Process* each) {
-      return each->alive() && each->member().core().is_settled_master() &&
-             clients_.Fill(*each, 1);
+      return each->alive() && each->member().core().is_settled_master() && clients_.Fill(*each, 1);
     });
   });
 }

@@ -59,10 +59,9 @@ class RecipeClients {
   void CheckAttempt(const Job& job, MonoTime began);
   void Finish(Process& process, const Job& job);
   // As HookedAsync::Start.
-  void Run(Process& process, const std::shared_ptr<StepMachine>& machine,
-           const CallStep& step, const std::function<void()>& ended);
-  void Execute(Process& process, const Command& command,
-               std::function<void(const Answer&)> done);
+  void Run(Process& process, const std::shared_ptr<StepMachine>& machine, const CallStep& step,
+           const std::function<void()>& ended);
+  void Execute(Process& process, const Command& command, std::function<void(const Answer&)> done);
   void Note(const std::string& wrong) {
     if (wrong_.empty()) wrong_ = wrong;
   }
@@ -70,16 +69,14 @@ class RecipeClients {
   World& world_;
   std::vector<std::unique_ptr<Process>>& processes_;
   CollectionClients& sender_;
-  const recipes::LockCommands lock_{"l",
-                                    {.ttl = absl::Milliseconds(400),
-                                     .ack = Ack::kQuorum,
-                                     .timeout = absl::Milliseconds(500)}};
-  const std::shared_ptr<recipes::QueueCommands> queue_ =
-      std::make_shared<recipes::QueueCommands>(
-          "q", QueueOptions{.lease = absl::Milliseconds(300),
-                            .max_attempts = 3,
-                            .ack = Ack::kQuorum,
-                            .timeout = absl::Milliseconds(500)});
+  const recipes::LockCommands lock_{
+      "l",
+      {.ttl = absl::Milliseconds(400), .ack = Ack::kQuorum, .timeout = absl::Milliseconds(500)}};
+  const std::shared_ptr<recipes::QueueCommands> queue_ = std::make_shared<recipes::QueueCommands>(
+      "q", QueueOptions{.lease = absl::Milliseconds(300),
+                        .max_attempts = 3,
+                        .ack = Ack::kQuorum,
+                        .timeout = absl::Milliseconds(500)});
   uint64_t numbers_ = 0;
   std::shared_ptr<Holder> holder_;  // the last one
   uint64_t grants_ = 0;

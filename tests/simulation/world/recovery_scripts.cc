@@ -20,9 +20,8 @@ void Scripts::LoseMasterInSyncs(Process& master) {
   Side syncing = replicas;
   const auto stop_if_full = [&](Process* replica) {
     const MemoryStatus memory = replica->engine().status().memory;
-    const bool is_full =
-        replica->engine().loading() ||
-        memory.used_bytes + memory.staging_bytes > memory.limit_bytes;
+    const bool is_full = replica->engine().loading() ||
+                         memory.used_bytes + memory.staging_bytes > memory.limit_bytes;
     if (is_full) world_.network.Cut(master.machine(), replica->machine());
     return is_full;
   };
@@ -30,8 +29,7 @@ void Scripts::LoseMasterInSyncs(Process& master) {
     std::erase_if(syncing, stop_if_full);
     return syncing.empty();
   };
-  if (!Await("script: the full syncs do not fill the memory", all_are_full,
-             absl::Milliseconds(1)))
+  if (!Await("script: the full syncs do not fill the memory", all_are_full, absl::Milliseconds(1)))
     return;
   world_.streams.SetGap({});
   if (world_.random.Uniform(2) == 0) {
@@ -40,9 +38,8 @@ void Scripts::LoseMasterInSyncs(Process& master) {
     Isolate({&master});
     for (VirtualWitness& witness : witnesses_) witness.Lose(master.machine());
     const auto has_master = [&] {
-      return std::ranges::any_of(replicas, [](Process* each) {
-        return each->member().core().is_settled_master();
-      });
+      return std::ranges::any_of(
+          replicas, [](Process* each) { return each->member().core().is_settled_master(); });
     };
     if (!Await("5: no replica is promoted", has_master)) return;
   }
@@ -52,8 +49,7 @@ void Scripts::LoseMasterInSyncs(Process& master) {
 // The only replica falls out of the log, with its memory nearly full. It must catch up by itself.
 void Scripts::OutrunTheLastReplica(Process& master) {
   Process& replica = After(master, 1);
-  const ReplicaCounters& counters =
-      replica.member().core().replica().counters();
+  const ReplicaCounters& counters = replica.member().core().replica().counters();
   FillMemory(master);
   const uint64_t syncs_before = counters.full_syncs;
   Isolate({&replica});
@@ -94,9 +90,8 @@ Position Scripts::FillMemory(Process& master) {
   });
   const Position filled = master.member().view().position;
   Await("5: a replica does not get the keys", [&] {
-    return std::ranges::all_of(All(), [&](Process* each) {
-      return each->member().branch().Holds(filled);
-    });
+    return std::ranges::all_of(
+        All(), [&](Process* each) { return each->member().branch().Holds(filled); });
   });
   return filled;
 }

@@ -23,16 +23,14 @@ void RogueLeaders::Start() {
   world_.Fault("rogue_leader", "*");
   uint64_t number = 0;
   for (const auto& process : processes_) {
-    if (process->alive())
-      number = std::max(number, process->member().view().promise.number);
+    if (process->alive()) number = std::max(number, process->member().view().promise.number);
   }
   if (number == 0 || !world_.Bad(4)) ++number;
   const Epoch epoch{number, NodeId{world_.random.Next() | 1}};
   Lead(std::make_shared<Leader>(Leader{epoch}), 1 + world_.random.Uniform(12));
 }
 
-void RogueLeaders::Lead(const std::shared_ptr<Leader>& leader,
-                        uint64_t rounds_left) {
+void RogueLeaders::Lead(const std::shared_ptr<Leader>& leader, uint64_t rounds_left) {
   if (rounds_left == 0 || world_.calm) return;
   const bool fences = !leader->promote_sent && !TryPromote(leader);
   const std::optional<MemberView>& master = leader->master;
@@ -44,11 +42,9 @@ void RogueLeaders::Lead(const std::shared_ptr<Leader>& leader,
         });
       });
     } else if (master && master->name != process->name()) {
-      const replication::ReplicaOfRequest request{leader->epoch, master->name,
-                                                  master->address, master->id};
-      Send(*process, [request](Member& member) {
-        member.ReplicaOf(request, [](const auto&) {});
-      });
+      const replication::ReplicaOfRequest request{leader->epoch, master->name, master->address,
+                                                  master->id};
+      Send(*process, [request](Member& member) { member.ReplicaOf(request, [](const auto&) {}); });
     }
   }
   world_.scheduler.After(Delay(), [=, this] { Lead(leader, rounds_left - 1); });
@@ -82,8 +78,7 @@ bool RogueLeaders::TryPromote(const std::shared_ptr<Leader>& leader) {
       .nonce = chosen->nonce,
       .all_members = rule == sentinel::PromotionRule::kAllMembers,
       .configuration = sentinel::ConfigurationToRecord(members, views),
-      .possible_loss =
-          sentinel::DescribeLoss(members, views, chosen->position)};
+      .possible_loss = sentinel::DescribeLoss(members, views, chosen->position)};
   Process& to = *processes_[static_cast<size_t>(chosen->name[0] - 'a')];
   Send(to, [this, leader, request](Member& member) {
     member.Promote(request, [this, leader](const auto& reply) {
@@ -95,8 +90,7 @@ bool RogueLeaders::TryPromote(const std::shared_ptr<Leader>& leader) {
   return true;
 }
 
-void RogueLeaders::Send(Process& to,
-                        const std::function<void(Member&)>& request) {
+void RogueLeaders::Send(Process& to, const std::function<void(Member&)>& request) {
   const int copies = world_.Bad(4) ? 0 : world_.Bad(4) ? 2 : 1;
   for (int i = 0; i < copies; ++i) {
     world_.scheduler.After(Delay(), [this, &to, request] {
@@ -106,8 +100,7 @@ void RogueLeaders::Send(Process& to,
 }
 
 absl::Duration RogueLeaders::Delay() {
-  return world_.random.Between(
-      {}, world_.Bad(8) ? absl::Seconds(1) : absl::Milliseconds(20));
+  return world_.random.Between({}, world_.Bad(8) ? absl::Seconds(1) : absl::Milliseconds(20));
 }
 
 }  // namespace vigil::simulation

@@ -22,8 +22,7 @@ namespace vigil::simulation {
 
 class RogueLeaders {
  public:
-  RogueLeaders(World& world,
-               const std::vector<std::unique_ptr<Process>>& processes)
+  RogueLeaders(World& world, const std::vector<std::unique_ptr<Process>>& processes)
       : world_(world), processes_(processes) {}
 
   // Starts one more. All end when the healing phase begins.

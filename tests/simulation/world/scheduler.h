@@ -35,9 +35,7 @@ class Scheduler {
     functions_[slot] = std::move(run);
     queue_.push({std::max(at, now_).ns, ++planned_, slot});
   }
-  void After(absl::Duration delay, std::function<void()> run) {
-    At(now_ + delay, std::move(run));
-  }
+  void After(absl::Duration delay, std::function<void()> run) { At(now_ + delay, std::move(run)); }
 
   // Ends early when stop() returns true.
   void RunUntil(MonoTime end, absl::FunctionRef<bool()> stop) {

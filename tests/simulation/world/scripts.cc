@@ -108,20 +108,16 @@ void Scripts::TakeOverStale(Process& master) {
   Wipe({&other});
   Isolate({&other, &stale});
   world_.checks.OnGivenUp(1u << other.machine() | 1u << stale.machine());
-  if (AwaitWrite({&other, &stale}) == nullptr ||
-      AwaitWrite({&master}) == nullptr)
-    return;
+  if (AwaitWrite({&other, &stale}) == nullptr || AwaitWrite({&master}) == nullptr) return;
   for (int links = 0; links < 6; ++links) {
-    world_.network.Mend(
-        (links % 2 == 0 ? stale : other).machine(),
-        static_cast<int>(world_.random.Uniform(processes_.size())));
+    world_.network.Mend((links % 2 == 0 ? stale : other).machine(),
+                        static_cast<int>(world_.random.Uniform(processes_.size())));
     RunFor(world_.random.Between({}, 2 * world_.profile.down_after));
     if (!stale.member().view().leap) break;
   }
   Isolate({});
-  Await("3: a takeover does not yield to a group with a quorum", [&] {
-    return !stale.member().view().leap && !other.member().view().leap;
-  });
+  Await("3: a takeover does not yield to a group with a quorum",
+        [&] { return !stale.member().view().leap && !other.member().view().leap; });
   world_.checks.OnGivenUp(0);
 }
 
@@ -133,15 +129,12 @@ void Scripts::FailOverAPair(Process& master) {
   Isolate({&replica});
   RunFor(4 * down_after);
   if (replica.member().core().is_master())
-    return world_.checks.Fail(
-        "5: an election while the witness sees the master");
+    return world_.checks.Fail("5: an election while the witness sees the master");
   master.Kill("kill");
   const auto accepts_writes = [&] {
-    return replica.member().core().is_settled_master() &&
-           clients_.Fill(replica, 1);
+    return replica.member().core().is_settled_master() && clients_.Fill(replica, 1);
   };
-  if (!Await("5: a pair with a witness does not fail over", accepts_writes))
-    return;
+  if (!Await("5: a pair with a witness does not fail over", accepts_writes)) return;
   RunFor(12 * down_after);
   replica.Kill("kill");
   master.Start();
@@ -159,8 +152,7 @@ void Scripts::JudgeByWitnesses(Process& master) {
   Isolate({&master});
   RunFor(world_.random.Between({}, 6 * world_.profile.down_after));
   if (world_.checks.promotions != promotions)
-    return world_.checks.Fail(
-        "5: an election while the witnesses see the master");
+    return world_.checks.Fail("5: an election while the witnesses see the master");
   if (Merge(AwaitWeakWrite(master)) == nullptr) return;
 
   if (!RestartAhead(master)) return;
@@ -282,11 +274,10 @@ void Scripts::ChangeAlone(Process& master) {
   Process& newcomer = *processes_.back();
   const Side others = {&After(master, 1), &After(master, 2)};
   Isolate({&master, &newcomer});
-  master.member().ChangeMembers(
-      {.kind = replication::ChangeRequest::Kind::kReplace,
-       .name = others[0]->name(),
-       .newcomer = newcomer.name()},
-      master.clock().Mono() + kScriptStepMax, [](const absl::Status&) {});
+  master.member().ChangeMembers({.kind = replication::ChangeRequest::Kind::kReplace,
+                                 .name = others[0]->name(),
+                                 .newcomer = newcomer.name()},
+                                master.clock().Mono() + kScriptStepMax, [](const absl::Status&) {});
   Process* const next = AwaitWrite(others);
   if (next == nullptr) return;
   if (!master.member().core().configuration().joint())
@@ -316,8 +307,7 @@ void Scripts::CopyLong(Process& master) {
     if (now - taken > kPauseMax)
       world_.checks.Fail("5: the master takes no write while others copy");
     // Forwarded writes wait until a new master has committed its first record.
-    if (master.member().core().is_settled_master() && clients_.Fill(master, 1))
-      taken = now;
+    if (master.member().core().is_settled_master() && clients_.Fill(master, 1)) taken = now;
     return taken == now && master.member().view().epoch > epoch;
   });
   if (healed && taken - begun < 2 * kPauseMax)
@@ -330,12 +320,9 @@ void Scripts::CopyLong(Process& master) {
 void Scripts::FailPromotion() {
   const Side all = All();
   Epoch before;
-  const auto promise_of = [](Process* each) {
-    return each->member().core().state().promise;
-  };
+  const auto promise_of = [](Process* each) { return each->member().core().state().promise; };
   const auto have_promised = [&] {
-    return std::ranges::all_of(
-        all, [&](Process* each) { return promise_of(each) > before; });
+    return std::ranges::all_of(all, [&](Process* each) { return promise_of(each) > before; });
   };
   // A vote for a later election would be the first sync to fail, in place of the promotion.
   const auto knows_later_election = [&](Process* each) {
@@ -346,20 +333,14 @@ void Scripts::FailPromotion() {
     for (Process* each : all) each->CutPower(/*loses_all=*/true);
     for (Process* each : all) each->Start();
     // The last answer takes longer than this to reach the leader.
-    if (!Await("script: no fence", have_promised, absl::Microseconds(20)))
-      return;
+    if (!Await("script: no fence", have_promised, absl::Microseconds(20))) return;
   } while (std::ranges::any_of(all, knows_later_election));
-  for (Process* each : all)
-    each->FailDisk(absl::InternalError("no sync"), /*only_syncs=*/true);
-  const auto has_failed = [&] {
-    return std::ranges::any_of(all, &Process::disk_failed);
-  };
+  for (Process* each : all) each->FailDisk(absl::InternalError("no sync"), /*only_syncs=*/true);
+  const auto has_failed = [&] { return std::ranges::any_of(all, &Process::disk_failed); };
   if (!Await("script: no disk fails", has_failed)) return;
   for (Process* each : all) each->Kill("kill");
   for (Process* each : all) each->Start();
-  const auto is_formed = [](Process* each) {
-    return each->member().view().formed;
-  };
+  const auto is_formed = [](Process* each) { return each->member().view().formed; };
   if (std::ranges::none_of(all, is_formed))
     world_.checks.Fail("script: the promotion is not on disk");
 }
@@ -383,8 +364,7 @@ void Scripts::ReturnAhead(Process& master) {
 // --- Tools
 
 Process& Scripts::After(const Process& process, int steps) const {
-  return *processes_[static_cast<size_t>((process.machine() + steps) %
-                                         world_.profile.founders())];
+  return *processes_[static_cast<size_t>((process.machine() + steps) % world_.profile.founders())];
 }
 
 Scripts::Side Scripts::All() const {
@@ -420,9 +400,7 @@ bool Scripts::TryToAdd(Process& master, const std::string& name) {
       {.kind = replication::ChangeRequest::Kind::kAddMember, .name = name},
       master.clock().Mono() + kScriptStepMax / 6,
       [added](const absl::Status& made) { *added = made.ok(); });
-  return Await("5: a change is never answered",
-               [&] { return added->has_value(); }) &&
-         **added;
+  return Await("5: a change is never answered", [&] { return added->has_value(); }) && **added;
 }
 
 bool Scripts::AddMember(Process& master, const std::string& name) {
@@ -441,16 +419,14 @@ bool Scripts::GrowWithout(Process& master, Process& other, Process& stale) {
   Isolate({&stale});
   // Until its stream has ended: what is in flight would arrive later.
   RunFor(3 * world_.profile.down_after);
-  return AddMember(master, "d") && AddMember(master, "e") &&
-         AwaitWrite({&master}) != nullptr;
+  return AddMember(master, "d") && AddMember(master, "e") && AwaitWrite({&master}) != nullptr;
 }
 
 bool Scripts::AddReaders(Process& master) {
   return std::ranges::all_of(All(), [&](Process* node) {
     if (!node->reader()) return true;
     master.member().ChangeMembers(
-        {.kind = replication::ChangeRequest::Kind::kAddReader,
-         .name = node->name()},
+        {.kind = replication::ChangeRequest::Kind::kAddReader, .name = node->name()},
         MonoTime::InfiniteFuture(), [](const absl::Status&) {});
     return Await("script: no read replica is added", [&] {
       return node->IsRecordedBy(master) &&
@@ -465,13 +441,10 @@ Process* Scripts::AwaitWrite(const Side& side) {
   Process* master = nullptr;
   Await("5: no write is acknowledged", [&] {
     for (const Operation* op : tried) {
-      if (op->acked)
-        master = processes_[static_cast<size_t>(op->machine)].get();
+      if (op->acked) master = processes_[static_cast<size_t>(op->machine)].get();
     }
     for (Process* each : side) {
-      if (master != nullptr || !each->alive() ||
-          !each->member().commit_point().epoch)
-        continue;
+      if (master != nullptr || !each->alive() || !each->member().commit_point().epoch) continue;
       if (const Operation* op = clients_.Probe(*each)) tried.push_back(op);
     }
     return master != nullptr;
@@ -480,10 +453,8 @@ Process* Scripts::AwaitWrite(const Side& side) {
 }
 
 Position Scripts::AwaitWeakWrite(Process& master) {
-  Await("5: the expected master takes no write", [&] {
-    return master.member().core().is_settled_master() &&
-           clients_.Fill(master, 1);
-  });
+  Await("5: the expected master takes no write",
+        [&] { return master.member().core().is_settled_master() && clients_.Fill(master, 1); });
   return master.member().view().position;
 }
 
@@ -492,23 +463,18 @@ Process* Scripts::Merge(const Position& kept) {
   for (Process* each : All()) each->Start();
   RunFor(4 * world_.profile.down_after);
   const Convergence group(processes_, world_.profile.members);
-  if (!Await("5: the sides do not merge", [&] { return group.IsLevel(); }))
-    return nullptr;
+  if (!Await("5: the sides do not merge", [&] { return group.IsLevel(); })) return nullptr;
   Process* const master = AwaitWrite(All());
   if (master == nullptr) return nullptr;
-  if (!master->member().branch().Holds(kept))
-    world_.checks.Fail("3: the wrong side has won");
-  const auto names_it = [&](const VirtualWitness& each) {
-    return each.master() == master->name();
-  };
+  if (!master->member().branch().Holds(kept)) world_.checks.Fail("3: the wrong side has won");
+  const auto names_it = [&](const VirtualWitness& each) { return each.master() == master->name(); };
   return Await("5: a witness names another master",
                [&] { return std::ranges::all_of(witnesses_, names_it); })
              ? master
              : nullptr;
 }
 
-bool Scripts::Await(const char* otherwise, absl::FunctionRef<bool()> done,
-                    absl::Duration period) {
+bool Scripts::Await(const char* otherwise, absl::FunctionRef<bool()> done, absl::Duration period) {
   const MonoTime end = world_.scheduler.now() + kScriptStepMax;
   while (world_.scheduler.now() < end) {
     RunFor(period);
@@ -520,9 +486,8 @@ bool Scripts::Await(const char* otherwise, absl::FunctionRef<bool()> done,
 }
 
 void Scripts::RunFor(absl::Duration d) {
-  world_.scheduler.RunUntil(world_.scheduler.now() + d, [this] {
-    return !world_.checks.violation().empty();
-  });
+  world_.scheduler.RunUntil(world_.scheduler.now() + d,
+                            [this] { return !world_.checks.violation().empty(); });
 }
 
 }  // namespace vigil::simulation

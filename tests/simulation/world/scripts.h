@@ -22,12 +22,9 @@ namespace vigil::simulation {
 
 class Scripts {
  public:
-  Scripts(World& world, std::vector<std::unique_ptr<Process>>& processes,
-          Clients& clients, std::deque<VirtualWitness>& witnesses)
-      : world_(world),
-        processes_(processes),
-        clients_(clients),
-        witnesses_(witnesses) {}
+  Scripts(World& world, std::vector<std::unique_ptr<Process>>& processes, Clients& clients,
+          std::deque<VirtualWitness>& witnesses)
+      : world_(world), processes_(processes), clients_(clients), witnesses_(witnesses) {}
 
   // Plays FaultProfile::script. Tells World::checks what is wrong.
   void Play();

@@ -10,8 +10,7 @@ constexpr absl::Duration kRetry = absl::Milliseconds(20);
 
 }  // namespace
 
-void Streams::Dial(StreamEnd& from, LinkId link, int to,
-                   replication::Hello hello) {
+void Streams::Dial(StreamEnd& from, LinkId link, int to, replication::Hello hello) {
   Stream& stream = streams_[++opened_];
   stream.id = opened_;
   stream.sides[0] = {.end = &from, .machine = from.machine(), .link = link};
@@ -21,8 +20,7 @@ void Streams::Dial(StreamEnd& from, LinkId link, int to,
   Pump(stream, 1, network_.Delay());
 }
 
-std::pair<Streams::Stream*, int> Streams::Find(StreamEnd& end,
-                                               LinkId link) const {
+std::pair<Streams::Stream*, int> Streams::Find(StreamEnd& end, LinkId link) const {
   const auto at = index_.find({&end, link});
   if (at == index_.end()) return {nullptr, 0};
   const auto stream = streams_.find(at->second.first);
@@ -40,8 +38,7 @@ void Streams::Send(StreamEnd& from, LinkId link, Message message) {
 
 bool Streams::HasRoom(StreamEnd& from, LinkId link) const {
   const auto [stream, side] = Find(from, link);
-  return stream != nullptr &&
-         stream->sides[1 - side].arriving.size() < kUnderWay;
+  return stream != nullptr && stream->sides[1 - side].arriving.size() < kUnderWay;
 }
 
 void Streams::Close(StreamEnd& from, LinkId link, const std::string& why) {
@@ -54,12 +51,10 @@ void Streams::Close(StreamEnd& from, LinkId link, const std::string& why) {
 
 void Streams::Died(StreamEnd& end) {
   const auto listener = listening_.find(end.machine());
-  if (listener != listening_.end() && listener->second == &end)
-    listening_.erase(listener);
+  if (listener != listening_.end() && listener->second == &end) listening_.erase(listener);
   for (auto& [id, stream] : streams_) {
     for (int side = 0; side < 2; ++side) {
-      if (stream.sides[side].end == &end)
-        Leave(stream, side, "connection reset");
+      if (stream.sides[side].end == &end) Leave(stream, side, "connection reset");
     }
   }
 }
@@ -102,8 +97,7 @@ void Streams::Leave(Stream& stream, int side, const std::string& why) {
 void Streams::Pump(Stream& stream, int to, absl::Duration after) {
   if (stream.sides[to].pumping) return;
   stream.sides[to].pumping = true;
-  scheduler_.After(after + gap_,
-                   [this, id = stream.id, to] { Arrive(id, to); });
+  scheduler_.After(after + gap_, [this, id = stream.id, to] { Arrive(id, to); });
 }
 
 void Streams::Arrive(uint64_t id, int to) {
@@ -113,10 +107,8 @@ void Streams::Arrive(uint64_t id, int to) {
   Side& side = stream.sides[to];
   Side& from = stream.sides[1 - to];
   side.pumping = false;
-  const size_t bytes =
-      side.arriving.empty() ? 0 : RecordBytes(side.arriving.front());
-  if (!network_.Reaches(from.machine, side.machine) ||
-      !network_.Carries(from.machine, bytes))
+  const size_t bytes = side.arriving.empty() ? 0 : RecordBytes(side.arriving.front());
+  if (!network_.Reaches(from.machine, side.machine) || !network_.Carries(from.machine, bytes))
     return Pump(stream, to, kRetry);
   if (to == 1 && side.end == nullptr && side.link == 0) {
     const auto listener = listening_.find(side.machine);

@@ -23,12 +23,11 @@ void Subscribers::Start(int subscribers) {
 }
 
 void Subscribers::Next(size_t nth) {
-  world_.scheduler.After(
-      world_.random.Between(absl::Milliseconds(1), absl::Milliseconds(50)),
-      [this, nth] {
-        Look(subscribers_[nth]);
-        Next(nth);
-      });
+  world_.scheduler.After(world_.random.Between(absl::Milliseconds(1), absl::Milliseconds(50)),
+                         [this, nth] {
+                           Look(subscribers_[nth]);
+                           Next(nth);
+                         });
 }
 
 void Subscribers::Look(Subscriber& subscriber) {
@@ -58,36 +57,32 @@ bool Subscribers::Step(Subscriber& subscriber, Process& process) {
   const engine::Engine& engine = process.engine();
   const uint64_t last = engine.last_index();
   if (const auto gap = cursor.Settle(facts, last)) return tell_gap(*gap);
-  const uint64_t end =
-      subscriber.uncommitted ? last : std::min(facts.commit, last);
+  const uint64_t end = subscriber.uncommitted ? last : std::min(facts.commit, last);
   if (cursor.next() > end) return false;
   const auto slice = engine.ReadLog(cursor.next(), kGroupBytes);
   if (!slice.ok()) {
     const uint64_t first = engine.status().log_first_index;
-    return first > cursor.next() &&
-           tell_gap(cursor.SkipTo(first, facts.history));
+    return first > cursor.next() && tell_gap(cursor.SkipTo(first, facts.history));
   }
   if (slice->first == 0) return false;
   const uint64_t upto = std::min(slice->last, end);
   engine::DatabaseNumbers numbers;
   const auto messages = engine::FilterChanges(
       *slice, end,
-      {.key_prefix = subscriber.channels,
-       .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
+      {.key_prefix = subscriber.channels, .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
       numbers);
   if (!messages.ok()) {
     world_.checks.Fail("messages: " + messages.status().ToString());
     return false;
   }
   messages_ += messages->size();
-  world_.checks.Fail(world_.checks.messages.OnDelivered(
-      *messages, subscriber.channels, facts.history, cursor.next(), upto));
+  world_.checks.Fail(world_.checks.messages.OnDelivered(*messages, subscriber.channels,
+                                                        facts.history, cursor.next(), upto));
   for (uint64_t i = cursor.next(); i <= upto; ++i) {
     const Position at = facts.history.PositionAt(i);
     ++delivered_;
     world_.checks.Fail(subscriber.changes.OnTold(at));
-    if (!subscriber.uncommitted)
-      world_.checks.OnToldAsCommitted(at, facts.history.last_epoch());
+    if (!subscriber.uncommitted) world_.checks.OnToldAsCommitted(at, facts.history.last_epoch());
   }
   cursor.Advance(upto, facts.history);
   return true;

@@ -15,8 +15,7 @@ namespace vigil::simulation {
 class Trace {
  public:
   // `out`: where the lines go; nullptr: nowhere.
-  Trace(const Scheduler& scheduler, std::FILE* out)
-      : scheduler_(scheduler), out_(out) {}
+  Trace(const Scheduler& scheduler, std::FILE* out) : scheduler_(scheduler), out_(out) {}
 
   void Say(std::string_view who, std::string_view what) {
     ++lines_;
@@ -24,10 +23,9 @@ class Trace {
     Digest(who);
     Digest(what);
     if (out_ == nullptr) return;
-    std::fprintf(out_, "%11.3f ms  %-2.*s  %.*s\n",
-                 static_cast<double>(scheduler_.now().ns) / 1e6,
-                 static_cast<int>(who.size()), who.data(),
-                 static_cast<int>(what.size()), what.data());
+    std::fprintf(out_, "%11.3f ms  %-2.*s  %.*s\n", static_cast<double>(scheduler_.now().ns) / 1e6,
+                 static_cast<int>(who.size()), who.data(), static_cast<int>(what.size()),
+                 what.data());
   }
 
   uint64_t digest() const { return digest_; }
@@ -35,8 +33,7 @@ class Trace {
 
  private:
   void Digest(std::string_view bytes) {  // FNV-1a
-    for (const char c : bytes)
-      digest_ = (digest_ ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+    for (const char c : bytes) digest_ = (digest_ ^ static_cast<unsigned char>(c)) * 0x100000001b3;
     digest_ = (digest_ ^ 0xff) * 0x100000001b3;
   }
 

@@ -25,51 +25,44 @@ void Scripts::UpgradeInTurn(Process& master) {
     return std::ranges::all_of(All(), [&](Process* node) {
       const replication::MemberView view = node->member().view();
       return (view.linked || view.role == replication::Role::kMaster) &&
-             view.configuration.policy &&
-             view.configuration.protocol == protocol;
+             view.configuration.policy && view.configuration.protocol == protocol;
     });
   };
   for (Process* const node : nodes) restart(*node, kProtocol);
   if (AwaitWrite(All()) == nullptr) return;
   RunFor(2 * world_.profile.down_after);
-  if (!Await("upgrade: it ends within the rollback window",
-             [&] { return all_use(kPrevious); }))
+  if (!Await("upgrade: it ends within the rollback window", [&] { return all_use(kPrevious); }))
     return;
 
   const bool by_hand = world_.random.Uniform(2) == 0;
-  if (!by_hand)
-    window = world_.random.Between({}, 4 * world_.profile.down_after);
+  if (!by_hand) window = world_.random.Between({}, 4 * world_.profile.down_after);
   while (!nodes.empty()) {
     std::swap(nodes[world_.random.Uniform(nodes.size())], nodes.back());
     restart(*nodes.back(), kPrevious);
-    if (!Await("upgrade: an old node is locked out",
-               [&] { return all_use(kPrevious); }))
-      return;
+    if (!Await("upgrade: an old node is locked out", [&] { return all_use(kPrevious); })) return;
     restart(*nodes.back(), kProtocol);
     nodes.pop_back();
   }
   const auto finish = [&] {
     Process* const asked = by_hand ? AwaitWrite(All()) : nullptr;
     if (asked == nullptr) return;
-    asked->member().ChangeMembers(
-        {replication::ChangeRequest::Kind::kFinishUpgrade, {}, {}},
-        asked->clock().Mono() + absl::Minutes(1), [](const absl::Status&) {});
+    asked->member().ChangeMembers({replication::ChangeRequest::Kind::kFinishUpgrade, {}, {}},
+                                  asked->clock().Mono() + absl::Minutes(1),
+                                  [](const absl::Status&) {});
   };
   finish();
   // Perhaps while the new protocol is on its way through the log.
   RunFor(world_.random.Between({}, world_.profile.down_after / 2));
   if (Process* const last = AwaitWrite(All())) restart(*last, kProtocol);
   finish();
-  if (!Await("upgrade: it never ends", [&] { return all_use(kProtocol); }))
-    return;
+  if (!Await("upgrade: it never ends", [&] { return all_use(kProtocol); })) return;
   if (!ChangeLimitsInTurn()) return;
 
   Process& outdated = After(master, 1);
   outdated.Install(kPrevious);
   Wipe({&outdated});
   Await("upgrade: an old node is not refused", [&] {
-    return outdated.member().core().replica().refusal().ends_with(
-        "upgrade Vigil on that node");
+    return outdated.member().core().replica().refusal().ends_with("upgrade Vigil on that node");
   });
   restart(outdated, kProtocol);
 }

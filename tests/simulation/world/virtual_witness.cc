@@ -42,24 +42,20 @@ bool VirtualWitness::KnowsAnAddress() const {
 
 void VirtualWitness::ForceFailover() {
   world_.Fault("forced_failover", "*");
-  Step(sentinel::FailoverAsked{.deadline = world_.scheduler.now() +
-                                           3 * world_.profile.down_after});
+  Step(sentinel::FailoverAsked{.deadline = world_.scheduler.now() + 3 * world_.profile.down_after});
 }
 
 void VirtualWitness::Step(const sentinel::Event& event) {
   const MonoTime now = world_.scheduler.now();
   for (const sentinel::Ask& ask : core_->Step(event, now)) {
-    calls_.Ask(machine_, world_.network.MachineAt(ask.address), ask.question,
-               ask.timeout,
-               [this, life = starts_, to = ask.to,
-                round = ask.round](sentinel::AskResult result) {
-                 if (life != starts_) return;
-                 if (result.answer.ok())
-                   return Step(sentinel::Answered{to, round,
-                                                  *std::move(result.answer)});
-                 Step(sentinel::AskFailed{to, sentinel::Topic::kPing, round,
-                                          result.failure, "no answer"});
-               });
+    calls_.Ask(
+        machine_, world_.network.MachineAt(ask.address), ask.question, ask.timeout,
+        [this, life = starts_, to = ask.to, round = ask.round](sentinel::AskResult result) {
+          if (life != starts_) return;
+          if (result.answer.ok())
+            return Step(sentinel::Answered{to, round, *std::move(result.answer)});
+          Step(sentinel::AskFailed{to, sentinel::Topic::kPing, round, result.failure, "no answer"});
+        });
   }
   if (std::exchange(wake_, core_->wake()) == core_->wake()) return;
   world_.scheduler.After(wake_ - now, [this, at = wake_] {

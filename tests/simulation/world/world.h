@@ -23,9 +23,7 @@ namespace vigil::simulation {
 
 struct World {
   World(uint64_t seed, const std::vector<std::string>& kinds, std::FILE* out)
-      : random(seed),
-        profile(FaultProfile::Draw(random, kinds)),
-        trace(scheduler, out) {
+      : random(seed), profile(FaultProfile::Draw(random, kinds)), trace(scheduler, out) {
     // These last for the whole run.
     if (profile.delay_max > FaultProfile{}.delay_max) ++faults["slow_network"];
     if (profile.wrong_clocks) ++faults["clock_rates"];
@@ -62,8 +60,8 @@ struct World {
   // For FaultProfile::replayed_welcomes: the first one by machine, epoch and `from`.
   std::map<std::tuple<int, Epoch, uint64_t>, replication::Welcome> welcomes;
   std::function<void(const std::string&, int)> aim;  // see FaultProfile::aims
-  std::optional<int> slow_machine;  // each write to its disk takes very long
-  uint64_t full_syncs = 0;          // begun
+  std::optional<int> slow_machine;                   // each write to its disk takes very long
+  uint64_t full_syncs = 0;                           // begun
   uint64_t resumed_syncs = 0;
   uint64_t rewinds = 0;
   uint64_t pipelined_batches = 0;      // forwarded while another was in flight
@@ -71,11 +69,9 @@ struct World {
   uint64_t transactions_repeated = 0;  // of those, after a conflict
   // More members were without their data at once than the group can miss.
   bool majority_wiped = false;
-  bool damaged =
-      false;  // the data of a node may differ from what its log yields
-  std::map<int, int>
-      initial_master;  // whom each machine names; by default the first
-  bool calm = false;   // the healing phase
+  bool damaged = false;               // the data of a node may differ from what its log yields
+  std::map<int, int> initial_master;  // whom each machine names; by default the first
+  bool calm = false;                  // the healing phase
 };
 
 }  // namespace vigil::simulation

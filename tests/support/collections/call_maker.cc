@@ -149,8 +149,7 @@ bool MadeCall::has(Rule::Flags flags) const {
 }
 
 std::string MadeCall::Text() const {
-  return absl::StrCat("kind ", static_cast<int>(kind), " of ",
-                      TextOf({database, key}), ": ",
+  return absl::StrCat("kind ", static_cast<int>(kind), " of ", TextOf({database, key}), ": ",
                       absl::CHexEscape(value.substr(0, 60)));
 }
 
@@ -159,8 +158,7 @@ MadeCall CallMaker::Next(WallTime now) {
   if (!OneIn(12)) return NextRule();
   constexpr Kind kKinds[] = {Kind::kRename, Kind::kRename, Kind::kExpire,
                              Kind::kExpire, Kind::kSet,    Kind::kDelete};
-  MadeCall call{kKinds[random_.Uniform(std::size(kKinds))], Database(),
-                Key('*')};
+  MadeCall call{kKinds[random_.Uniform(std::size(kKinds))], Database(), Key('*')};
   if (call.kind == Kind::kRename) call.value = Key(call.key[0]);
   // A string that stayed would keep its key from all calls.
   call.uses_clock = call.kind == Kind::kExpire || call.kind == Kind::kSet;
@@ -176,8 +174,7 @@ MadeCall CallMaker::NextRule() {
            (favourite_ != 0 && form->keys[0] != favourite_ && !OneIn(6)));
   MadeCall call{.database = Database(),
                 .key = Key(form->keys[0]),
-                .uses_clock = form->arguments.find_first_of("at") !=
-                              std::string_view::npos};
+                .uses_clock = form->arguments.find_first_of("at") != std::string_view::npos};
   TupleWriter out(call.value);
   out.Add(form->rule);
   for (const char kind : form->keys.substr(1)) {
@@ -197,8 +194,7 @@ void CallMaker::FavourAType() {
 std::string CallMaker::Key(char kind) {
   if (kind >= 'A' && kind <= 'Z') return {kind, '0'};
   if (kind == '*' && favourite_ != 0 && OneIn(2)) kind = favourite_;
-  if (kind == '*' || OneIn(50))
-    kind = kKeyKinds[random_.Uniform(kKeyKinds.size())];
+  if (kind == '*' || OneIn(50)) kind = kKeyKinds[random_.Uniform(kKeyKinds.size())];
   return {kind, OneIn(3) ? '1' : '0'};
 }
 
@@ -210,8 +206,7 @@ void CallMaker::Expand(std::string_view form, Writer& out) {
     }
     const bool is_list = form[i] == '[';
     const size_t end = form.find_first_of("])", i);
-    const int64_t items =
-        is_list ? Between(1, OneIn(4) ? 20 : 3) : Between(0, 1);
+    const int64_t items = is_list ? Between(1, OneIn(4) ? 20 : 3) : Between(0, 1);
     for (int64_t n = 0; n < items; ++n) {
       out.Item();
       Expand(form.substr(i + 1, end - i - 1), out);
@@ -244,8 +239,7 @@ void CallMaker::AddArgument(char letter, Writer& out) {
       return out.Add(-1);
     case 'n': {  // a name; one is longer than a page
       const uint64_t n = random_.Uniform(50);
-      return out.Add(std::string(n == 49 ? 70 : n % 12, 'n') +
-                     std::to_string(n));
+      return out.Add(std::string(n == 49 ? 70 : n % 12, 'n') + std::to_string(n));
     }
     case 'o':  // an offset
       return out.Add(Between(0, 500));

@@ -21,11 +21,8 @@ inline constexpr size_t kTinyPageBytes = 64;
 // A mutation that owns its bytes.
 struct MadeCall {
   Mutation mutation() const {
-    return {.kind = kind,
-            .database = database,
-            .key = key,
-            .value = value,
-            .expires_at = expires_at};
+    return {
+        .kind = kind, .database = database, .key = key, .value = value, .expires_at = expires_at};
   }
   // These two refer to this call.
   std::vector<KeyName> keys() const;
@@ -66,8 +63,7 @@ class CallMaker {
   void AddArgument(char letter, Writer& out);
   bool OneIn(uint64_t n) { return random_.Uniform(n) == 0; }
   int64_t Between(int64_t low, int64_t high) {
-    return low + static_cast<int64_t>(
-                     random_.Uniform(static_cast<uint64_t>(high - low + 1)));
+    return low + static_cast<int64_t>(random_.Uniform(static_cast<uint64_t>(high - low + 1)));
   }
 
   Random& random_;

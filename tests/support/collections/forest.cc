@@ -42,13 +42,11 @@ class ForestWalk {
         ReadStream(value);
         break;
     }
-    Expect(!value.elements.empty() || cell.type == ValueType::kStream,
-           "it is empty");
+    Expect(!value.elements.empty() || cell.type == ValueType::kStream, "it is empty");
     Expect(page_bytes_ == head_.page_bytes, "its page_bytes are wrong");
     if (head_.due != WallTime{}) {
       const RawCell* const timer = Reach(0);
-      Expect(timer != nullptr && timer->value == key.second &&
-                 timer->expires_at == head_.due,
+      Expect(timer != nullptr && timer->value == key.second && timer->expires_at == head_.due,
              "its timer is wrong");
     }
     return value;
@@ -57,15 +55,13 @@ class ForestWalk {
   void ReadOrphan(const PlainKey& key) {
     Begin(key, {.id = IdOfPageZero(key.second), .next_page = UINT64_MAX});
     std::string_view listed = Page(0);
-    for (uint64_t number = 0; TakeVarint(listed, number);)
-      ReachAllBelow(number);
+    for (uint64_t number = 0; TakeVarint(listed, number);) ReachAllBelow(number);
   }
 
   std::string Finish() {
     for (const auto& [key, cell] : cells_) {
       key_ = &key;
-      Expect(!IsPageDatabase(key.first) || reached_.contains(&cell),
-             "this page has leaked");
+      Expect(!IsPageDatabase(key.first) || reached_.contains(&cell), "this page has leaked");
     }
     return defect_;
   }
@@ -90,13 +86,11 @@ class ForestWalk {
   // --- Pages
 
   const RawCell* Reach(uint64_t number) {
-    const auto found = cells_.find(
-        PlainKey(PageDatabaseOf(key_->first), PageKey(head_.id, number)));
-    const bool good =
-        Expect(found != cells_.end(), "a page is missing") &&
-        Expect(reached_.insert(&found->second).second,
-               "a page is reached twice") &&
-        Expect(number < head_.next_page, "its next_page is in use");
+    const auto found =
+        cells_.find(PlainKey(PageDatabaseOf(key_->first), PageKey(head_.id, number)));
+    const bool good = Expect(found != cells_.end(), "a page is missing") &&
+                      Expect(reached_.insert(&found->second).second, "a page is reached twice") &&
+                      Expect(number < head_.next_page, "its next_page is in use");
     return good ? &found->second : nullptr;
   }
   std::string_view Page(uint64_t number) {
@@ -106,8 +100,7 @@ class ForestWalk {
     return page->value;
   }
   void ReachAllBelow(uint64_t number) {
-    ForEachChild(Page(number),
-                 [this](uint64_t child) { ReachAllBelow(child); });
+    ForEachChild(Page(number), [this](uint64_t child) { ReachAllBelow(child); });
   }
 
   // --- Trees
@@ -121,14 +114,12 @@ class ForestWalk {
     Expect(all.size() == root.count, "the count of a root is wrong");
     if (order == TreeOrder::kHash) std::ranges::sort(all, PlainValue::InOrder);
     for (size_t i = 1; i < all.size() && order != TreeOrder::kRank; ++i)
-      Expect(all[i - 1].name < all[i].name,
-             "a key is out of order, or there twice");
+      Expect(all[i - 1].name < all[i].name, "a key is out of order, or there twice");
     return all;
   }
 
   // Returns its height.
-  int ReadSubtree(std::string_view page, TreeOrder order, Bounds bounds,
-                  Elements& all) {
+  int ReadSubtree(std::string_view page, TreeOrder order, Bounds bounds, Elements& all) {
     const InnerPage inner(page);
     if (inner.size() == 0) ReadLeaf(page, order, bounds, all);
     int height = 0;
@@ -139,28 +130,24 @@ class ForestWalk {
       const size_t before = all.size();
       const int below = ReadSubtree(Page(inner.page(i)), order, own, all);
       Expect(all.size() > before, "a page is empty");
-      Expect(all.size() - before == inner.count(i),
-             "the count of a child is wrong");
+      Expect(all.size() - before == inner.count(i), "the count of a child is wrong");
       Expect(i == 0 || height == below + 1, "its leaves differ in depth");
       height = below + 1;
     }
     return height;
   }
 
-  void ReadLeaf(std::string_view page, TreeOrder order, Bounds bounds,
-                Elements& all) {
-    if (!Expect(page.starts_with(kLeafPage), "a page is of the wrong kind"))
-      return;
+  void ReadLeaf(std::string_view page, TreeOrder order, Bounds bounds, Elements& all) {
+    if (!Expect(page.starts_with(kLeafPage), "a page is of the wrong kind")) return;
     for (LeafReader leaf(page); !leaf.done();) {
       LeafEntry entry = leaf.Next();
       if (entry.overflow != 0) entry.value = Page(entry.overflow).substr(1);
       all.push_back({std::string(entry.key), std::string(entry.value)});
       if (order == TreeOrder::kRank) continue;
       char cursor[kCursorBytes];
-      const std::string_view place =
-          order == TreeOrder::kHash
-              ? HashOrderKey(CursorOfKey(entry.key, head_.salt), cursor)
-              : entry.key;
+      const std::string_view place = order == TreeOrder::kHash
+                                         ? HashOrderKey(CursorOfKey(entry.key, head_.salt), cursor)
+                                         : entry.key;
       Expect(place >= bounds.low && (!bounds.high || place < *bounds.high),
              "a key is beyond a separator");
     }
@@ -179,13 +166,11 @@ class ForestWalk {
       field->expires_at = {TupleReader(each.value).Integer()};
       if (!IsOver(due, field->expires_at)) due = field->expires_at;
       std::string deadline = "d........" + field->name;
-      StoreBigEndian64(static_cast<uint64_t>(field->expires_at.ms),
-                       &deadline[1]);
+      StoreBigEndian64(static_cast<uint64_t>(field->expires_at.ms), &deadline[1]);
       expected.Put({deadline});
       expected.Put(each);
     }
-    Expect(stored == expected.elements,
-           "its deadlines are not those of its fields");
+    Expect(stored == expected.elements, "its deadlines are not those of its fields");
     Expect(due == head_.due, "it is not due with its first field");
   }
 
@@ -196,27 +181,23 @@ class ForestWalk {
     for (const PlainElement& each : queue.elements) jobs.insert(each.name);
     for (const PlainElement& each : ReadTree(1, TreeOrder::kKey)) {
       const char kind = each.name[0];
-      (kind == 'j' ? states : places)
-          .insert(each.name.substr(kind == 'j' ? 1 : 17));
+      (kind == 'j' ? states : places).insert(each.name.substr(kind == 'j' ? 1 : 17));
       if (kind != 'u' && kind != 'w') continue;
       const WallTime end{static_cast<int64_t>(LoadBigEndian64(&each.name[1]))};
       if (!IsOver(due, end)) due = end;
     }
-    Expect(states == jobs && places == jobs,
-           "its index is not that of its jobs");
+    Expect(states == jobs && places == jobs, "its index is not that of its jobs");
     Expect(due == head_.due, "it is not due with its first lease or delay");
   }
 
   void ReadSortedSet(PlainValue& set) {
     for (const PlainElement& each : ReadTree(0, TreeOrder::kKey))
-      set.elements.push_back({.name = each.name.substr(sizeof(double)),
-                              .score = SortedSet::ScoreIn(each.name)});
+      set.elements.push_back(
+          {.name = each.name.substr(sizeof(double)), .score = SortedSet::ScoreIn(each.name)});
     Elements index = ReadTree(1, TreeOrder::kHash);
-    for (PlainElement& each : index)
-      each.score = SortedSet::ScoreIn(std::exchange(each.value, {}));
+    for (PlainElement& each : index) each.score = SortedSet::ScoreIn(std::exchange(each.value, {}));
     std::ranges::sort(index, PlainValue::InOrder);
-    Expect(index.empty() ? head_.roots[0].page == 0 : index == set.elements,
-           "its index is wrong");
+    Expect(index.empty() ? head_.roots[0].page == 0 : index == set.elements, "its index is wrong");
   }
 
   void ReadStream(PlainValue& stream) {
@@ -233,8 +214,7 @@ class ForestWalk {
       for (uint64_t tag = 0; TakeVarint(rest, tag);) {
         const std::string_view shared = names.String();
         TupleReader after(rest.substr(tag / 2));
-        fields.Item(tag % 2 == 0 ? shared : after.String(),
-                    rest.substr(0, tag / 2));
+        fields.Item(tag % 2 == 0 ? shared : after.String(), rest.substr(0, tag / 2));
         rest = after.rest();
       }
       fields.End();
@@ -254,19 +234,17 @@ class ForestWalk {
 }  // namespace
 
 std::string RawCell::Text() const {
-  return absl::StrCat("type ", static_cast<int>(type), " of ", version,
-                      " until ", expires_at.ms, ": ", absl::CHexEscape(value));
+  return absl::StrCat("type ", static_cast<int>(type), " of ", version, " until ", expires_at.ms,
+                      ": ", absl::CHexEscape(value));
 }
 
 RawCells CellsOf(const Engine& engine) {
   RawCells cells;
   for (const auto snapshot = engine.NewSnapshotIterator(); !snapshot->done();) {
-    ForEachOfType(snapshot->Next(10'000), RecordType::kSet,
-                  [&](const RecordView& each) {
-                    cells[PlainKey(each.database, each.key)] = {
-                        std::string(each.value), each.index, each.expires_at,
-                        each.value_type};
-                  });
+    ForEachOfType(snapshot->Next(10'000), RecordType::kSet, [&](const RecordView& each) {
+      cells[PlainKey(each.database, each.key)] = {std::string(each.value), each.index,
+                                                  each.expires_at, each.value_type};
+    });
   }
   return cells;
 }
@@ -293,8 +271,7 @@ Forest::Forest(const RawCells& cells) {
 
 PlainValue Forest::ValueOf(const RawCells& cells, const PlainKey& key) {
   const auto found = cells.find(key);
-  return found == cells.end() ? PlainValue{}
-                              : ForestWalk(cells).ReadKey(key, found->second);
+  return found == cells.end() ? PlainValue{} : ForestWalk(cells).ReadKey(key, found->second);
 }
 
 }  // namespace vigil::engine

@@ -8,18 +8,13 @@ namespace {
 
 bool ApplyElementChange(const ElementEffect& change, PlainValue& to) {
   using Kind = ElementChange::Kind;
-  PlainElement element{std::string(change.name), std::string(change.value),
-                       change.score};
+  PlainElement element{std::string(change.name), std::string(change.value), change.score};
   auto& all = to.elements;
-  const auto at = [&](uint64_t rank) {
-    return all.begin() + static_cast<ptrdiff_t>(rank);
-  };
+  const auto at = [&](uint64_t rank) { return all.begin() + static_cast<ptrdiff_t>(rank); };
   switch (change.kind) {
     case Kind::kPut:
-      if (to.type == ValueType::kStream)
-        element.value = ReadEntryFields(TupleReader(change.value));
-      if (to.type != ValueType::kList)
-        return to.Put(element) || to.type != ValueType::kStream;
+      if (to.type == ValueType::kStream) element.value = ReadEntryFields(TupleReader(change.value));
+      if (to.type != ValueType::kList) return to.Put(element) || to.type != ValueType::kStream;
       if (change.position >= all.size()) return false;
       *at(change.position) = element;
       break;
@@ -36,8 +31,7 @@ bool ApplyElementChange(const ElementEffect& change, PlainValue& to) {
       break;
     case Kind::kFieldExpiry:
       if (to.Find(change.name) == nullptr) return false;
-      to.Find(change.name)->expires_at = {
-          static_cast<int64_t>(change.position)};
+      to.Find(change.name)->expires_at = {static_cast<int64_t>(change.position)};
       break;
     case Kind::kCreated:
     case Kind::kReplaced:
@@ -57,12 +51,10 @@ void LogMirror::Apply(const RecordView& record) {
                           ? ApplyReport(key, effect)
                           : !ChangesKey(effect) || ApplyToCell(key, effect);
     if (!fits && defect_.empty())
-      defect_ = absl::StrCat("an effect of type ",
-                             static_cast<int>(effect.type), " in record ",
+      defect_ = absl::StrCat("an effect of type ", static_cast<int>(effect.type), " in record ",
                              record.index, " does not fit ", TextOf(key));
   });
-  for (const PlainKey& key : std::exchange(untold_, {}))
-    told_[key] = Forest::ValueOf(cells_, key);
+  for (const PlainKey& key : std::exchange(untold_, {})) told_[key] = Forest::ValueOf(cells_, key);
 }
 
 bool LogMirror::ApplyToCell(const PlainKey& key, const RecordView& effect) {
@@ -72,8 +64,7 @@ bool LogMirror::ApplyToCell(const PlainKey& key, const RecordView& effect) {
     untold_.erase(key);
     return true;
   }
-  if (const auto flushed = FlushedBy(effect.key);
-      flushed && effect.database == kOwnDatabase) {
+  if (const auto flushed = FlushedBy(effect.key); flushed && effect.database == kOwnDatabase) {
     const auto is_gone = [&](const auto& each) {
       return PageDatabaseOf(each.first.first) == PageDatabaseOf(*flushed);
     };

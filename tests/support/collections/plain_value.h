@@ -51,16 +51,14 @@ struct PlainValue {
     return found == elements.end() ? nullptr : &*found;
   }
   bool Erase(std::string_view name) {
-    return std::erase_if(elements,
-                         [&](auto& each) { return each.name == name; }) > 0;
+    return std::erase_if(elements, [&](auto& each) { return each.name == name; }) > 0;
   }
   // True: it is new. Not for lists.
   bool Put(PlainElement element) {
     const bool is_new = !Erase(element.name);
-    const auto place =
-        type == ValueType::kStream
-            ? elements.end()
-            : std::ranges::lower_bound(elements, element, InOrder);
+    const auto place = type == ValueType::kStream
+                           ? elements.end()
+                           : std::ranges::lower_bound(elements, element, InOrder);
     elements.insert(place, std::move(element));
     return is_new;
   }
@@ -70,31 +68,27 @@ struct PlainValue {
   }
 
   std::string Text() const {
-    std::string text = absl::StrCat("type ", static_cast<int>(type), " until ",
-                                    expires_at.ms, ":");
+    std::string text = absl::StrCat("type ", static_cast<int>(type), " until ", expires_at.ms, ":");
     for (const PlainElement& each : elements)
-      absl::StrAppend(&text, " ", each.name, "=", each.value, "/", each.score,
-                      "/", each.expires_at.ms);
+      absl::StrAppend(&text, " ", each.name, "=", each.value, "/", each.score, "/",
+                      each.expires_at.ms);
     return absl::CHexEscape(text);
   }
   bool operator==(const PlainValue& other) const {
-    return type == other.type && expires_at == other.expires_at &&
-           elements == other.elements;
+    return type == other.type && expires_at == other.expires_at && elements == other.elements;
   }
 
   ValueType type = ValueType::kString;  // a string has no elements
   WallTime expires_at = {};
   std::vector<PlainElement> elements = {};
-  EntryId last_id =
-      {};  // of a stream; no report tells it, so it is not compared
+  EntryId last_id = {};  // of a stream; no report tells it, so it is not compared
 };
 
 using PlainKey = std::pair<uint8_t, std::string>;  // with its database
 using PlainValues = std::map<PlainKey, PlainValue>;
 
 inline std::string TextOf(const PlainKey& key) {
-  return absl::StrCat("'", absl::CHexEscape(key.second), "' in database ",
-                      key.first);
+  return absl::StrCat("'", absl::CHexEscape(key.second), "' in database ", key.first);
 }
 
 // The first difference; empty: there is none.
@@ -106,8 +100,8 @@ std::string Mismatch(const std::map<PlainKey, Value>& actual,
     return TextOf(have->first) + " should not exist";
   if (want == expected.end()) return {};
   if (!actual.contains(want->first)) return TextOf(want->first) + " is missing";
-  return absl::StrCat(TextOf(have->first), " is\n  ", have->second.Text(),
-                      "\nexpected\n  ", want->second.Text());
+  return absl::StrCat(TextOf(have->first), " is\n  ", have->second.Text(), "\nexpected\n  ",
+                      want->second.Text());
 }
 
 }  // namespace vigil::engine

@@ -19,8 +19,7 @@ struct ReferenceCall {
     const bool has_options = in.More();
     const bool only_if_absent = has_options && in.Bool();
     const bool keep_ttl = has_options && in.Bool();
-    const WallTime expires_at{has_options && in.More() ? now.ms + in.Integer()
-                                                       : 0};
+    const WallTime expires_at{has_options && in.More() ? now.ms + in.Integer() : 0};
     known = !has_options || !in.More();  // a point in time
     std::vector<PlainElement> fields;
     while (known && in.More()) fields.push_back({Text(), Text()});
@@ -29,8 +28,7 @@ struct ReferenceCall {
     for (PlainElement& field : fields) {
       const PlainElement* const old = Live(field.name);
       added += old == nullptr;
-      field.expires_at =
-          keep_ttl && old != nullptr ? old->expires_at : expires_at;
+      field.expires_at = keep_ttl && old != nullptr ? old->expires_at : expires_at;
       if (old == nullptr || !only_if_absent) value.Put(field);
     }
     out.Add(added);
@@ -46,12 +44,10 @@ struct ReferenceCall {
     }
   }
   void HashGet() {
-    if (const PlainElement* const field = Live(in.String()))
-      out.Item(field->value);
+    if (const PlainElement* const field = Live(in.String())) out.Item(field->value);
   }
   int64_t CountLive() const {
-    return std::ranges::count_if(
-        all, [&](auto& each) { return !IsOver(each.expires_at, now); });
+    return std::ranges::count_if(all, [&](auto& each) { return !IsOver(each.expires_at, now); });
   }
   void HashSize() { out.Add(CountLive()); }
   // Also of sets and sorted sets.
@@ -69,8 +65,7 @@ struct ReferenceCall {
   void ListPush() {
     const bool back = in.Bool();
     const bool refused = in.Bool() && all.empty();
-    while (!refused && in.More())
-      all.insert(back ? all.end() : all.begin(), {.value = Text()});
+    while (!refused && in.More()) all.insert(back ? all.end() : all.begin(), {.value = Text()});
     out.Add(all.size());
   }
   void ListPop() {
@@ -90,9 +85,7 @@ struct ReferenceCall {
     const bool back = in.Bool();
     int64_t count = in.Integer();
     if (back) std::ranges::reverse(all);
-    out.Add(std::erase_if(all, [&](auto& each) {
-      return each.value == unwanted && count-- > 0;
-    }));
+    out.Add(std::erase_if(all, [&](auto& each) { return each.value == unwanted && count-- > 0; }));
     if (back) std::ranges::reverse(all);
   }
   void ListTrim() {
@@ -147,13 +140,11 @@ struct ReferenceCall {
   }
   void SortedSetPop() {
     if (all.empty()) return;
-    for (const PlainElement& each : TakeFromAnEnd())
-      out.Item(each.name, each.score);
+    for (const PlainElement& each : TakeFromAnEnd()) out.Item(each.name, each.score);
     out.Add(false, key);
   }
   void SortedSetScore() {
-    if (const PlainElement* const entry = value.Find(in.String()))
-      out.Item(entry->score);
+    if (const PlainElement* const entry = value.Find(in.String())) out.Item(entry->score);
   }
   void SortedSetRank() {
     if (const PlainElement* const entry = value.Find(in.String()))
@@ -164,8 +155,7 @@ struct ReferenceCall {
 
   void StreamAdd() {
     // Only with the id "1-*", and without a retention.
-    known = in.Bool() && in.More() && EntryId::Read(in).ms == 1 && in.Bool() &&
-            !in.More();
+    known = in.Bool() && in.More() && EntryId::Read(in).ms == 1 && in.Bool() && !in.More();
     const EntryId id = std::max(value.last_id.Next(), EntryId{1, 0});
     known = known && id.ms == 1;
     value.last_id = id;
@@ -178,14 +168,12 @@ struct ReferenceCall {
     out.Add(removed);
   }
   void StreamRange() {
-    known =
-        EntryId::Read(in) == EntryId{} && EntryId::Read(in) == EntryId::Max();
+    known = EntryId::Read(in) == EntryId{} && EntryId::Read(in) == EntryId::Max();
     const size_t count = std::min<size_t>(in.Unsigned(), all.size());
     const bool reverse = in.Bool();
     for (size_t i = 0; i < count; ++i) {
       const PlainElement& entry = all[reverse ? all.size() - 1 - i : i];
-      out.Item(std::stoull(entry.name),
-               std::stoull(entry.name.substr(entry.name.find('-') + 1)));
+      out.Item(std::stoull(entry.name), std::stoull(entry.name.substr(entry.name.find('-') + 1)));
       result += entry.value;
     }
   }
@@ -194,12 +182,9 @@ struct ReferenceCall {
 
   std::string Text() { return std::string(in.String()); }
   std::vector<PlainElement> Range() {
-    const auto rank = [&](int64_t index) {
-      return index < 0 ? index + std::ssize(all) : index;
-    };
+    const auto rank = [&](int64_t index) { return index < 0 ? index + std::ssize(all) : index; };
     const int64_t begin = std::max<int64_t>(rank(in.Integer()), 0);
-    const int64_t end =
-        std::min<int64_t>(rank(in.Integer()) + 1, std::ssize(all));
+    const int64_t end = std::min<int64_t>(rank(in.Integer()) + 1, std::ssize(all));
     if (begin >= end) return {};
     return {all.begin() + begin, all.begin() + end};
   }
@@ -258,19 +243,16 @@ constexpr ReferenceRule kReferenceRules[] = {
 
 }  // namespace
 
-ReferenceStore::ReferenceStore(PlainValues values, WallTime now)
-    : values_(std::move(values)) {
-  std::erase_if(
-      values_, [&](auto& each) { return IsOver(each.second.expires_at, now); });
+ReferenceStore::ReferenceStore(PlainValues values, WallTime now) : values_(std::move(values)) {
+  std::erase_if(values_, [&](auto& each) { return IsOver(each.second.expires_at, now); });
 }
 
 bool ReferenceStore::Predicts(const MadeCall& call) {
-  return !call.uses_clock && call.rule() != "set.pop" &&
-         ReferenceStore().Do(call);
+  return !call.uses_clock && call.rule() != "set.pop" && ReferenceStore().Do(call);
 }
 
-std::optional<ReferenceStore::Answer> ReferenceStore::Do(
-    const MadeCall& call, WallTime now, std::string_view drawn) {
+std::optional<ReferenceStore::Answer> ReferenceStore::Do(const MadeCall& call, WallTime now,
+                                                         std::string_view drawn) {
   const std::vector<KeyName> keys = call.keys();
   const auto forget = [&] {
     for (const KeyName& key : keys) unknown_.emplace(key.database, key.name);
@@ -280,24 +262,21 @@ std::optional<ReferenceStore::Answer> ReferenceStore::Do(
     if (unknown_.contains(PlainKey(key.database, key.name))) return forget();
   }
   if (call.rule().empty()) return DoToKey(call, now);
-  const auto rule =
-      std::ranges::find(kReferenceRules, call.rule(), &ReferenceRule::name);
+  const auto rule = std::ranges::find(kReferenceRules, call.rule(), &ReferenceRule::name);
   if (rule == std::end(kReferenceRules) || keys.size() > 1) return forget();
 
   const auto [place, is_new] =
       values_.try_emplace({call.database, call.key}, PlainValue{rule->type});
   if (place->second.type != rule->type) return Answer(WrongTypeError());
-  ReferenceCall run{call.key, place->second, TupleReader(call.arguments()),
-                    TupleReader(drawn), now};
+  ReferenceCall run{call.key, place->second, TupleReader(call.arguments()), TupleReader(drawn),
+                    now};
   (run.*rule->run)();
-  if (run.all.empty() && (is_new || rule->type != ValueType::kStream))
-    values_.erase(place);
+  if (run.all.empty() && (is_new || rule->type != ValueType::kStream)) values_.erase(place);
   if (!run.known) return forget();
   return Answer(run.result);
 }
 
-ReferenceStore::Answer ReferenceStore::DoToKey(const MadeCall& call,
-                                               WallTime now) {
+ReferenceStore::Answer ReferenceStore::DoToKey(const MadeCall& call, WallTime now) {
   using Kind = Mutation::Kind;
   const PlainKey key(call.database, call.key);
   const auto old = values_.extract(key);
@@ -313,8 +292,7 @@ ReferenceStore::Answer ReferenceStore::DoToKey(const MadeCall& call,
 }
 
 void ReferenceStore::Flush(uint8_t database) {
-  std::erase_if(values_,
-                [&](auto& each) { return each.first.first == database; });
+  std::erase_if(values_, [&](auto& each) { return each.first.first == database; });
   std::erase_if(unknown_, [&](auto& key) { return key.first == database; });
 }
 
@@ -329,8 +307,7 @@ std::string ReferenceStore::Compare(PlainValues actual, WallTime now) const {
   PlainValues expected = values_;
   for (PlainValues* const values : {&actual, &expected}) {
     std::erase_if(*values, [&](const auto& each) {
-      return unknown_.contains(each.first) ||
-             IsOver(each.second.expires_at, now);
+      return unknown_.contains(each.first) || IsOver(each.second.expires_at, now);
     });
   }
   return Mismatch(actual, expected);

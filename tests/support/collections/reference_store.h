@@ -25,8 +25,7 @@ class ReferenceStore {
   // Whether Do() knows the answer without a clock and without `drawn`.
   static bool Predicts(const MadeCall& call);
   // nullopt: it is not known. `drawn`: the real answer, for a rule that chooses at random.
-  std::optional<Answer> Do(const MadeCall& call, WallTime now = {},
-                           std::string_view drawn = {});
+  std::optional<Answer> Do(const MadeCall& call, WallTime now = {}, std::string_view drawn = {});
   void Flush(uint8_t database);
   void SwapFirstTwoDatabases();
 

@@ -17,8 +17,7 @@ class InProcessForwardPort final : public ForwardTransport {
       : network_(network), address_(std::move(address)) {}
   ~InProcessForwardPort() override { Close(); }
 
-  void Send(const std::string& address, const ForwardBatch& batch,
-            Listener& listener) override {
+  void Send(const std::string& address, const ForwardBatch& batch, Listener& listener) override {
     network_.Send(address_, address, batch, listener);
   }
   void KeepOnly(const std::string& address) override {
@@ -27,9 +26,8 @@ class InProcessForwardPort final : public ForwardTransport {
     });
   }
   void Close() override {
-    network_.Break([&](const InProcessForwarding::Connection& each) {
-      return each.from == address_;
-    });
+    network_.Break(
+        [&](const InProcessForwarding::Connection& each) { return each.from == address_; });
     network_.AwaitQuiet();
   }
 
@@ -38,8 +36,7 @@ class InProcessForwardPort final : public ForwardTransport {
   const std::string address_;
 };
 
-void InProcessForwarding::Listen(const std::string& address,
-                                 ForwardHandler& handler) {
+void InProcessForwarding::Listen(const std::string& address, ForwardHandler& handler) {
   MutexLock lock(mu_);
   handlers_[address] = &handler;
 }
@@ -53,8 +50,7 @@ void InProcessForwarding::Unlisten(const std::string& address) {
   Break([&](const Connection& each) { return each.to == address; });
 }
 
-std::unique_ptr<ForwardTransport> InProcessForwarding::From(
-    const std::string& address) {
+std::unique_ptr<ForwardTransport> InProcessForwarding::From(const std::string& address) {
   return std::make_unique<InProcessForwardPort>(*this, address);
 }
 
@@ -89,22 +85,19 @@ int InProcessForwarding::messages() const {
 }
 
 void InProcessForwarding::Send(const std::string& from, const std::string& to,
-                               const ForwardBatch& sent,
-                               ForwardTransport::Listener& listener) {
+                               const ForwardBatch& sent, ForwardTransport::Listener& listener) {
   ForwardBatch batch = sent;
   Shared connection;
   ForwardHandler* handler = nullptr;
   {
     MutexLock lock(mu_);
     ++messages_;
-    requests_.insert(requests_.end(), batch.requests.begin(),
-                     batch.requests.end());
+    requests_.insert(requests_.end(), batch.requests.begin(), batch.requests.end());
     for (const Shared& each : connections_) {
       if (each->from == from && each->to == to) connection = each;
     }
     if (connection == nullptr)
-      connection =
-          connections_.emplace_back(new Connection{from, to, listener});
+      connection = connections_.emplace_back(new Connection{from, to, listener});
     connection->last_batch = std::max(connection->last_batch, batch.number);
     if (holding_ || lose_answers_ > 0) batch.replica = 0;
     if (lose_requests_ > 0) {
@@ -115,25 +108,21 @@ void InProcessForwarding::Send(const std::string& from, const std::string& to,
     }
   }
   if (handler == nullptr)
-    return Break(
-        [&](const Connection& each) { return &each == connection.get(); });
-  handler->Serve(batch, [this, connection](ForwardAnswer answer) {
-    Answer(connection, std::move(answer));
-  });
+    return Break([&](const Connection& each) { return &each == connection.get(); });
+  handler->Serve(
+      batch, [this, connection](ForwardAnswer answer) { Answer(connection, std::move(answer)); });
   MutexLock lock(mu_);
   --serving_[to];
   changed_.NotifyAll();
 }
 
-void InProcessForwarding::Answer(const Shared& connection,
-                                 ForwardAnswer answer) {
+void InProcessForwarding::Answer(const Shared& connection, ForwardAnswer answer) {
   bool lost = false;
   {
     MutexLock lock(mu_);
     if (std::ranges::count(connections_, connection) == 0) return;
     if (holding_)
-      held_.emplace_back(connection, ForwardAnswer{.replies = std::exchange(
-                                                       answer.replies, {})});
+      held_.emplace_back(connection, ForwardAnswer{.replies = std::exchange(answer.replies, {})});
     lost = lose_answers_ > 0 && !answer.replies.empty();
     lose_answers_ -= lost;
     ++messages_;
@@ -149,8 +138,7 @@ void InProcessForwarding::Answer(const Shared& connection,
   changed_.NotifyAll();
 }
 
-void InProcessForwarding::Break(
-    const std::function<bool(const Connection&)>& which) {
+void InProcessForwarding::Break(const std::function<bool(const Connection&)>& which) {
   std::vector<Connection> broken;
   {
     MutexLock lock(mu_);
@@ -160,8 +148,7 @@ void InProcessForwarding::Break(
     });
     ++telling_;
   }
-  for (const Connection& each : broken)
-    each.listener.OnBroken(each.last_batch, Broken());
+  for (const Connection& each : broken) each.listener.OnBroken(each.last_batch, Broken());
   MutexLock lock(mu_);
   --telling_;
   changed_.NotifyAll();

@@ -56,8 +56,8 @@ class InProcessForwarding {
   };
   using Shared = std::shared_ptr<Connection>;
 
-  void Send(const std::string& from, const std::string& to,
-            const ForwardBatch& batch, ForwardTransport::Listener& listener);
+  void Send(const std::string& from, const std::string& to, const ForwardBatch& batch,
+            ForwardTransport::Listener& listener);
   void Answer(const Shared& connection, ForwardAnswer answer);
   void Break(const std::function<bool(const Connection&)>& which);
   void AwaitQuiet();

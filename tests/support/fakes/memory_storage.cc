@@ -21,15 +21,14 @@ void Trim(Generation& generation, uint64_t bytes_kept) {
     --it;
     bytes += it->second.records.size();
   }
-  while (generation.log.begin() != it && generation.log.begin()->second.last <=
-                                             generation.snapshot.begin_index) {
+  while (generation.log.begin() != it &&
+         generation.log.begin()->second.last <= generation.snapshot.begin_index) {
     generation.log.erase(generation.log.begin());
   }
 }
 
 // The blob that holds `index` or, if none does, the next one.
-std::map<uint64_t, LogSlice>::const_iterator BlobOf(
-    const Generation& generation, uint64_t index) {
+std::map<uint64_t, LogSlice>::const_iterator BlobOf(const Generation& generation, uint64_t index) {
   auto it = generation.log.upper_bound(index);
   if (it == generation.log.begin()) return it;
   const auto before = std::prev(it);
@@ -38,8 +37,7 @@ std::map<uint64_t, LogSlice>::const_iterator BlobOf(
 
 // The blob that holds `index`, without the records above it. first == 0: there
 // is no such blob.
-absl::StatusOr<LogSlice> PrefixOfHolder(const Generation& generation,
-                                        uint64_t index) {
+absl::StatusOr<LogSlice> PrefixOfHolder(const Generation& generation, uint64_t index) {
   const auto it = BlobOf(generation, index);
   if (it == generation.log.end() || it->first > index) return LogSlice{};
   const auto records = PrefixUpTo(it->second.records, index);
@@ -60,8 +58,7 @@ void MemoryDisk::Kill() {
 void MemoryDisk::PowerCut(size_t survive) {
   MutexLock lock(mu_);
   ++boot_;
-  for (size_t i = 0; i < survive && i < unsynced_.size(); ++i)
-    unsynced_[i](synced_);
+  for (size_t i = 0; i < survive && i < unsynced_.size(); ++i) unsynced_[i](synced_);
   unsynced_.clear();
   written_ = synced_;
   changed_.NotifyAll();
@@ -147,10 +144,9 @@ absl::Status MemoryStorage::Write(MemoryDisk::Change change, bool sync) {
 
 absl::StatusOr<MetaMap> MemoryStorage::ReadMeta() { return disk_->Read().meta; }
 
-absl::Status MemoryStorage::WriteMeta(std::string_view name,
-                                      std::string_view value) {
-  return Write([name = std::string(name), value = std::string(value)](
-                   Image& image) { image.meta[name] = value; },
+absl::Status MemoryStorage::WriteMeta(std::string_view name, std::string_view value) {
+  return Write([name = std::string(name),
+                value = std::string(value)](Image& image) { image.meta[name] = value; },
                /*sync=*/true);
 }
 
@@ -161,8 +157,7 @@ StoredSnapshot MemoryStorage::snapshot() const {
 StorageSize MemoryStorage::size() const {
   return disk_->With([](const Image& image) {
     StorageSize size;
-    for (const auto& [first, blob] : image.present.log)
-      size.log_bytes += blob.records.size();
+    for (const auto& [first, blob] : image.present.log) size.log_bytes += blob.records.size();
     return size;
   });
 }
@@ -170,31 +165,27 @@ StorageSize MemoryStorage::size() const {
 StorageRoom MemoryStorage::MeasureRoom() {
   return disk_->With([](const Image& image) {
     const StoredSnapshot& snapshot = image.present.snapshot;
-    StorageRoom room{.snapshot_bytes =
-                         static_cast<int64_t>(snapshot.sums.bytes)};
+    StorageRoom room{.snapshot_bytes = static_cast<int64_t>(snapshot.sums.bytes)};
     for (const auto& [first, blob] : image.present.log) {
       room.log_bytes += std::ssize(blob.records.view());
-      if (blob.last > snapshot.begin_index)
-        room.replay_bytes += std::ssize(blob.records.view());
+      if (blob.last > snapshot.begin_index) room.replay_bytes += std::ssize(blob.records.view());
     }
     return room;
   });
 }
 
 absl::Status MemoryStorage::LoadSnapshot(
-    uint64_t begin, uint64_t end,
-    absl::FunctionRef<absl::Status(std::string_view)> on_blob) {
+    uint64_t begin, uint64_t end, absl::FunctionRef<absl::Status(std::string_view)> on_blob) {
   for (uint64_t number = begin; number < end; ++number) {
     // A copy: no callback under the disk's lock.
-    const std::string blob = disk_->With(
-        [&](const Image& image) { return image.present.blobs.at(number); });
+    const std::string blob =
+        disk_->With([&](const Image& image) { return image.present.blobs.at(number); });
     if (absl::Status s = on_blob(blob); !s.ok()) return s;
   }
   return absl::OkStatus();
 }
 
-absl::Status MemoryStorage::LoadLog(
-    absl::FunctionRef<absl::Status(const LogSlice&)> on_log) {
+absl::Status MemoryStorage::LoadLog(absl::FunctionRef<absl::Status(const LogSlice&)> on_log) {
   const Image image = disk_->Read();
   const uint64_t next = image.present.snapshot.begin_index + 1;
   auto it = BlobOf(image.present, next);
@@ -204,8 +195,8 @@ absl::Status MemoryStorage::LoadLog(
   return absl::OkStatus();
 }
 
-absl::Status MemoryStorage::AppendLog(uint64_t first, uint64_t last,
-                                      std::string_view records, bool sync) {
+absl::Status MemoryStorage::AppendLog(uint64_t first, uint64_t last, std::string_view records,
+                                      bool sync) {
   return Write([blob = LogSlice{first, last, std::string(records)}](
                    Image& image) { image.present.log[blob.first] = blob; },
                sync);
@@ -218,8 +209,7 @@ absl::Status MemoryStorage::SyncLog() {
   return s;
 }
 
-absl::StatusOr<LogSlice> MemoryStorage::ReadLog(uint64_t from,
-                                                size_t bytes_max) {
+absl::StatusOr<LogSlice> MemoryStorage::ReadLog(uint64_t from, size_t bytes_max) {
   return disk_->With([&](const Image& image) -> absl::StatusOr<LogSlice> {
     const auto& log = image.present.log;
     LogCollector collector(from, bytes_max);
@@ -236,19 +226,16 @@ absl::Status MemoryStorage::TrimLog(uint64_t bytes_kept) {
   return Write([bytes_kept](Image& image) { Trim(image.present, bytes_kept); });
 }
 
-absl::Status MemoryStorage::Backup(const std::string&, const MetaMap&,
-                                   TaskRegistry&, const Limit&) {
+absl::Status MemoryStorage::Backup(const std::string&, const MetaMap&, TaskRegistry&,
+                                   const Limit&) {
   if (absl::Status s = disk_->AwaitAnswer(boot_); !s.ok()) return s;
-  return absl::FailedPreconditionError(
-      "a disk in memory has no directory to back up to");
+  return absl::FailedPreconditionError("a disk in memory has no directory to back up to");
 }
 
-absl::Status MemoryStorage::BeginStaging(uint64_t begin_index,
-                                         uint64_t hash_seed) {
+absl::Status MemoryStorage::BeginStaging(uint64_t begin_index, uint64_t hash_seed) {
   return Write([begin_index, hash_seed](Image& image) {
-    image.staged = {.snapshot = {.begin_index = begin_index,
-                                 .hash_seed = hash_seed,
-                                 .stored_at = absl::Now()}};
+    image.staged = {
+        .snapshot = {.begin_index = begin_index, .hash_seed = hash_seed, .stored_at = absl::Now()}};
   });
 }
 
@@ -260,10 +247,10 @@ absl::Status MemoryStorage::StageEntries(std::string_view blob) {
   });
 }
 
-absl::Status MemoryStorage::StageLog(uint64_t first, uint64_t last,
-                                     std::string_view records) {
-  return Write([blob = LogSlice{first, last, std::string(records)}](
-                   Image& image) { image.staged->log[blob.first] = blob; });
+absl::Status MemoryStorage::StageLog(uint64_t first, uint64_t last, std::string_view records) {
+  return Write([blob = LogSlice{first, last, std::string(records)}](Image& image) {
+    image.staged->log[blob.first] = blob;
+  });
 }
 
 absl::Status MemoryStorage::CommitCheckpoint(uint64_t end_index) {

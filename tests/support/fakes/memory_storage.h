@@ -51,8 +51,7 @@ class MemoryDisk {
 
   // The default seed is fixed, so that a simulation can be repeated.
   explicit MemoryDisk(uint64_t hash_seed = 0x9e3779b97f4a7c15)
-      : written_{.present = {.snapshot = {.hash_seed = hash_seed,
-                                          .stored_at = absl::Now()}}},
+      : written_{.present = {.snapshot = {.hash_seed = hash_seed, .stored_at = absl::Now()}}},
         synced_(written_) {}
   explicit MemoryDisk(const Image& image) : written_(image), synced_(image) {}
 
@@ -112,28 +111,24 @@ class MemoryStorage : public Storage {
   explicit MemoryStorage(std::shared_ptr<MemoryDisk> disk);
 
   absl::StatusOr<MetaMap> ReadMeta() override;
-  absl::Status WriteMeta(std::string_view name,
-                         std::string_view value) override;
+  absl::Status WriteMeta(std::string_view name, std::string_view value) override;
   StoredSnapshot snapshot() const override;
   StorageSize size() const override;
-  absl::Status LoadSnapshot(
-      uint64_t begin, uint64_t end,
-      absl::FunctionRef<absl::Status(std::string_view)> on_blob) override;
-  absl::Status LoadLog(
-      absl::FunctionRef<absl::Status(const LogSlice&)> on_log) override;
-  absl::Status AppendLog(uint64_t first, uint64_t last,
-                         std::string_view records, bool sync) override;
+  absl::Status LoadSnapshot(uint64_t begin, uint64_t end,
+                            absl::FunctionRef<absl::Status(std::string_view)> on_blob) override;
+  absl::Status LoadLog(absl::FunctionRef<absl::Status(const LogSlice&)> on_log) override;
+  absl::Status AppendLog(uint64_t first, uint64_t last, std::string_view records,
+                         bool sync) override;
   absl::Status SyncLog() override;
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) override;
   absl::Status TrimLog(uint64_t bytes_kept) override;
   StorageRoom MeasureRoom() override;
   // Not supported: waits while the disk hangs, and then fails.
-  absl::Status Backup(const std::string& dir, const MetaMap& labels,
-                      TaskRegistry& tasks, const Limit& limit) override;
+  absl::Status Backup(const std::string& dir, const MetaMap& labels, TaskRegistry& tasks,
+                      const Limit& limit) override;
   absl::Status BeginStaging(uint64_t begin_index, uint64_t hash_seed) override;
   absl::Status StageEntries(std::string_view blob) override;
-  absl::Status StageLog(uint64_t first, uint64_t last,
-                        std::string_view records) override;
+  absl::Status StageLog(uint64_t first, uint64_t last, std::string_view records) override;
   absl::Status CommitCheckpoint(uint64_t end_index) override;
   absl::Status CommitStaging(const MetaMap& meta) override;
   absl::Status DropStaging() override;

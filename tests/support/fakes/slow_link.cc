@@ -21,8 +21,7 @@ bool At(Call call, const process::UniqueFd& fd, const std::string& path) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   path.copy(address.sun_path, sizeof(address.sun_path) - 1);
-  return call(fd.get(), reinterpret_cast<sockaddr*>(&address),
-              sizeof(address)) == 0;
+  return call(fd.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0;
 }
 
 }  // namespace
@@ -42,16 +41,14 @@ void SlowLink::Accept() {
   for (;;) {
     const int client = accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC);
     if (client < 0) return;
-    connections.emplace_back(
-        [this, client] { Connect(process::UniqueFd(client)); });
+    connections.emplace_back([this, client] { Connect(process::UniqueFd(client)); });
   }
 }
 
 void SlowLink::Connect(process::UniqueFd client) {
   const process::UniqueFd server = NewSocket();
   if (!At(connect, server, to_)) return;
-  const std::jthread there(
-      [&] { Copy(client.get(), server.get(), /*back=*/false); });
+  const std::jthread there([&] { Copy(client.get(), server.get(), /*back=*/false); });
   Copy(server.get(), client.get(), /*back=*/true);
 }
 
@@ -62,8 +59,7 @@ void SlowLink::Copy(int from, int to, bool back) {
     if (got <= 0) break;
     if (back) bytes_ += got;
     if (const int64_t limit = limit_; back && limit != 0) {
-      std::this_thread::sleep_for(
-          std::chrono::microseconds(got * 1'000'000 / limit));
+      std::this_thread::sleep_for(std::chrono::microseconds(got * 1'000'000 / limit));
     }
     if (send(to, buffer, static_cast<size_t>(got), MSG_NOSIGNAL) != got) break;
   }

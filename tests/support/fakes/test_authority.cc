@@ -40,17 +40,14 @@ std::string Pem(X509* certificate) {
 
 std::string Pem(EVP_PKEY* key) {
   const Bio bio(BIO_new(BIO_s_mem()));
-  Must(PEM_write_bio_PrivateKey(bio.get(), key, nullptr, nullptr, 0, nullptr,
-                                nullptr) == 1);
+  Must(PEM_write_bio_PrivateKey(bio.get(), key, nullptr, nullptr, 0, nullptr, nullptr) == 1);
   return Text(bio.get());
 }
 
-void Extend(X509* certificate, X509* issuer, int what,
-            const std::string& value) {
+void Extend(X509* certificate, X509* issuer, int what, const std::string& value) {
   X509V3_CTX context;
   X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
-  X509_EXTENSION* extension =
-      X509V3_EXT_conf_nid(nullptr, &context, what, value.c_str());
+  X509_EXTENSION* extension = X509V3_EXT_conf_nid(nullptr, &context, what, value.c_str());
   Must(extension != nullptr && X509_add_ext(certificate, extension, -1) == 1);
   X509_EXTENSION_free(extension);
 }
@@ -61,15 +58,12 @@ Certificate Draft(const std::string& name, EVP_PKEY* key, absl::Duration begins,
   Certificate made(X509_new());
   X509_set_version(made.get(), X509_VERSION_3);
   uint32_t serial = 0;
-  Must(RAND_bytes(reinterpret_cast<unsigned char*>(&serial), sizeof(serial)) ==
-       1);
+  Must(RAND_bytes(reinterpret_cast<unsigned char*>(&serial), sizeof(serial)) == 1);
   ASN1_INTEGER_set_uint64(X509_get_serialNumber(made.get()), serial);
-  X509_gmtime_adj(X509_getm_notBefore(made.get()),
-                  absl::ToInt64Seconds(begins));
+  X509_gmtime_adj(X509_getm_notBefore(made.get()), absl::ToInt64Seconds(begins));
   X509_gmtime_adj(X509_getm_notAfter(made.get()), absl::ToInt64Seconds(ends));
-  X509_NAME_add_entry_by_txt(
-      X509_get_subject_name(made.get()), "CN", MBSTRING_ASC,
-      reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1, 0);
+  X509_NAME_add_entry_by_txt(X509_get_subject_name(made.get()), "CN", MBSTRING_ASC,
+                             reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1, 0);
   X509_set_pubkey(made.get(), key);
   return made;
 }
@@ -81,11 +75,9 @@ struct TestAuthority::Own {
   Certificate certificate;
 };
 
-TestAuthority::TestAuthority(const std::string& name)
-    : own_(std::make_unique<Own>()) {
+TestAuthority::TestAuthority(const std::string& name) : own_(std::make_unique<Own>()) {
   own_->key.reset(EVP_EC_gen("P-256"));
-  own_->certificate =
-      Draft(name, own_->key.get(), -absl::Hours(24), absl::Hours(24));
+  own_->certificate = Draft(name, own_->key.get(), -absl::Hours(24), absl::Hours(24));
   X509* const made = own_->certificate.get();
   X509_set_issuer_name(made, X509_get_subject_name(made));
   Extend(made, made, NID_basic_constraints, "critical,CA:TRUE");
@@ -96,8 +88,7 @@ TestAuthority::TestAuthority(const std::string& name)
 
 TestAuthority::~TestAuthority() = default;
 
-TestAuthority::Issued TestAuthority::Issue(const std::string& name,
-                                           const Terms& terms) const {
+TestAuthority::Issued TestAuthority::Issue(const std::string& name, const Terms& terms) const {
   const Key key(EVP_EC_gen(terms.curve.c_str()));
   const Certificate made = Draft(name, key.get(), terms.begins, terms.ends);
   X509* const issuer = own_->certificate.get();

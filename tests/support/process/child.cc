@@ -34,8 +34,7 @@ absl::StatusOr<Pipe> MakePipe() {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Child>> Child::Fork(
-    absl::FunctionRef<void()> run) {
+absl::StatusOr<std::unique_ptr<Child>> Child::Fork(absl::FunctionRef<void()> run) {
   auto to_child = MakePipe();
   if (!to_child.ok()) return to_child.status();
   auto from_child = MakePipe();
@@ -65,13 +64,12 @@ absl::StatusOr<std::unique_ptr<Child>> Child::Fork(
       new Child(pid, std::move(to_child->write), std::move(from_child->read)));
 }
 
-absl::StatusOr<std::unique_ptr<Child>> Child::Spawn(
-    const std::string& program, const std::vector<std::string>& arguments,
-    const std::string& log) {
+absl::StatusOr<std::unique_ptr<Child>> Child::Spawn(const std::string& program,
+                                                    const std::vector<std::string>& arguments,
+                                                    const std::string& log) {
   UniqueFd log_fd;
   if (!log.empty()) {
-    log_fd = UniqueFd(
-        open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+    log_fd = UniqueFd(open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
     if (!log_fd.valid()) return absl::ErrnoToStatus(errno, log);
   }
   std::vector<char*> argv{const_cast<char*>(program.c_str())};
@@ -79,10 +77,8 @@ absl::StatusOr<std::unique_ptr<Child>> Child::Spawn(
   // emulator needs the real path: /proc/self/exe would be the emulator itself.
   char path[PATH_MAX];
   char* const emulator = std::getenv("VIGIL_EMULATOR");
-  if (emulator && program.starts_with('/') && realpath(argv[0], path))
-    argv = {emulator, path};
-  for (const std::string& a : arguments)
-    argv.push_back(const_cast<char*>(a.c_str()));
+  if (emulator && program.starts_with('/') && realpath(argv[0], path)) argv = {emulator, path};
+  for (const std::string& a : arguments) argv.push_back(const_cast<char*>(a.c_str()));
   argv.push_back(nullptr);
   return Fork([&] {
     if (log_fd.valid()) dup2(log_fd.get(), STDERR_FILENO);
@@ -121,9 +117,8 @@ absl::Status Child::Write(std::string_view text) {
   // Below PIPE_BUF bytes a write is all or nothing.
   const ssize_t size = write(input_.get(), text.data(), text.size());
   if (size == static_cast<ssize_t>(text.size())) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat("cannot send a command to process ", pid_, ": ",
-                   size < 0 ? std::strerror(errno) : "its pipe is full"));
+  return absl::UnavailableError(absl::StrCat("cannot send a command to process ", pid_, ": ",
+                                             size < 0 ? std::strerror(errno) : "its pipe is full"));
 }
 
 void Child::Signal(int number) const {

@@ -29,14 +29,13 @@ class Child {
  public:
   // Runs `program`, a path or a name in PATH. Its stderr is appended to the
   // file `log`, or is ours if `log` is empty.
-  static absl::StatusOr<std::unique_ptr<Child>> Spawn(
-      const std::string& program, const std::vector<std::string>& arguments,
-      const std::string& log = "");
+  static absl::StatusOr<std::unique_ptr<Child>> Spawn(const std::string& program,
+                                                      const std::vector<std::string>& arguments,
+                                                      const std::string& log = "");
 
   // Calls `run` in a fork of this process, which then exits with status 0.
   // REQUIRES: this process has one thread, unless `run` is async-signal-safe.
-  static absl::StatusOr<std::unique_ptr<Child>> Fork(
-      absl::FunctionRef<void()> run);
+  static absl::StatusOr<std::unique_ptr<Child>> Fork(absl::FunctionRef<void()> run);
 
   // Kills the process if it still runs.
   ~Child();
@@ -57,8 +56,7 @@ class Child {
 
   // Reads until there is a next line. nullopt: the output has ended, or the
   // deadline has passed.
-  std::optional<std::string_view> AwaitLine(
-      absl::Time deadline = absl::InfiniteFuture());
+  std::optional<std::string_view> AwaitLine(absl::Time deadline = absl::InfiniteFuture());
 
   // Writes a message (line_codec.h) to its stdin. kUnavailable: the process
   // does not read, or is gone.

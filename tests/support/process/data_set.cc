@@ -17,15 +17,15 @@ namespace {
 std::string LineOf(std::string_view key, const Value& value) {
   const bool expires = value.expires_at != absl::InfiniteFuture();
   return absl::StrCat(Escape(key), "\t", value.version, "\t",
-                      expires ? absl::ToUnixMillis(value.expires_at) : 0, "\t",
-                      Escape(value.data), "\n");
+                      expires ? absl::ToUnixMillis(value.expires_at) : 0, "\t", Escape(value.data),
+                      "\n");
 }
 
 std::optional<DataSetEntry> EntryOf(std::string_view line) {
   const std::vector<std::string_view> parts = SplitAtTabs(line);
   DataSetEntry entry;
-  if (parts.size() == 4 && ParseField(parts[0], entry.key) &&
-      ParseField(parts[1], entry.version) && ParseField(parts[3], entry.value))
+  if (parts.size() == 4 && ParseField(parts[0], entry.key) && ParseField(parts[1], entry.version) &&
+      ParseField(parts[3], entry.value))
     return entry;
   return std::nullopt;
 }
@@ -39,8 +39,8 @@ std::string Shortened(const std::string& line) {
 
 absl::Status DumpDataSet(const Node& node, const std::string& path) {
   std::vector<std::string> keys;
-  const absl::Status listed = node.ForEach(
-      [&](std::string_view key, const Value&) { keys.emplace_back(key); });
+  const absl::Status listed =
+      node.ForEach([&](std::string_view key, const Value&) { keys.emplace_back(key); });
   if (!listed.ok()) return listed;
   std::sort(keys.begin(), keys.end());
 
@@ -48,9 +48,8 @@ absl::Status DumpDataSet(const Node& node, const std::string& path) {
   for (const std::string& key : keys) {
     const auto value = node.Get(key);
     if (!value.ok()) {
-      return absl::InternalError(absl::StrCat("ForEach visited ", key,
-                                              " but Get says ",
-                                              value.status().ToString()));
+      return absl::InternalError(
+          absl::StrCat("ForEach visited ", key, " but Get says ", value.status().ToString()));
     }
     file << LineOf(key, *value);
   }
@@ -58,9 +57,8 @@ absl::Status DumpDataSet(const Node& node, const std::string& path) {
   return file ? absl::OkStatus() : absl::ErrnoToStatus(errno, path);
 }
 
-absl::Status ReadDataSet(
-    const std::string& path,
-    const std::function<void(const DataSetEntry&)>& visit) {
+absl::Status ReadDataSet(const std::string& path,
+                         const std::function<void(const DataSetEntry&)>& visit) {
   std::ifstream file(path, std::ios::binary);
   if (!file) return absl::ErrnoToStatus(errno, path);
   for (std::string line; std::getline(file, line);) {
@@ -74,8 +72,7 @@ absl::Status ReadDataSet(
   return file.bad() ? absl::ErrnoToStatus(errno, path) : absl::OkStatus();
 }
 
-absl::StatusOr<std::string> FirstDifference(const std::string& path,
-                                            const std::string& other) {
+absl::StatusOr<std::string> FirstDifference(const std::string& path, const std::string& other) {
   std::ifstream left(path, std::ios::binary);
   std::ifstream right(other, std::ios::binary);
   if (!left) return absl::ErrnoToStatus(errno, path);
@@ -88,8 +85,7 @@ absl::StatusOr<std::string> FirstDifference(const std::string& path,
     if (right.bad()) return absl::ErrnoToStatus(errno, other);
     if (!more_left && !more_right) return std::string();
     if (more_left && more_right && a == b) continue;
-    return absl::StrFormat("line %d: %s | %s", number,
-                           more_left ? Shortened(a) : "(end)",
+    return absl::StrFormat("line %d: %s | %s", number, more_left ? Shortened(a) : "(end)",
                            more_right ? Shortened(b) : "(end)");
   }
 }

@@ -30,8 +30,7 @@ absl::Status ReadDataSet(const std::string& path,
 
 // The first line in which two such files differ, in words; empty if they are
 // equal.
-absl::StatusOr<std::string> FirstDifference(const std::string& path,
-                                            const std::string& other);
+absl::StatusOr<std::string> FirstDifference(const std::string& path, const std::string& other);
 
 }  // namespace vigil::process
 

@@ -17,8 +17,7 @@ namespace vigil::process {
 EventLoop::EventLoop() {
   sigset_t ending;
   sigemptyset(&ending);
-  for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT})
-    sigaddset(&ending, number);
+  for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGQUIT}) sigaddset(&ending, number);
   sigprocmask(SIG_BLOCK, &ending, nullptr);
   // If the reader of our output is gone, we must still clean up.
   signal(SIGPIPE, SIG_IGN);

@@ -26,9 +26,7 @@ class EventLoop {
   EventLoop();
 
   // During Await(), calls `on_readable` when `fd` can be read or has ended.
-  void Watch(int fd, std::function<void()> on_readable) {
-    watched_[fd] = std::move(on_readable);
-  }
+  void Watch(int fd, std::function<void()> on_readable) { watched_[fd] = std::move(on_readable); }
   void Unwatch(int fd) { watched_.erase(fd); }
 
   // During Await(), calls `tick` once every `period`.

@@ -12,10 +12,8 @@
 namespace vigil::process {
 namespace {
 
-absl::Status Bad(const std::string& name, const std::string& value,
-                 const std::string& allowed) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("--", name, ": \"", value, "\" is not ", allowed));
+absl::Status Bad(const std::string& name, const std::string& value, const std::string& allowed) {
+  return absl::InvalidArgumentError(absl::StrCat("--", name, ": \"", value, "\" is not ", allowed));
 }
 
 // Help text as lines of at most this many columns, behind an indent.
@@ -45,18 +43,16 @@ void FlagSet::Add(std::string name, bool* target, std::string help) {
   flags_.push_back({std::move(name), "", std::move(help), "", set});
 }
 
-void FlagSet::Add(std::string name, std::string* target,
-                  std::string placeholder, std::string help) {
+void FlagSet::Add(std::string name, std::string* target, std::string placeholder,
+                  std::string help) {
   auto set = [target](const std::string& value) {
     *target = value;
     return absl::OkStatus();
   };
-  flags_.push_back(
-      {std::move(name), std::move(placeholder), std::move(help), *target, set});
+  flags_.push_back({std::move(name), std::move(placeholder), std::move(help), *target, set});
 }
 
-void FlagSet::Add(std::string name, int* target, int min, int max,
-                  std::string help) {
+void FlagSet::Add(std::string name, int* target, int min, int max, std::string help) {
   auto set = [=](const std::string& value) {
     int number = 0;
     if (!absl::SimpleAtoi(value, &number) || number < min || number > max) {
@@ -78,39 +74,34 @@ void FlagSet::Add(std::string name, uint64_t* target, std::string help) {
   flags_.push_back({name, "N", std::move(help), "", set});
 }
 
-void FlagSet::Add(std::string name, absl::Duration* target, absl::Duration min,
-                  absl::Duration max, std::string help) {
+void FlagSet::Add(std::string name, absl::Duration* target, absl::Duration min, absl::Duration max,
+                  std::string help) {
   auto set = [=](const std::string& value) {
     absl::Duration duration;
-    if (!absl::ParseDuration(value, &duration) || duration < min ||
-        duration > max) {
-      return Bad(
-          name, value,
-          absl::StrCat("a duration from ", absl::FormatDuration(min), " to ",
-                       absl::FormatDuration(max), ", as in 500ms"));
+    if (!absl::ParseDuration(value, &duration) || duration < min || duration > max) {
+      return Bad(name, value,
+                 absl::StrCat("a duration from ", absl::FormatDuration(min), " to ",
+                              absl::FormatDuration(max), ", as in 500ms"));
     }
     *target = duration;
     return absl::OkStatus();
   };
-  flags_.push_back(
-      {name, "DURATION", std::move(help), absl::FormatDuration(*target), set});
+  flags_.push_back({name, "DURATION", std::move(help), absl::FormatDuration(*target), set});
 }
 
 void FlagSet::AddChoice(std::string name, std::vector<std::string> choices,
-                        std::string default_choice,
-                        std::function<void(size_t)> store, std::string help) {
+                        std::string default_choice, std::function<void(size_t)> store,
+                        std::string help) {
   const std::string placeholder = absl::StrJoin(choices, "|");
   auto set = [=](const std::string& value) {
     const auto found = std::find(choices.begin(), choices.end(), value);
     if (found == choices.end()) {
-      return Bad(name, value,
-                 absl::StrCat("one of ", absl::StrJoin(choices, ", ")));
+      return Bad(name, value, absl::StrCat("one of ", absl::StrJoin(choices, ", ")));
     }
     store(static_cast<size_t>(found - choices.begin()));
     return absl::OkStatus();
   };
-  flags_.push_back(
-      {name, placeholder, std::move(help), std::move(default_choice), set});
+  flags_.push_back({name, placeholder, std::move(help), std::move(default_choice), set});
 }
 
 absl::Status FlagSet::Parse(const std::vector<std::string>& arguments) const {
@@ -123,17 +114,14 @@ absl::Status FlagSet::Parse(const std::vector<std::string>& arguments) const {
     const size_t equals = argument.find('=');
     const std::string name = argument.substr(2, equals - 2);
     const auto flag =
-        std::find_if(flags_.begin(), flags_.end(),
-                     [&](const Flag& f) { return f.name == name; });
+        std::find_if(flags_.begin(), flags_.end(), [&](const Flag& f) { return f.name == name; });
     if (flag == flags_.end()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("--", name, ": no such option; see --help"));
+      return absl::InvalidArgumentError(absl::StrCat("--", name, ": no such option; see --help"));
     }
     std::string value;
     if (flag->placeholder.empty()) {
       if (equals != std::string::npos) {
-        return Bad(name, argument.substr(equals + 1),
-                   "wanted: it takes no value");
+        return Bad(name, argument.substr(equals + 1), "wanted: it takes no value");
       }
     } else if (equals != std::string::npos) {
       value = argument.substr(equals + 1);

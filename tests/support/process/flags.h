@@ -22,16 +22,14 @@ namespace vigil::process {
 class FlagSet {
  public:
   void Add(std::string name, bool* target, std::string help);
-  void Add(std::string name, std::string* target, std::string placeholder,
-           std::string help);
+  void Add(std::string name, std::string* target, std::string placeholder, std::string help);
   void Add(std::string name, int* target, int min, int max, std::string help);
   void Add(std::string name, uint64_t* target, std::string help);
-  void Add(std::string name, absl::Duration* target, absl::Duration min,
-           absl::Duration max, std::string help);
+  void Add(std::string name, absl::Duration* target, absl::Duration min, absl::Duration max,
+           std::string help);
   // The value is one of `choices`; `store` gets its place in the list.
-  void AddChoice(std::string name, std::vector<std::string> choices,
-                 std::string default_choice, std::function<void(size_t)> store,
-                 std::string help);
+  void AddChoice(std::string name, std::vector<std::string> choices, std::string default_choice,
+                 std::function<void(size_t)> store, std::string help);
 
   // Takes "--name value" and "--name=value"; a bool takes no value.
   absl::Status Parse(const std::vector<std::string>& arguments) const;

@@ -28,8 +28,8 @@ int EphemeralBegin() {
 // False if `port` is for the test that runs beside this one.
 bool IsOurs(int port) {
   const char* resource = std::getenv("CTEST_RESOURCE_GROUP_0_PORTS");
-  return resource == nullptr || std::string_view(resource).starts_with(
-                                    port % 2 == 0 ? "id:even" : "id:odd");
+  return resource == nullptr ||
+         std::string_view(resource).starts_with(port % 2 == 0 ? "id:even" : "id:odd");
 }
 
 // Returns a socket that holds `port`; invalid if the port is taken.
@@ -39,8 +39,7 @@ UniqueFd Bind(int port) {
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   address.sin_port = htons(static_cast<uint16_t>(port));
-  if (bind(fd.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)) !=
-      0) {
+  if (bind(fd.get(), reinterpret_cast<sockaddr*>(&address), sizeof(address)) != 0) {
     fd.Reset();
   }
   return fd;
@@ -54,8 +53,7 @@ absl::StatusOr<std::vector<int>> FreePorts(int count) {
   std::uniform_int_distribution<int> any(kLowest, EphemeralBegin() - 1);
   std::vector<int> ports;
   std::vector<UniqueFd> held;  // until all are found, so that they differ
-  for (int i = 0; i < kTries && ports.size() < static_cast<size_t>(count);
-       ++i) {
+  for (int i = 0; i < kTries && ports.size() < static_cast<size_t>(count); ++i) {
     const int port = any(random);
     if (!IsOurs(port)) continue;
     UniqueFd fd = Bind(port);
@@ -64,9 +62,8 @@ absl::StatusOr<std::vector<int>> FreePorts(int count) {
     ports.push_back(port);
   }
   if (ports.size() < static_cast<size_t>(count)) {
-    return absl::UnavailableError(absl::StrCat("no ", count,
-                                               " free ports from ", kLowest,
-                                               " to ", EphemeralBegin() - 1));
+    return absl::UnavailableError(
+        absl::StrCat("no ", count, " free ports from ", kLowest, " to ", EphemeralBegin() - 1));
   }
   return ports;
 }

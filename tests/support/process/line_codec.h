@@ -91,15 +91,13 @@ auto FieldsOf(Message& message) {
 
 // Calls `handler` if `parts` are a message of the type that it takes.
 template <typename Handler, typename Message>
-bool TryHandler(const std::vector<std::string_view>& parts,
-                const Handler& handler,
+bool TryHandler(const std::vector<std::string_view>& parts, const Handler& handler,
                 void (Handler::*)(const Message&) const) {
   if (parts[0] != Message::kVerb) return false;
   Message message;
   const auto parse = [&](auto&... field) {
     [[maybe_unused]] size_t next = 1;
-    return parts.size() == 1 + sizeof...(field) &&
-           (ParseField(parts[next++], field) && ...);
+    return parts.size() == 1 + sizeof...(field) && (ParseField(parts[next++], field) && ...);
   };
   if (!std::apply(parse, FieldsOf(message))) return false;
   handler(message);
@@ -112,9 +110,8 @@ bool TryHandler(const std::vector<std::string_view>& parts,
 template <typename Message>
 std::string Encode(Message message) {
   std::string line(Message::kVerb);
-  std::apply(
-      [&](auto&... field) { ((line += '\t' + FormatField(field)), ...); },
-      internal::FieldsOf(message));
+  std::apply([&](auto&... field) { ((line += '\t' + FormatField(field)), ...); },
+             internal::FieldsOf(message));
   return line;
 }
 
@@ -126,16 +123,14 @@ absl::Status Dispatch(std::string_view line, const Handlers&... handlers) {
   const std::vector<std::string_view> parts = SplitAtTabs(line);
   if ((internal::TryHandler(parts, handlers, &Handlers::operator()) || ...))
     return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrFormat("not a message: \"%s\"", line.substr(0, 200)));
+  return absl::InvalidArgumentError(absl::StrFormat("not a message: \"%s\"", line.substr(0, 200)));
 }
 
 // The same where only one type of message may come.
 template <typename Message>
 absl::StatusOr<Message> Decode(std::string_view line) {
   Message decoded;
-  const absl::Status status =
-      Dispatch(line, [&](const Message& message) { decoded = message; });
+  const absl::Status status = Dispatch(line, [&](const Message& message) { decoded = message; });
   if (!status.ok()) return status;
   return decoded;
 }

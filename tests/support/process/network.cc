@@ -23,9 +23,7 @@ constexpr int kHub = -1;  // instead of a node: the namespace with the bridge
 std::string IpOf(int node) { return absl::StrCat("10.77.0.", node + 1); }
 std::string VethOf(int node) { return absl::StrCat("veth", node); }
 
-UniqueFd CurrentNamespace() {
-  return UniqueFd(open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC));
-}
+UniqueFd CurrentNamespace() { return UniqueFd(open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)); }
 
 // Looks in the system folders, which may be missing in a user's PATH.
 std::string FindTool(const std::string& name) {
@@ -40,8 +38,7 @@ std::string FindTool(const std::string& name) {
 absl::Status RunTool(const std::string& command, const std::string& log) {
   std::vector<std::string> words = absl::StrSplit(command, ' ');
   const std::string program = FindTool(words[0]);
-  if (program.empty())
-    return absl::NotFoundError(absl::StrCat(words[0], " is not installed"));
+  if (program.empty()) return absl::NotFoundError(absl::StrCat(words[0], " is not installed"));
   words.erase(words.begin());
   unlink(log.c_str());
   auto child = Child::Spawn(program, words, log);
@@ -50,8 +47,7 @@ absl::Status RunTool(const std::string& command, const std::string& log) {
   if ((*child)->exit_status() == 0) return absl::OkStatus();
   std::ostringstream output;
   output << std::ifstream(log).rdbuf();
-  return absl::InternalError(
-      absl::StrCat(command, " ", ending, ": ", output.str()));
+  return absl::InternalError(absl::StrCat(command, " ", ending, ": ", output.str()));
 }
 
 // A namespace exists as long as this object, or a process in it. It has no name
@@ -63,27 +59,22 @@ class Namespaces : public Network {
 
   absl::Status Build() {
     if (!hub_.valid()) return absl::UnavailableError("no /proc/self/ns/net");
-    absl::Status status =
-        Tools(kHub, {"ip link add hub type bridge", "ip link set hub up"});
-    for (int node = 0; node < size() && status.ok(); ++node)
-      status = Connect(node);
+    absl::Status status = Tools(kHub, {"ip link add hub type bridge", "ip link set hub up"});
+    for (int node = 0; node < size() && status.ok(); ++node) status = Connect(node);
     if (!status.ok()) return status;
     // Try each fault once, to find out now whether the machine supports it.
-    for (const absl::Status& tried : {Cut(0, size() - 1), Lose(0, 1), Reset(0),
-                                      Slow(0, 1000), Unplug(0), Heal()})
+    for (const absl::Status& tried :
+         {Cut(0, size() - 1), Lose(0, 1), Reset(0), Slow(0, 1000), Unplug(0), Heal()})
       status.Update(tried);
     return status;
   }
 
   bool has_faults() const override { return true; }
 
-  absl::Status RunIn(int node,
-                     absl::FunctionRef<absl::Status()> start) override {
-    if (setns(host(node).fd.get(), CLONE_NEWNET) != 0)
-      return absl::ErrnoToStatus(errno, "setns");
+  absl::Status RunIn(int node, absl::FunctionRef<absl::Status()> start) override {
+    if (setns(host(node).fd.get(), CLONE_NEWNET) != 0) return absl::ErrnoToStatus(errno, "setns");
     const absl::Status status = start();
-    if (setns(hub_.get(), CLONE_NEWNET) != 0)
-      return absl::ErrnoToStatus(errno, "setns");
+    if (setns(hub_.get(), CLONE_NEWNET) != 0) return absl::ErrnoToStatus(errno, "setns");
     return status;
   }
 
@@ -92,13 +83,11 @@ class Namespaces : public Network {
   }
 
   absl::Status Lose(int node, int percent) override {
-    return AddRule(node, absl::StrCat("iifname eth0 numgen random mod 100 < ",
-                                      percent, " drop"));
+    return AddRule(node, absl::StrCat("iifname eth0 numgen random mod 100 < ", percent, " drop"));
   }
 
   absl::Status Reset(int node) override {
-    return AddRule(node, absl::StrCat("iifname eth0 tcp dport ", kPort,
-                                      " reject with tcp reset"));
+    return AddRule(node, absl::StrCat("iifname eth0 tcp dport ", kPort, " reject with tcp reset"));
   }
 
   absl::Status Slow(int node, int kilobits_per_second) override {
@@ -106,8 +95,7 @@ class Namespaces : public Network {
     // Buffer one second of data, so that packets are delayed before they are
     // lost.
     return Tools(node, {absl::StrCat("tc qdisc replace dev eth0 root tbf rate ",
-                                     kilobits_per_second,
-                                     "kbit burst 16kb latency 1000ms")});
+                                     kilobits_per_second, "kbit burst 16kb latency 1000ms")});
   }
 
   absl::Status Unplug(int node) override {
@@ -137,23 +125,18 @@ class Namespaces : public Network {
   Host& host(int node) { return hosts_[static_cast<size_t>(node)]; }
 
   absl::Status Connect(int node) {
-    if (unshare(CLONE_NEWNET) != 0)
-      return absl::ErrnoToStatus(errno, "a namespace for a node");
+    if (unshare(CLONE_NEWNET) != 0) return absl::ErrnoToStatus(errno, "a namespace for a node");
     hosts_.push_back({CurrentNamespace()});
-    if (setns(hub_.get(), CLONE_NEWNET) != 0)
-      return absl::ErrnoToStatus(errno, "setns");
+    if (setns(hub_.get(), CLONE_NEWNET) != 0) return absl::ErrnoToStatus(errno, "setns");
     const absl::Status plugged = Tools(
-        kHub, {absl::StrCat("ip link add ", VethOf(node),
-                            " type veth peer name eth0 netns /proc/", getpid(),
-                            "/fd/", host(node).fd.get()),
+        kHub, {absl::StrCat("ip link add ", VethOf(node), " type veth peer name eth0 netns /proc/",
+                            getpid(), "/fd/", host(node).fd.get()),
                absl::StrCat("ip link set ", VethOf(node), " master hub up")});
     if (!plugged.ok()) return plugged;
-    return Tools(node,
-                 {absl::StrCat("ip addr add ", IpOf(node), "/24 dev eth0"),
-                  "ip link set eth0 up", "ip link set lo up",
-                  "nft add table inet faults",
-                  "nft add chain inet faults in { type filter hook input "
-                  "priority 0 ; }"});
+    return Tools(node, {absl::StrCat("ip addr add ", IpOf(node), "/24 dev eth0"),
+                        "ip link set eth0 up", "ip link set lo up", "nft add table inet faults",
+                        "nft add chain inet faults in { type filter hook input "
+                        "priority 0 ; }"});
   }
 
   // Runs the commands one after the other in the namespace of `node`.
@@ -181,13 +164,11 @@ absl::StatusOr<std::unique_ptr<Network>> MakeLoopback(int nodes) {
   const auto ports = FreePorts(nodes);
   if (!ports.ok()) return ports.status();
   std::vector<std::string> addresses;
-  for (const int port : *ports)
-    addresses.push_back(absl::StrCat("127.0.0.1:", port));
+  for (const int port : *ports) addresses.push_back(absl::StrCat("127.0.0.1:", port));
   return std::make_unique<Network>(std::move(addresses));
 }
 
-absl::StatusOr<std::unique_ptr<Network>> MakeNamespaces(
-    int nodes, const std::string& folder) {
+absl::StatusOr<std::unique_ptr<Network>> MakeNamespaces(int nodes, const std::string& folder) {
   std::vector<std::string> addresses;
   for (int node = 0; node < nodes; ++node)
     addresses.push_back(absl::StrCat(IpOf(node), ":", kPort));

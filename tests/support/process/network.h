@@ -22,8 +22,7 @@ namespace vigil::process {
 class Network {
  public:
   // The "host:port" of each node.
-  explicit Network(std::vector<std::string> addresses)
-      : addresses_(std::move(addresses)) {}
+  explicit Network(std::vector<std::string> addresses) : addresses_(std::move(addresses)) {}
   virtual ~Network() = default;
 
   int size() const { return static_cast<int>(addresses_.size()); }
@@ -32,8 +31,7 @@ class Network {
   virtual bool has_faults() const { return false; }
 
   // Calls `start` in the node's network, which processes started by it inherit.
-  virtual absl::Status RunIn(int /*node*/,
-                             absl::FunctionRef<absl::Status()> start) {
+  virtual absl::Status RunIn(int /*node*/, absl::FunctionRef<absl::Status()> start) {
     return start();
   }
 
@@ -42,15 +40,11 @@ class Network {
   // Drops packets in one direction. Connections stay open and stall.
   virtual absl::Status Cut(int /*from*/, int /*to*/) { return NoFaults(); }
   // Drops each packet to the node with this probability.
-  virtual absl::Status Lose(int /*node*/, int /*percent*/) {
-    return NoFaults();
-  }
+  virtual absl::Status Lose(int /*node*/, int /*percent*/) { return NoFaults(); }
   // Answers every packet to the node's port with a TCP reset.
   virtual absl::Status Reset(int /*node*/) { return NoFaults(); }
   // Limits the rate at which the node sends.
-  virtual absl::Status Slow(int /*node*/, int /*kilobits_per_second*/) {
-    return NoFaults();
-  }
+  virtual absl::Status Slow(int /*node*/, int /*kilobits_per_second*/) { return NoFaults(); }
   // Takes the node's link down.
   virtual absl::Status Unplug(int /*node*/) { return NoFaults(); }
 
@@ -77,8 +71,7 @@ absl::StatusOr<std::unique_ptr<Network>> MakeLoopback(int nodes);
 // Faults are nftables rules in the node's namespace, and tbf on its eth0. The
 // output of the tools goes to `folder`. An error tells what this machine does
 // not support. REQUIRES: this process is in a sandbox (sandbox.h).
-absl::StatusOr<std::unique_ptr<Network>> MakeNamespaces(
-    int nodes, const std::string& folder);
+absl::StatusOr<std::unique_ptr<Network>> MakeNamespaces(int nodes, const std::string& folder);
 
 }  // namespace vigil::process
 

@@ -38,9 +38,9 @@ Options ToOptions(const NodeConfig& config, const std::string& group) {
 
 void LogToStderr(LogSeverity severity, std::string_view line) {
   if (severity == LogSeverity::kDebug) return;
-  const std::string text = absl::StrCat(
-      absl::FormatTime("%H:%M:%E3S ", absl::Now(), absl::LocalTimeZone()),
-      severity == LogSeverity::kWarning ? "# " : "* ", std::string(line), "\n");
+  const std::string text =
+      absl::StrCat(absl::FormatTime("%H:%M:%E3S ", absl::Now(), absl::LocalTimeZone()),
+                   severity == LogSeverity::kWarning ? "# " : "* ", std::string(line), "\n");
   // One call for each line, so that the lines of several threads stay whole.
   std::fwrite(text.data(), 1, text.size(), stderr);
 }
@@ -56,15 +56,14 @@ NodeState StateOf(const Node& node) {
           .lag = s.lag,
           .linked = s.linked,
           .syncing = s.syncing,
-          .in_full_sync =
-              std::ranges::count(s.tasks, "full_sync", &TaskStatus::what) > 0,
+          .in_full_sync = std::ranges::count(s.tasks, "full_sync", &TaskStatus::what) > 0,
           .full_syncs = s.full_syncs,
           .rewinds = s.rewinds,
           .dropped_writes = s.dropped_writes,
           .keys = s.keys,
           .health = s.health.ok() ? "" : s.health.ToString(),
-          .unavailable_reason = absl::StrCat(
-              s.refusal, s.refusal.empty() ? "" : "; ", s.unavailable_reason),
+          .unavailable_reason =
+              absl::StrCat(s.refusal, s.refusal.empty() ? "" : "; ", s.unavailable_reason),
           .member = s.kind == MemberKind::kMember,
           .formed = s.formed,
           .loading = s.loading};

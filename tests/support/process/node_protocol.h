@@ -25,9 +25,7 @@ inline bool IsNodeProcess(const std::vector<std::string>& arguments) {
 }
 
 // "a", "b", ...
-inline std::string NodeName(int node) {
-  return std::string(1, static_cast<char>('a' + node));
-}
+inline std::string NodeName(int node) { return std::string(1, static_cast<char>('a' + node)); }
 
 struct NodeConfig {
   static constexpr std::string_view kVerb = "node";
@@ -102,17 +100,15 @@ struct NodeState {
   uint64_t rewinds = 0;
   uint64_t dropped_writes = 0;
   uint64_t keys = 0;
-  std::string health;  // empty: OK
-  std::string
-      unavailable_reason;  // why it is refused, or why there is no master
-  bool member = false;     // not a newcomer
-  bool formed = false;     // it counts for a failover
-  bool loading = false;    // it has no data to serve
+  std::string health;              // empty: OK
+  std::string unavailable_reason;  // why it is refused, or why there is no master
+  bool member = false;             // not a newcomer
+  bool formed = false;             // it counts for a failover
+  bool loading = false;            // it has no data to serve
   auto Fields() {
-    return std::tie(master, epoch, master_name, last_index, persisted_index,
-                    commit_index, lag, linked, syncing, in_full_sync,
-                    full_syncs, rewinds, dropped_writes, keys, health,
-                    unavailable_reason, member, formed, loading);
+    return std::tie(master, epoch, master_name, last_index, persisted_index, commit_index, lag,
+                    linked, syncing, in_full_sync, full_syncs, rewinds, dropped_writes, keys,
+                    health, unavailable_reason, member, formed, loading);
   }
 
   // Whether it is a replica that follows its master.

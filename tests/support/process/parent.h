@@ -41,8 +41,7 @@ void SendReport(Message message) {
 
 // Calls execute(line) for each command, and tick() at least once every
 // `period`, until execute() returns false or the input ends.
-inline void ServeCommands(absl::Duration period,
-                          absl::FunctionRef<bool(std::string_view)> execute,
+inline void ServeCommands(absl::Duration period, absl::FunctionRef<bool(std::string_view)> execute,
                           absl::FunctionRef<void()> tick) {
   LineBuffer lines;
   for (;; tick()) {

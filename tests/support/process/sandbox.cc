@@ -33,9 +33,8 @@ absl::Status RaiseLoopback() {
   ifreq request{};
   std::strcpy(request.ifr_name, "lo");
   request.ifr_flags = IFF_UP;
-  return fd.valid() && ioctl(fd.get(), SIOCSIFFLAGS, &request) == 0
-             ? absl::OkStatus()
-             : NotAllowed("loopback device");
+  return fd.valid() && ioctl(fd.get(), SIOCSIFFLAGS, &request) == 0 ? absl::OkStatus()
+                                                                    : NotAllowed("loopback device");
 }
 
 }  // namespace
@@ -49,10 +48,9 @@ absl::Status EnterSandbox() {
   if (absl::Status s = RaiseLoopback(); !s.ok()) return s;
   if (user != 0) {
     // The kernel accepts a gid_map only after setgroups is denied.
-    const absl::Status steps[] = {
-        WriteFile("/proc/self/setgroups", "deny"),
-        WriteFile("/proc/self/uid_map", absl::StrCat("0 ", user, " 1")),
-        WriteFile("/proc/self/gid_map", absl::StrCat("0 ", group, " 1"))};
+    const absl::Status steps[] = {WriteFile("/proc/self/setgroups", "deny"),
+                                  WriteFile("/proc/self/uid_map", absl::StrCat("0 ", user, " 1")),
+                                  WriteFile("/proc/self/gid_map", absl::StrCat("0 ", group, " 1"))};
     for (const absl::Status& step : steps) {
       if (!step.ok()) return step;
     }

@@ -23,12 +23,10 @@ using Exit = SupervisedNode::Exit;
 
 }  // namespace
 
-Supervisor::Supervisor(EventLoop& loop, Network& network,
-                       SupervisorOptions options)
+Supervisor::Supervisor(EventLoop& loop, Network& network, SupervisorOptions options)
     : loop_(loop), network_(network), options_(std::move(options)) {
   for (int node = 0; node < network.size(); ++node) {
-    nodes_.push_back({.name = NodeName(node),
-                      .dir = options_.folder + "/" + NodeName(node)});
+    nodes_.push_back({.name = NodeName(node), .dir = options_.folder + "/" + NodeName(node)});
   }
 }
 
@@ -38,9 +36,7 @@ Supervisor::~Supervisor() {
   }
 }
 
-std::string Supervisor::DataDir(int node) const {
-  return at(node).dir + "/" + options_.data_dir;
-}
+std::string Supervisor::DataDir(int node) const { return at(node).dir + "/" + options_.data_dir; }
 
 std::optional<int> Supervisor::master() const {
   std::optional<int> found;
@@ -58,12 +54,10 @@ absl::Status Supervisor::Start(int node) {
   SupervisedNode& n = at(node);
   std::error_code ignored;  // Spawn() then cannot create the log, and says so
   std::filesystem::create_directory(n.dir, ignored);
-  const NodeConfig config{node, network_.addresses(), DataDir(node),
-                          n.incarnation + 1};
+  const NodeConfig config{node, network_.addresses(), DataDir(node), n.incarnation + 1};
   return network_.RunIn(node, [&] {
-    auto child = Child::Spawn(
-        kThisProgram, {kNodeArgument, Encode(config), options_.application},
-        n.log_path());
+    auto child = Child::Spawn(kThisProgram, {kNodeArgument, Encode(config), options_.application},
+                              n.log_path());
     if (!child.ok()) return child.status();
     n = {n.name, n.dir, config.incarnation, *std::move(child)};
     loop_.Watch(n.child->output_fd(), [this, node] { ReadFrom(node); });
@@ -103,19 +97,16 @@ absl::Status Supervisor::SetRunning(bool running) {
     if (!sent.ok()) return sent;
   }
   if (running) return absl::OkStatus();
-  return AwaitAll(
-      "end of all writes", kStopTimeout,
-      [](const SupervisedNode& n) { return n.halted || !n.responsive(); });
+  return AwaitAll("end of all writes", kStopTimeout,
+                  [](const SupervisedNode& n) { return n.halted || !n.responsive(); });
 }
 
 absl::Status Supervisor::DumpAll(absl::Duration timeout) {
   for (int node = 0; node < size(); ++node) {
     at(node).dumped = false;
-    if (absl::Status s = Send(node, Dump{at(node).dump_path()}); !s.ok())
-      return s;
+    if (absl::Status s = Send(node, Dump{at(node).dump_path()}); !s.ok()) return s;
   }
-  return AwaitAll("dumps of all nodes", timeout,
-                  [](const SupervisedNode& n) { return n.dumped; });
+  return AwaitAll("dumps of all nodes", timeout, [](const SupervisedNode& n) { return n.dumped; });
 }
 
 // ---- waiting ----------------------------------------------------------------
@@ -124,15 +115,12 @@ absl::Status Supervisor::Await(const std::string& what, absl::Duration timeout,
                                absl::FunctionRef<bool()> done) {
   const absl::Status status = loop_.Await(what, timeout, done);
   if (!absl::IsDeadlineExceeded(status)) return status;
-  return absl::DeadlineExceededError(
-      absl::StrCat(status.message(), ": ", Describe()));
+  return absl::DeadlineExceededError(absl::StrCat(status.message(), ": ", Describe()));
 }
 
-absl::Status Supervisor::AwaitAll(
-    const std::string& what, absl::Duration timeout,
-    absl::FunctionRef<bool(const SupervisedNode&)> done) {
-  return Await(what, timeout,
-               [&] { return std::ranges::all_of(nodes_, done); });
+absl::Status Supervisor::AwaitAll(const std::string& what, absl::Duration timeout,
+                                  absl::FunctionRef<bool(const SupervisedNode&)> done) {
+  return Await(what, timeout, [&] { return std::ranges::all_of(nodes_, done); });
 }
 
 absl::Status Supervisor::AwaitExits() {
@@ -158,11 +146,8 @@ void Supervisor::Handle(int node, std::string_view line) {
         n.opened = true;
         if (running_) status = Send(node, Run{});
       },
-      [&](const Halted&) { n.halted = true; },
-      [&](const Dumped&) { n.dumped = true; },
-      [&](const NodeState& state) {
-        OnState(node, std::exchange(n.state, state));
-      },
+      [&](const Halted&) { n.halted = true; }, [&](const Dumped&) { n.dumped = true; },
+      [&](const NodeState& state) { OnState(node, std::exchange(n.state, state)); },
       [&](const Failed& failed) {
         if (n.may_fail) {
           n.exit = Exit::kKill;
@@ -172,19 +157,16 @@ void Supervisor::Handle(int node, std::string_view line) {
       });
   if (!known.ok()) status = OnReport(node, line);
   if (status.ok()) return;
-  loop_.Fail(absl::InternalError(
-      absl::StrCat("node ", n.name, ": ", status.message())));
+  loop_.Fail(absl::InternalError(absl::StrCat("node ", n.name, ": ", status.message())));
 }
 
 void Supervisor::Reap(int node) {
   SupervisedNode& n = at(node);
   loop_.Unwatch(n.child->output_fd());
   const std::string ending = n.child->Reap();
-  const bool expected = n.exit == Exit::kQuit
-                            ? n.child->exit_status() == EXIT_SUCCESS
-                            : n.exit == Exit::kKill;
-  if (!expected)
-    loop_.Fail(absl::InternalError(absl::StrCat("node ", n.name, " ", ending)));
+  const bool expected =
+      n.exit == Exit::kQuit ? n.child->exit_status() == EXIT_SUCCESS : n.exit == Exit::kKill;
+  if (!expected) loop_.Fail(absl::InternalError(absl::StrCat("node ", n.name, " ", ending)));
   OnExit(node);
   n.child.reset();
   n.paused = false;
@@ -201,13 +183,11 @@ std::string Supervisor::Describe() const {
       continue;
     }
     const NodeState& s = n.state;
-    absl::StrAppend(&text, s.master ? "master" : "replica", " of epoch ",
-                    s.epoch, " (", s.master_name, ") at ", s.last_index,
-                    ", commit ", s.commit_index, s.linked ? ", linked" : "",
-                    s.syncing ? ", syncing" : "");
+    absl::StrAppend(&text, s.master ? "master" : "replica", " of epoch ", s.epoch, " (",
+                    s.master_name, ") at ", s.last_index, ", commit ", s.commit_index,
+                    s.linked ? ", linked" : "", s.syncing ? ", syncing" : "");
     if (!s.health.empty()) absl::StrAppend(&text, ", ", s.health);
-    if (!s.unavailable_reason.empty())
-      absl::StrAppend(&text, ", ", s.unavailable_reason);
+    if (!s.unavailable_reason.empty()) absl::StrAppend(&text, ", ", s.unavailable_reason);
   }
   return text;
 }
@@ -221,8 +201,7 @@ void Supervisor::PrintLogs(size_t lines) const {
       if (last.size() > lines) last.pop_front();
     }
     std::fprintf(stderr, "-- log of %s, last lines\n", n.name.c_str());
-    for (const std::string& line : last)
-      std::fprintf(stderr, "%s\n", line.c_str());
+    for (const std::string& line : last) std::fprintf(stderr, "%s\n", line.c_str());
   }
 }
 

@@ -65,9 +65,7 @@ class Supervisor {
   EventLoop& loop() { return loop_; }
   int size() const { return static_cast<int>(nodes_.size()); }
   SupervisedNode& at(int node) { return nodes_[static_cast<size_t>(node)]; }
-  const SupervisedNode& at(int node) const {
-    return nodes_[static_cast<size_t>(node)];
-  }
+  const SupervisedNode& at(int node) const { return nodes_[static_cast<size_t>(node)]; }
   const std::vector<SupervisedNode>& nodes() const { return nodes_; }
   std::string DataDir(int node) const;
   // The node that reports to be master, in the highest epoch.
@@ -81,8 +79,7 @@ class Supervisor {
   void Resume(int node);
   template <typename Command>
   absl::Status Send(int node, Command command) {
-    if (!at(node).child)
-      return absl::UnavailableError(at(node).name + " is down");
+    if (!at(node).child) return absl::UnavailableError(at(node).name + " is down");
     return at(node).child->Send(std::move(command));
   }
 

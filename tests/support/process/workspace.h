@@ -24,8 +24,7 @@ class Workspace {
   // If `dir` is empty, uses a new temporary folder, below $TMPDIR or /tmp.
   // Otherwise uses the folder `dir`, which is created if necessary, must be
   // empty, and is kept.
-  static absl::StatusOr<std::unique_ptr<Workspace>> Create(
-      const std::string& dir);
+  static absl::StatusOr<std::unique_ptr<Workspace>> Create(const std::string& dir);
 
   ~Workspace();
   Workspace(const Workspace&) = delete;
@@ -34,23 +33,20 @@ class Workspace {
   const std::string& path() const { return path_; }
 
  private:
-  Workspace(std::string path, bool temporary)
-      : path_(std::move(path)), temporary_(temporary) {}
+  Workspace(std::string path, bool temporary) : path_(std::move(path)), temporary_(temporary) {}
 
   const std::string path_;
   const bool temporary_;
 };
 
-inline absl::StatusOr<std::unique_ptr<Workspace>> Workspace::Create(
-    const std::string& dir) {
+inline absl::StatusOr<std::unique_ptr<Workspace>> Workspace::Create(const std::string& dir) {
   namespace fs = std::filesystem;
   std::error_code error;
   if (dir.empty()) {
-    std::string path =
-        (fs::temp_directory_path(error) / "vigil-XXXXXX").string();
+    std::string path = (fs::temp_directory_path(error) / "vigil-XXXXXX").string();
     if (error || mkdtemp(path.data()) == nullptr) {
-      return absl::InternalError(absl::StrCat(
-          path, ": ", error ? error.message() : std::strerror(errno)));
+      return absl::InternalError(
+          absl::StrCat(path, ": ", error ? error.message() : std::strerror(errno)));
     }
     return std::unique_ptr<Workspace>(new Workspace(path, true));
   }
@@ -60,8 +56,7 @@ inline absl::StatusOr<std::unique_ptr<Workspace>> Workspace::Create(
         absl::StrCat("--dir: \"", dir, "\" is not an empty or new folder"));
   }
   if (error) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--dir: \"", dir, "\": ", error.message()));
+    return absl::InvalidArgumentError(absl::StrCat("--dir: \"", dir, "\": ", error.message()));
   }
   return std::unique_ptr<Workspace>(new Workspace(dir, false));
 }

@@ -37,8 +37,7 @@ class VirtualNode final : public CacheBackend {
     const MonoTime end = clock_.Mono() + time;
     while (!tasks_.empty() && tasks_.begin()->first <= end) {
       auto task = tasks_.extract(tasks_.begin());
-      clock_.Advance(
-          std::max(task.key() - clock_.Mono(), absl::ZeroDuration()));
+      clock_.Advance(std::max(task.key() - clock_.Mono(), absl::ZeroDuration()));
       task.mapped()();
     }
     clock_.Advance(end - clock_.Mono());
@@ -57,8 +56,7 @@ class VirtualNode final : public CacheBackend {
     } else {
       EXPECT_EQ(engine_->Execute(command, outcome).status(), absl::OkStatus());
     }
-    outcome.receipt = {ToLogPosition({epoch, engine_->last_index()}),
-                       command.ack};
+    outcome.receipt = {ToLogPosition({epoch, engine_->last_index()}), command.ack};
     return outcome;
   }
 
@@ -68,15 +66,12 @@ class VirtualNode final : public CacheBackend {
   void Post(absl::Duration delay, std::function<void()> task) override {
     tasks_.emplace(clock_.Mono() + delay, std::move(task));
   }
-  const engine::CacheReader* data() const override {
-    return &engine_->caches();
-  }
+  const engine::CacheReader* data() const override { return &engine_->caches(); }
   std::optional<LogEnd> log_end() const override {
     return LogEnd{Lineage{1}, epoch, engine_->last_index()};
   }
   void NoteHit(std::string_view) override {}
-  void Observe(absl::Span<const CacheQuery> queries, bool,
-               Observed done) override {
+  void Observe(absl::Span<const CacheQuery> queries, bool, Observed done) override {
     CacheBackend::Observe(queries, false, [&](std::vector<Observation> seen) {
       if (is_unloaded) seen.assign(seen.size(), {*log_end()});
       if (after_observing) std::exchange(after_observing, nullptr)();
@@ -109,18 +104,15 @@ class VirtualNode final : public CacheBackend {
     internal::TupleWriter<> out(results.tuple);
     for (internal::TupleReader in(bytes); !in.done();) {
       const auto fill = in.Read<EncodedFill>();
-      out.Item(Execute(FillRequest(fill).command()).As<bool>()
-                   ? FillResult::kStored
-                   : FillResult::kOutdated);
+      out.Item(Execute(FillRequest(fill).command()).As<bool>() ? FillResult::kStored
+                                                               : FillResult::kOutdated);
     }
     out.End();
   }
 
   ManualClock clock_;
   const std::unique_ptr<engine::Engine> engine_ =
-      engine::Engine::Open({.shards = 2, .background = false}, nullptr, clock_,
-                           {})
-          .value();
+      engine::Engine::Open({.shards = 2, .background = false}, nullptr, clock_, {}).value();
   std::multimap<MonoTime, std::function<void()>> tasks_;
 };
 
@@ -141,27 +133,23 @@ class CacheInVirtualTime : public testing::Test {
     const auto result = std::make_shared<std::string>("(waiting)");
     const auto call = std::make_shared<CacheCall>(
         std::make_shared<CacheRef>(Ref()),
-        CacheCall::Request{
-            [this, result](size_t, std::string& bytes) {
-              if (parses_ && !parses_(bytes)) return false;
-              *result = bytes;
-              return true;
-            },
-            [this](const auto&, Done<internal::LoadedEntries> loaded) {
-              loads_.push_back(std::move(loaded));
-            }});
-    for (size_t i = 0; i < keys.size(); ++i)
-      EXPECT_TRUE(call->AddKey(i, keys[i]).ok());
+        CacheCall::Request{[this, result](size_t, std::string& bytes) {
+                             if (parses_ && !parses_(bytes)) return false;
+                             *result = bytes;
+                             return true;
+                           },
+                           [this](const auto&, Done<internal::LoadedEntries> loaded) {
+                             loads_.push_back(std::move(loaded));
+                           }});
+    for (size_t i = 0; i < keys.size(); ++i) EXPECT_TRUE(call->AddKey(i, keys[i]).ok());
     call->Begin([result](absl::Status status) {
       if (!status.ok()) *result = absl::StatusCodeToString(status.code());
     });
     node_.Pass({});
     return result;
   }
-  void EndLoad(size_t number, absl::StatusOr<std::string> value,
-               CacheEntryOptions entry = {}) {
-    loads_.at(number)(
-        internal::LoadedEntries{{std::move(value), std::move(entry)}});
+  void EndLoad(size_t number, absl::StatusOr<std::string> value, CacheEntryOptions entry = {}) {
+    loads_.at(number)(internal::LoadedEntries{{std::move(value), std::move(entry)}});
     node_.Pass({});
   }
   // With a loader that takes no time, and returns the number of its run. No time passes.
@@ -183,9 +171,8 @@ class CacheInVirtualTime : public testing::Test {
   Outcome ClaimOnAnotherNode() {
     const CacheKey entry = CacheKey::OfEntry("c", "k");
     const std::string claim = ClaimKeyOf(KeyName(entry).name);
-    internal::Request request(
-        {.rule = "cache.claim", .key = {claim, {engine::kCacheDatabase}}},
-        /*owner=*/2, node_.log_end()->index, absl::Seconds(2), false);
+    internal::Request request({.rule = "cache.claim", .key = {claim, {engine::kCacheDatabase}}},
+                              /*owner=*/2, node_.log_end()->index, absl::Seconds(2), false);
     request.AddKey(entry);
     return node_.Execute(request.command());
   }
@@ -194,8 +181,7 @@ class CacheInVirtualTime : public testing::Test {
   CacheOptions options_{.ttl = absl::Minutes(1)};
   std::function<bool(const std::string&)> parses_;
   VirtualNode node_;
-  const std::shared_ptr<CacheService> service_ =
-      std::make_shared<CacheService>(node_, 1);
+  const std::shared_ptr<CacheService> service_ = std::make_shared<CacheService>(node_, 1);
   const std::shared_ptr<NamedCache> cache_ = service_->Register("c").value();
   std::deque<Done<internal::LoadedEntries>> loads_;
 };
@@ -221,12 +207,10 @@ const Outage kOutages[] = {
      }},
 };
 
-class CacheInAnOutage : public CacheInVirtualTime,
-                        public testing::WithParamInterface<Outage> {};
+class CacheInAnOutage : public CacheInVirtualTime, public testing::WithParamInterface<Outage> {};
 
 // No message is ever answered.
-TEST_P(CacheInAnOutage,
-       NoGetWaitsAndAKeyIsLoadedOncePerTtlEpochAndInvalidation) {
+TEST_P(CacheInAnOutage, NoGetWaitsAndAKeyIsLoadedOncePerTtlEpochAndInvalidation) {
   GetParam().begin(node_);
   for (int second = 0; second < 180; ++second) {
     ASSERT_EQ(Get(), absl::StrCat("load ", second / 60 + 1));
@@ -244,8 +228,7 @@ TEST_P(CacheInAnOutage,
 INSTANTIATE_TEST_SUITE_P(, CacheInAnOutage, testing::ValuesIn(kOutages),
                          [](const auto& outage) { return outage.param.name; });
 
-TEST_F(CacheInVirtualTime,
-       AReadFindsTheFillThatHasJustReplacedAnUnparsableValue) {
+TEST_F(CacheInVirtualTime, AReadFindsTheFillThatHasJustReplacedAnUnparsableValue) {
   Get();
   node_.Pass(absl::Milliseconds(50));
   node_.AnswerAll();
@@ -286,8 +269,7 @@ TEST_F(CacheInVirtualTime, UnloadingTheMarksBringsNoInvalidatedFillBack) {
   EXPECT_EQ(Get(), "load 2");
 }
 
-TEST_F(CacheInVirtualTime,
-       AtTheProtocolOfVersion04NothingIsSentAndValuesLiveForSeconds) {
+TEST_F(CacheInVirtualTime, AtTheProtocolOfVersion04NothingIsSentAndValuesLiveForSeconds) {
   node_.allowed.is_shared = false;
   options_.stale_if_error = absl::Hours(1);
   EXPECT_EQ(Get(), "load 1");
@@ -298,14 +280,12 @@ TEST_F(CacheInVirtualTime,
   EndLoad(1, absl::InternalError(""));
   EXPECT_EQ(*result, "INTERNAL");
   EXPECT_TRUE(node_.messages.empty());
-  EXPECT_THAT(node_.warnings,
-              ElementsAre(HasSubstr("vigil-cli upgrade finish")));
+  EXPECT_THAT(node_.warnings, ElementsAre(HasSubstr("vigil-cli upgrade finish")));
 }
 
 // --- Invalidations
 
-class CacheInvalidation : public CacheInVirtualTime,
-                          public testing::WithParamInterface<int> {
+class CacheInvalidation : public CacheInVirtualTime, public testing::WithParamInterface<int> {
  protected:
   CacheKey key() const {
     return (std::array{CacheKey::OfEntry("c", "k"), CacheKey::OfTag("c", "t"),
@@ -343,8 +323,7 @@ TEST_P(CacheInvalidation, ALaterCallerDoesNotGetTheValueOfAnEarlierLoad) {
   }
 }
 
-TEST_P(CacheInvalidation,
-       AnUndeliveredOneHidesTheStoredEntryUntilItIsDelivered) {
+TEST_P(CacheInvalidation, AnUndeliveredOneHidesTheStoredEntryUntilItIsDelivered) {
   options_.stale_while_revalidate = absl::Hours(1);
   Get("k", tagged_);
   node_.AnswerAll();
@@ -363,8 +342,7 @@ TEST_P(CacheInvalidation,
   EXPECT_EQ(Get(), "load 3");
 }
 
-TEST_P(CacheInvalidation,
-       OneThatIsDeliveredRightAfterAnObservationStillCounts) {
+TEST_P(CacheInvalidation, OneThatIsDeliveredRightAfterAnObservationStillCounts) {
   Get("k", tagged_);
   node_.AnswerAll();
   InvalidateInVain(key());
@@ -376,10 +354,9 @@ TEST_P(CacheInvalidation,
   EXPECT_EQ(Get(), "load 2");
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    , CacheInvalidation, testing::Range(0, 3), [](const auto& scope) {
-      return (std::array{"OfAKey", "OfATag", "OfTheCache"})[scope.param];
-    });
+INSTANTIATE_TEST_SUITE_P(, CacheInvalidation, testing::Range(0, 3), [](const auto& scope) {
+  return (std::array{"OfAKey", "OfATag", "OfTheCache"})[scope.param];
+});
 
 TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsBecomeOneClear) {
   Get();
@@ -397,12 +374,10 @@ TEST_F(CacheInVirtualTime, TooManyUndeliveredInvalidationsBecomeOneClear) {
   EXPECT_GT(node_.data()->Mark({engine::CacheScope::kCache, cache_->hash}), 0u);
 }
 
-TEST_F(CacheInVirtualTime,
-       AnInvalidationThatALaterMasterConfirmsDoesNotHideItsKeyForEver) {
+TEST_F(CacheInVirtualTime, AnInvalidationThatALaterMasterConfirmsDoesNotHideItsKeyForEver) {
   const CacheKey key = CacheKey::OfEntry("c", "k");
   InvalidatingWrite write(Ref(), KeyName(key).name);
-  const Outcome of_old_master =
-      node_.Execute({.rule = "cache.invalidate", .key = key});
+  const Outcome of_old_master = node_.Execute({.rule = "cache.invalidate", .key = key});
   ++node_.epoch.number;
   ASSERT_TRUE(write.End(of_old_master).ok());
   node_.Pass(absl::Seconds(1));
@@ -446,8 +421,7 @@ TEST_F(CacheInVirtualTime, AWaiterWhoseTimeIsUpStartsNoOtherLoad) {
   EXPECT_EQ(status().load_time, 5 * options_.timeout);
 }
 
-TEST_F(CacheInVirtualTime,
-       ALoadThatHangsDoesNotBlockItsKeyNorReplaceALaterValue) {
+TEST_F(CacheInVirtualTime, ALoadThatHangsDoesNotBlockItsKeyNorReplaceALaterValue) {
   BeginGet();
   node_.Pass(options_.abandon_load_after);
   EXPECT_EQ(Get(), "load 2");
@@ -493,8 +467,7 @@ TEST_F(CacheInVirtualTime, OneCallerRevalidatesWhileTheOthersGetTheStaleValue) {
   EXPECT_EQ(*too_late, "new");
 }
 
-TEST_F(CacheInVirtualTime,
-       TheStaleValueIsServedWhileTheLoaderFailsAndRetriesBackOff) {
+TEST_F(CacheInVirtualTime, TheStaleValueIsServedWhileTheLoaderFailsAndRetriesBackOff) {
   options_.stale_if_error = absl::Minutes(1);
   Get();
   node_.Pass(options_.ttl);
@@ -509,8 +482,8 @@ TEST_F(CacheInVirtualTime,
     ASSERT_EQ(*result, "load 1");
     node_.Pass(absl::Milliseconds(100));
   }
-  EXPECT_THAT(retries_ms, ElementsAre(0, 100, 300, 700, 1500, 3100, 6300,
-                                      12'700, 22'700, 32'700, 42'700, 52'700));
+  EXPECT_THAT(retries_ms, ElementsAre(0, 100, 300, 700, 1500, 3100, 6300, 12'700, 22'700, 32'700,
+                                      42'700, 52'700));
   const Result result = BeginGet();
   EndLoad(loads_.size() - 1, absl::UnavailableError(""));
   EXPECT_EQ(*result, "UNAVAILABLE");
@@ -531,8 +504,7 @@ TEST_F(CacheInVirtualTime, AValueThatTheSourceNoLongerHasIsNotServedStale) {
   Get();
   node_.AnswerAll();
   node_.Pass(options_.ttl);
-  for (const auto code :
-       {absl::StatusCode::kNotFound, absl::StatusCode::kInternal}) {
+  for (const auto code : {absl::StatusCode::kNotFound, absl::StatusCode::kInternal}) {
     const Result result = BeginGet();
     EndLoad(loads_.size() - 1, absl::Status(code, ""));
     EXPECT_EQ(*result, absl::StatusCodeToString(code));
@@ -626,11 +598,8 @@ TEST_F(CacheOncePerGroup, CallersTakeTheValueThatAnotherNodeLoads) {
   PassConnected(absl::Seconds(1));
   const CacheKey key = CacheKey::OfEntry("c", "k");
   const std::string entry =
-      engine::CacheEntry{.fresh_until = engine::CacheEntry::kNever,
-                         .value = "theirs"}
-          .Encode();
-  node_.Execute(FillRequest({KeyName(key).name, entry, 0, /*ends_claim=*/true})
-                    .command());
+      engine::CacheEntry{.fresh_until = engine::CacheEntry::kNever, .value = "theirs"}.Encode();
+  node_.Execute(FillRequest({KeyName(key).name, entry, 0, /*ends_claim=*/true}).command());
   PassConnected(absl::Milliseconds(50));
   EXPECT_EQ(*first, "theirs");
   EXPECT_EQ(*second, "theirs");

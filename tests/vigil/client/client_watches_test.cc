@@ -41,12 +41,10 @@ class ClientWatchesTest : public ::testing::Test, admin::AdminTransport {
   ClientWatches watches_{*this, callbacks_};
 
  private:
-  uint64_t Call(const std::string& address, admin::Request request,
-                absl::Duration,
+  uint64_t Call(const std::string& address, admin::Request request, absl::Duration,
                 std::function<void(admin::RpcResult)> done) override {
     MutexLock lock(mu_);
-    polls_.push_back(
-        {address, std::get<admin::ChangesRequest>(request), std::move(done)});
+    polls_.push_back({address, std::get<admin::ChangesRequest>(request), std::move(done)});
     called_.NotifyAll();
     return 1;
   }
@@ -62,8 +60,7 @@ class ClientWatchesTest : public ::testing::Test, admin::AdminTransport {
 TEST_F(ClientWatchesTest, TheNextMasterIsAskedForWhatFollows) {
   CollectedChanges received;
   const auto watch = watches_.Add({}, {1, 9, 5}, std::ref(received));
-  NextPoll().Answer(
-      admin::ChangesReply{{{.gap = ChangeGap{6, 7}, .position = {1, 9, 7}}}});
+  NextPoll().Answer(admin::ChangesReply{{{.gap = ChangeGap{6, 7}, .position = {1, 9, 7}}}});
   EXPECT_EQ(received.Lines(1), Lines{"gap 6-7"});
   const Poll frozen = NextPoll();
   watches_.SetMaster("b");
@@ -86,8 +83,8 @@ TEST_F(ClientWatchesTest, NewWatchesDoNotCancelTwoPollsInARow) {
 TEST_F(ClientWatchesTest, OnlyALastingRefusalEndsAWatch) {
   std::promise<absl::Status> end;
   auto ended = end.get_future();
-  const auto watch = watches_.Add(
-      {}, {}, [&](const ChangeBatch& batch) { end.set_value(batch.status); });
+  const auto watch =
+      watches_.Add({}, {}, [&](const ChangeBatch& batch) { end.set_value(batch.status); });
   for (int i = 0; i < ClientWatches::kRefusalsMax; ++i)
     NextPoll().Answer(absl::UnauthenticatedError("no"));
   EXPECT_TRUE(absl::IsUnauthenticated(ended.get()));

@@ -18,8 +18,7 @@ class ClientEvents : public testing::Test {
   // As Discovery does. The poll must not have to wait.
   admin::PollReply Poll(admin::LongPolls& node) {
     const auto reply = std::make_shared<std::promise<admin::PollReply>>();
-    EXPECT_TRUE(node.Add(
-        request_, [reply](admin::PollReply got) { reply->set_value(got); }));
+    EXPECT_TRUE(node.Add(request_, [reply](admin::PollReply got) { reply->set_value(got); }));
     const admin::PollReply got = reply->get_future().get();
     request_ = {got.run, got.version, got.next_event};
     callbacks_.OnEvents(got);
@@ -36,11 +35,10 @@ class ClientEvents : public testing::Test {
   admin::PollRequest request_;
   std::vector<std::string> delivered_;
   std::promise<void> last_;
-  ClientCallbacks callbacks_{
-      {.on_event = [this](const std::string&, const Event& event) {
-        delivered_.push_back(absl::StrCat(event.name, " ", event.missed));
-        if (event.name == "last") last_.set_value();
-      }}};
+  ClientCallbacks callbacks_{{.on_event = [this](const std::string&, const Event& event) {
+    delivered_.push_back(absl::StrCat(event.name, " ", event.missed));
+    if (event.name == "last") last_.set_value();
+  }}};
 };
 
 TEST_F(ClientEvents, EachComesOnceFromTheFirstAnswerOnAndAcrossARestart) {
@@ -58,8 +56,7 @@ TEST_F(ClientEvents, EachComesOnceFromTheFirstAnswerOnAndAcrossARestart) {
 
 TEST_F(ClientEvents, ASlowClientLearnsHowManyItMissed) {
   Poll(node_);
-  for (size_t i = 0; i < admin::LongPolls::kEventsMax + 2; ++i)
-    node_.OnEvent({.name = "e"});
+  for (size_t i = 0; i < admin::LongPolls::kEventsMax + 2; ++i) node_.OnEvent({.name = "e"});
   node_.OnEvent({.name = "last"});
   Poll(node_);
   const std::vector<std::string> delivered = Delivered();

@@ -16,8 +16,8 @@ using testing::HasSubstr;
 // Members a, b and c, at "a:1", "b:1" and "c:1".
 class GroupViewTest : public testing::Test {
  protected:
-  static admin::NodeReport ReportOf(const std::string& name,
-                                    const std::string& master, uint64_t epoch) {
+  static admin::NodeReport ReportOf(const std::string& name, const std::string& master,
+                                    uint64_t epoch) {
     return {.group = "shop",
             .name = name,
             .address = name + ":1",
@@ -29,8 +29,7 @@ class GroupViewTest : public testing::Test {
             .leads = name == master,
             .protocol = replication::kProtocol};
   }
-  void Says(const std::string& name, const std::string& master,
-            uint64_t epoch) {
+  void Says(const std::string& name, const std::string& master, uint64_t epoch) {
     EXPECT_TRUE(view_.OnReport(name + ":1", ReportOf(name, master, epoch)));
   }
   void Fails(const std::string& name) {
@@ -118,8 +117,7 @@ TEST_F(GroupViewTest, ANodeOfAnotherGroupIsIgnored) {
   EXPECT_FALSE(view_.OnReport("c:1", report));
   const Topology topology = view_.topology();
   EXPECT_EQ(topology.master, "a");
-  EXPECT_THAT(std::string(topology.Find("c")->reachable.message()),
-              HasSubstr("'other'"));
+  EXPECT_THAT(std::string(topology.Find("c")->reachable.message()), HasSubstr("'other'"));
 }
 
 TEST_F(GroupViewTest, OnlyNodesThatAnswerCountAsSeeingOneDown) {

@@ -52,10 +52,8 @@ TEST_F(Api, WhatOnceDidHarmDoesNotCompile) {
 }
 
 TEST_F(Api, SetManyIsOneRecord) {
-  const Receipt receipt = node_
-                              ->SetMany({{"a", "1"}, {"b", "2"}},
-                                        {.ttl = absl::Hours(1), .database = 2})
-                              .value();
+  const Receipt receipt =
+      node_->SetMany({{"a", "1"}, {"b", "2"}}, {.ttl = absl::Hours(1), .database = 2}).value();
   for (const char* key : {"a", "b"}) {
     const Value value = node_->Get(key, {.database = 2}).value();
     EXPECT_EQ(value.version, receipt.index);
@@ -64,16 +62,14 @@ TEST_F(Api, SetManyIsOneRecord) {
 }
 
 TEST_F(Api, ABatchExpiresAfterADurationAsAStoreDoes) {
-  ASSERT_TRUE(
-      node_->Write(Batch().Set("k", "v").Expire("k", absl::Hours(1))).ok());
+  ASSERT_TRUE(node_->Write(Batch().Set("k", "v").Expire("k", absl::Hours(1))).ok());
   EXPECT_GT(node_->TimeToLive("k").value(), absl::Minutes(30));
   EXPECT_LE(node_->TimeToLive("k").value(), absl::Minutes(61));
 }
 
 TEST_F(Api, AHandleOwnsAKeyOfAnyLength) {
   for (const size_t bytes : {0, 64, 65}) {
-    const std::vector<HashHandle<>> copies = {
-        node_->Hash(std::string(bytes, 'k'))};
+    const std::vector<HashHandle<>> copies = {node_->Hash(std::string(bytes, 'k'))};
     EXPECT_EQ(copies[0].key().name, std::string(bytes, 'k'));
   }
 }
@@ -94,8 +90,7 @@ TEST_F(Api, OptionsOwnTheirStrings) {
 }
 
 TEST_F(Api, TheDefaultAckIsNotItsOwnDefault) {
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      Node::Open({.default_ack = Ack::kDefault}).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(Node::Open({.default_ack = Ack::kDefault}).status()));
 }
 
 }  // namespace

@@ -21,8 +21,7 @@ TEST_F(Bitmaps, ABadFieldChangesNothing) {
                               {.width = -1},
                               {.offset = UINT64_MAX},
                               {.action = kSet, .offset = INT64_MAX}})
-    EXPECT_TRUE(
-        absl::IsInvalidArgument(bitmap.UpdateFields({good, bad}).status()));
+    EXPECT_TRUE(absl::IsInvalidArgument(bitmap.UpdateFields({good, bad}).status()));
   EXPECT_FALSE(bitmap.GetFields({good}).ok());
   EXPECT_EQ(ReasonOf(bitmap.Set(UINT64_MAX, true).status()), Reason::kTooLarge);
   EXPECT_EQ(*node_->KeyCount(), 0u);
@@ -62,12 +61,10 @@ TEST_F(LargeBitmap, OneWriteCopiesNothing) {
   using enum BitField::Action;
   InATransaction([&](engine::Draft& draft) {
     ASSERT_TRUE(Bitmap("a").Set(5, true).ok());
-    ASSERT_TRUE(
-        Bitmap("b")
-            .UpdateFields(
-                {{.action = kSet, .value = 1},
-                 {.action = kIncrement, .offset = 90'000'000, .value = 2}})
-            .ok());
+    ASSERT_TRUE(Bitmap("b")
+                    .UpdateFields({{.action = kSet, .value = 1},
+                                   {.action = kIncrement, .offset = 90'000'000, .value = 2}})
+                    .ok());
     EXPECT_EQ(draft.copied_bytes(), 0u);
     EXPECT_LT(draft.logged_bytes(), 100u);
     EXPECT_THAT(*Bitmap("b").GetFields({{.offset = 0}, {.offset = 90'000'000}}),

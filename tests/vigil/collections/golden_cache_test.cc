@@ -16,18 +16,15 @@ namespace {
 constexpr LogEnd kEnd{{1}, {2, {3}}, 4};
 
 TEST(GoldenBytes, OfABatchOfFillsAndItsResults) {
-  const std::string fills = engine::TupleOf(
-      EncodedFill{"k", "entry", 5, true, 3}, EncodedFill{"l", "e"});
-  EXPECT_EQ(absl::BytesToHexString(fills),
-            "016b05656e7472790a0206016c0165000000");
-  EXPECT_EQ(
-      absl::BytesToHexString(EncodeCommand(FillsRequest(kEnd, "F").command())),
-      "10000000000302040601460000000000");
-  const std::vector<FillResult> results = {
-      FillResult::kStored, FillResult::kOutdated, FillResult::kRefused};
+  const std::string fills =
+      engine::TupleOf(EncodedFill{"k", "entry", 5, true, 3}, EncodedFill{"l", "e"});
+  EXPECT_EQ(absl::BytesToHexString(fills), "016b05656e7472790a0206016c0165000000");
+  EXPECT_EQ(absl::BytesToHexString(EncodeCommand(FillsRequest(kEnd, "F").command())),
+            "10000000000302040601460000000000");
+  const std::vector<FillResult> results = {FillResult::kStored, FillResult::kOutdated,
+                                           FillResult::kRefused};
   EXPECT_EQ(absl::BytesToHexString(engine::TupleOf(results)), "02000202020400");
-  EXPECT_EQ(absl::BytesToHexString(ClaimKeyOf(std::string("c\0k", 3))),
-            "6303006b");
+  EXPECT_EQ(absl::BytesToHexString(ClaimKeyOf(std::string("c\0k", 3))), "6303006b");
 }
 
 TEST(GoldenBytes, OfQueriesAndTheirObservations) {
@@ -46,8 +43,7 @@ TEST(GoldenBytes, OfQueriesAndTheirObservations) {
             "12"
             "02040608010100");
   const auto decoded = DecodeObservations(observations.view());
-  for (const Observation& seen : decoded.value())
-    EncodeObservation(seen, again);
+  for (const Observation& seen : decoded.value()) EncodeObservation(seen, again);
   EXPECT_EQ(again.view(), observations.view());
 }
 

@@ -48,13 +48,11 @@ class Recorder final : public WriteCommands {
   }
 
   std::vector<std::string> lines;
-  std::vector<std::string>
-      values;  // of collections, and of the lock's second key
+  std::vector<std::string> values;  // of collections, and of the lock's second key
   std::set<std::string_view> rules;
 
  private:
-  absl::Status ExecuteCommand(const Command& given,
-                              internal::Outcome& outcome) override {
+  absl::Status ExecuteCommand(const Command& given, internal::Outcome& outcome) override {
     Command command = given;
     command.seed = 1;
     const engine::Rule& rule = *engine::FindRule(command.rule);
@@ -65,8 +63,7 @@ class Recorder final : public WriteCommands {
     bench_.With([&](engine::Workspace& workspace) {
       EXPECT_EQ(bench_.Execute(command, workspace, outcome), absl::OkStatus());
       if (!rule.has(engine::Rule::kWrites)) return true;
-      const engine::KeyState key =
-          workspace.Read(workspace.Locate(command.key));
+      const engine::KeyState key = workspace.Read(workspace.Locate(command.key));
       stored = Stored(key);
       if (key.exists && key.type != ValueType::kString) AddValue(rule, key);
       if (command.key.name == "lock")
@@ -74,21 +71,19 @@ class Recorder final : public WriteCommands {
       return true;
     });
     rules.insert(rule.name);
-    lines.push_back(absl::StrCat(std::string(rule.name), " ",
-                                 Hex(engine::TupleOf(command)), " ",
+    lines.push_back(absl::StrCat(std::string(rule.name), " ", Hex(engine::TupleOf(command)), " ",
                                  Hex(outcome.tuple.view()), " ", Hex(stored)));
     return absl::OkStatus();
   }
 
   void AddValue(const engine::Rule& rule, const engine::KeyState& key) {
-    values.push_back(
-        absl::StrCat(std::string(rule.name), " ", Hex(Stored(key))));
+    values.push_back(absl::StrCat(std::string(rule.name), " ", Hex(Stored(key))));
   }
 
   static void ExpectLongerIsRefused(Command command) {
     const int later = 1;
-    const std::string arguments = std::string(command.arguments) +
-                                  engine::TupleOf(engine::Added{1000, later});
+    const std::string arguments =
+        std::string(command.arguments) + engine::TupleOf(engine::Added{1000, later});
     command.arguments = arguments;
     EXPECT_EQ(engine::CheckArguments(command), engine::UnknownArgumentsError());
   }
@@ -97,9 +92,7 @@ class Recorder final : public WriteCommands {
   static std::string Stored(const engine::KeyState& key) {
     engine::TupleReader value(key.value);
     if (key.type != ValueType::kString) value.Unsigned();
-    return key.exists ? engine::TupleOf(key.type, key.expires_at.ms)
-                            .append(value.rest())
-                      : "";
+    return key.exists ? engine::TupleOf(key.type, key.expires_at.ms).append(value.rest()) : "";
   }
 
   const engine::WriteLimits limits_;
@@ -143,8 +136,7 @@ void CallStringsAndKeys(Recorder& store) {
         store.SwapDatabases(1, 1),
         store.FlushDatabase({.database = 1})};
   store.Run({.kind = Command::Kind::kRead, .rule = "string.get", .key = {"s"}});
-  store.Run({.rule = internal::kCheckRule, .key = {"s"}}, When::kIfAbsent,
-            std::optional(3));
+  store.Run({.rule = internal::kCheckRule, .key = {"s"}}, When::kIfAbsent, std::optional(3));
 }
 
 void CallBitmaps(Recorder& store) {
@@ -154,8 +146,8 @@ void CallBitmaps(Recorder& store) {
         bits.Get(9),
         bits.Count({1, 12, true}),
         bits.Find(true, {2, 13, true}),
-        bits.UpdateFields({{BitField::Action::kIncrement, 3, 4, true, 9,
-                            BitField::Overflow::kSaturate}}),
+        bits.UpdateFields(
+            {{BitField::Action::kIncrement, 3, 4, true, 9, BitField::Overflow::kSaturate}}),
         bits.GetFields({{.offset = 3, .width = 5}}),
         result.StoreAnd({"bits", "s"}),
         result.StoreOr({"bits", "s"}),
@@ -169,8 +161,7 @@ void CallBitmaps(Recorder& store) {
 void CallHashes(Recorder& store) {
   const auto hash = store.Hash("h");
   Calls{hash.Set("a", "1"),
-        hash.SetMany({{"b", "2"}, {"c", "3"}},
-                     {.ttl = kTtl, .only_if_absent = true}),
+        hash.SetMany({{"b", "2"}, {"c", "3"}}, {.ttl = kTtl, .only_if_absent = true}),
         hash.Get("a"),
         hash.GetMany({"a", "z"}),
         hash.ValueSize("a"),
@@ -189,8 +180,7 @@ void CallHashes(Recorder& store) {
 }
 
 void CallSets(Recorder& store) {
-  const auto set = store.UnorderedSet("u"),
-             result = store.UnorderedSet("result");
+  const auto set = store.UnorderedSet("u"), result = store.UnorderedSet("result");
   Calls{set.AddMany({"1", "2", "3", "4", "5"}),
         set.Remove("5"),
         set.MoveTo("v", "4"),
@@ -213,8 +203,7 @@ void CallLists(Recorder& store) {
   const auto list = store.List("l");
   const auto key = store.Key("l");
   const SortOptions plain{.offset = 1, .count = 2, .reverse = true};
-  const SortOptions joined{
-      .by = "w*", .get = std::vector<std::string>{"#", "o*"}, .as_text = true};
+  const SortOptions joined{.by = "w*", .get = std::vector<std::string>{"#", "o*"}, .as_text = true};
   Calls{list.PushMany(ListEnd::kBack, {"1", "2", "3", "2", "5", "6"}),
         list.Size(),
         list.Range(1, -2),
@@ -233,53 +222,47 @@ void CallLists(Recorder& store) {
 
 void CallSortedSets(Recorder& store) {
   const auto set = store.SortedSet("z"), result = store.SortedSet("result");
-  const SortedRange range{
-      {1, 9, true, false}, {"a", "y", false, true}, 0, -2, 5, true};
+  const SortedRange range{{1, 9, true, false}, {"a", "y", false, true}, 0, -2, 5, true};
   const Weighting how{std::vector<double>{2, 3}, Aggregate::kMax};
-  Calls{set.AddMany({{"a", 1}, {"b", 2}, {"c", 3}, {"d", 4}, {"e", 5}},
-                    {.when = When::kIfAbsent}),
-        set.Add("e", 1,
-                {.when = When::kIfPresent,
-                 .only_if = ScoreIf::kGreater,
-                 .increment = true}),
-        set.Increment("d", 0.5),
-        set.Size(),
-        set.Score("a"),
-        set.Scores({"a", "x"}),
-        set.Rank("b", ScoreEnd::kMax),
-        set.Count(range),
-        set.Range(range),
-        set.Sample({2, true}),
-        set.Scan({.pattern = "b"}),
-        set.Union({"z"}, how),
-        set.IntersectionSize({"z"}, 3),
-        result.StoreIntersection({"z", "z"}, how),
-        result.StoreRange("z", range),
-        set.PopAny({"none"}, ScoreEnd::kMax, 1),
-        set.RemoveRange(range),
-        set.Remove("a")};
+  Calls{
+      set.AddMany({{"a", 1}, {"b", 2}, {"c", 3}, {"d", 4}, {"e", 5}}, {.when = When::kIfAbsent}),
+      set.Add("e", 1, {.when = When::kIfPresent, .only_if = ScoreIf::kGreater, .increment = true}),
+      set.Increment("d", 0.5),
+      set.Size(),
+      set.Score("a"),
+      set.Scores({"a", "x"}),
+      set.Rank("b", ScoreEnd::kMax),
+      set.Count(range),
+      set.Range(range),
+      set.Sample({2, true}),
+      set.Scan({.pattern = "b"}),
+      set.Union({"z"}, how),
+      set.IntersectionSize({"z"}, 3),
+      result.StoreIntersection({"z", "z"}, how),
+      result.StoreRange("z", range),
+      set.PopAny({"none"}, ScoreEnd::kMax, 1),
+      set.RemoveRange(range),
+      set.Remove("a")};
   // The reads are of a missing key, because the last bits of a distance depend on the processor.
   const auto none = store.Geo("none");
-  Calls{store.Geo("g").Add("a", {13.5, 52.5}, {.when = When::kIfAbsent}),
-        none.Geohashes({"a"}), none.Distance("a", "b"),
+  Calls{store.Geo("g").Add("a", {13.5, 52.5}, {.when = When::kIfAbsent}), none.Geohashes({"a"}),
+        none.Distance("a", "b"),
         none.Search({.center = GeoPoint{1, 2},
                      .radius = 3,
                      .unit_meters = 1000,
                      .order = GeoOrder::kUnsorted,
                      .count = 4,
                      .any = true}),
-        none.StoreSearch("none", {.member = "a", .box = GeoBox{5, 6}},
-                         {.distances = true})};
+        none.StoreSearch("none", {.member = "a", .box = GeoBox{5, 6}}, {.distances = true})};
 }
 
 void CallStreams(Recorder& store) {
   const auto stream = store.Stream("x");
   const auto group = stream.Group("g");
   Calls{stream.Add({{"f", "1"}}, {.id = StreamId{1, 2}}),
-        stream.Add({{"f", "2"}, {"g", "3"}},
-                   {.id = StreamId{3, 0},
-                    .next_sequence = true,
-                    .trim = StreamTrim{9, {1, 1}, true, 8}}),
+        stream.Add(
+            {{"f", "2"}, {"g", "3"}},
+            {.id = StreamId{3, 0}, .next_sequence = true, .trim = StreamTrim{9, {1, 1}, true, 8}}),
         stream.Add({{"f", "4"}}, {.id = StreamId{5, 6}}),
         stream.Range({{1, 0}, {4, 0}, 2, true}),
         stream.ReadWith({1, 2}, {{"none", {3, 4}}}, {.count = 1}),
@@ -302,12 +285,10 @@ void CallStreams(Recorder& store) {
         group.Consumers(),
         stream.Groups(),
         group.RemoveConsumer("c")};
-  store.Run({.rule = "group.restore_consumer", .key = {"x"}}, "g", "r", 5,
-            std::optional(6), std::vector{std::tuple(3, 0, 7, 8)});
-  Calls{group.Destroy(), stream.Remove({{3, 0}}),
-        stream.Trim({1, {1, 1}, false, 5}),
-        stream.SetLastId(
-            {7, 8}, {.entries_added = 9, .max_deleted_id = StreamId{4, 0}}),
+  store.Run({.rule = "group.restore_consumer", .key = {"x"}}, "g", "r", 5, std::optional(6),
+            std::vector{std::tuple(3, 0, 7, 8)});
+  Calls{group.Destroy(), stream.Remove({{3, 0}}), stream.Trim({1, {1, 1}, false, 5}),
+        stream.SetLastId({7, 8}, {.entries_added = 9, .max_deleted_id = StreamId{4, 0}}),
         stream.Info()};
 }
 
@@ -345,17 +326,14 @@ void CallRecipes(Recorder& store) {
 void CallCaches(Recorder& store) {
   using engine::CacheWrite;
   const WallTime expiry{ManualClock().Wall().ms + 50'000};
-  engine::CacheEntry entry{.position = 1000,
-                           .fresh_until = {5},
-                           .expires_at = expiry,
-                           .tags = {6},
-                           .value = "v"};
+  engine::CacheEntry entry{
+      .position = 1000, .fresh_until = {5}, .expires_at = expiry, .tags = {6}, .value = "v"};
   store.RunOnCache(CacheWrite::Claim("k", /*owner=*/7, /*seen=*/1000, 50'000));
   store.RunOnCache(CacheWrite::Claim("k", /*owner=*/7, /*seen=*/1000, 60'000,
                                      /*renews=*/true));
   store.RunOnCache(CacheWrite::Fill("k", entry, /*ends_claim=*/true));
-  store.RunOnCache(CacheWrite::Invalidate(
-      {engine::EntryKey("k"), engine::TagKey("t"), engine::ClearKey()}));
+  store.RunOnCache(
+      CacheWrite::Invalidate({engine::EntryKey("k"), engine::TagKey("t"), engine::ClearKey()}));
   store.RunOnCache(CacheWrite::Set("k", entry));
   using enum engine::CacheUpdateKind;
   store.RunOnCache(CacheWrite::Update("n", kAdd, 50'000, "1"));
@@ -365,16 +343,13 @@ void CallCaches(Recorder& store) {
 }
 
 void CallAll(Recorder& store) {
-  for (const auto call :
-       {CallStringsAndKeys, CallBitmaps, CallHashes, CallSets, CallLists,
-        CallSortedSets, CallStreams, CallRecipes, CallCaches})
+  for (const auto call : {CallStringsAndKeys, CallBitmaps, CallHashes, CallSets, CallLists,
+                          CallSortedSets, CallStreams, CallRecipes, CallCaches})
     call(store);
 }
 
-void ExpectFileHas(const std::string& name,
-                   const std::vector<std::string>& lines) {
-  std::ifstream file(VIGIL_SOURCE_DIR "/tests/vigil/collections/testdata/" +
-                     name);
+void ExpectFileHas(const std::string& name, const std::vector<std::string>& lines) {
+  std::ifstream file(VIGIL_SOURCE_DIR "/tests/vigil/collections/testdata/" + name);
   std::set<std::string> golden;
   for (std::string line; std::getline(file, line);) {
     if (!line.starts_with('#')) golden.insert(line);
@@ -389,8 +364,7 @@ TEST(GoldenBytes, OfEachRule) {
   Recorder store({.databases = 2});
   CallAll(store);
   for (const engine::Rule& rule : engine::AllRules())
-    EXPECT_TRUE(store.rules.contains(rule.name))
-        << rule.name << " is not called";
+    EXPECT_TRUE(store.rules.contains(rule.name)) << rule.name << " is not called";
   ExpectFileHas("rules.txt", store.lines);
 }
 

@@ -23,20 +23,16 @@ TEST_F(HyperLogLogs, DamagedRunsAreRefused) {
   // In the last, the lengths add up to 16,384 in 32 bits.
   std::string wraps;
   for (int i = 0; i <= 1 << 18; ++i) wraps += "\x7f\xff";
-  for (const char* runs : {"", "\x7f", "\x7f\xfe", "\x7f\xfe\x83",
-                           "\x7f\xff\x80", wraps.c_str()}) {
+  for (const char* runs : {"", "\x7f", "\x7f\xfe", "\x7f\xfe\x83", "\x7f\xff\x80", wraps.c_str()}) {
     ASSERT_TRUE(node_->Set("a", header + runs).ok());
     EXPECT_TRUE(absl::IsOutOfRange(node_->HyperLogLog("a").Add("x").status()));
     EXPECT_TRUE(absl::IsOutOfRange(node_->HyperLogLog("a").Count().status()));
-    EXPECT_TRUE(
-        absl::IsOutOfRange(node_->HyperLogLog("b").Merge({"a"}).status()));
+    EXPECT_TRUE(absl::IsOutOfRange(node_->HyperLogLog("b").Merge({"a"}).status()));
   }
 }
 
 TEST_F(HyperLogLogs, ImpossibleRegistersSaturateTheCount) {
-  ASSERT_TRUE(
-      node_->Set("a", std::string("HYLL\0", 5) + std::string(12299, '\xff'))
-          .ok());
+  ASSERT_TRUE(node_->Set("a", std::string("HYLL\0", 5) + std::string(12299, '\xff')).ok());
   EXPECT_EQ(*node_->HyperLogLog("a").Count(), uint64_t{INT64_MAX});
 }
 

@@ -21,8 +21,7 @@ TEST_F(Keys, ACopyHasItsOwnPages) {
   EXPECT_EQ(*node_->KeyCount(), 1u);
   ASSERT_TRUE(node_->FlushDatabase().ok());
   EXPECT_EQ(*node_->Hash("c", {.database = 3}).Get("field"), large);
-  EXPECT_FALSE(
-      node_->Key("c", {.database = 3}).CopyTo("c", {.database = 999}).ok());
+  EXPECT_FALSE(node_->Key("c", {.database = 3}).CopyTo("c", {.database = 999}).ok());
 }
 
 TEST_F(Keys, TheOtherKeysOfACallAreInTheDatabaseOfItsHandle) {
@@ -40,14 +39,12 @@ TEST_F(Keys, GetAndExpireTakesAnyDuration) {
   EXPECT_NE(node_->Inspect("a")->expires_at, absl::InfiniteFuture());
   EXPECT_EQ(node_->Key("a").GetAndExpire(absl::InfiniteDuration())->value, "1");
   EXPECT_EQ(node_->Inspect("a")->expires_at, absl::InfiniteFuture());
-  EXPECT_EQ(node_->Key("a").GetAndExpire(-absl::InfiniteDuration())->value,
-            "1");
+  EXPECT_EQ(node_->Key("a").GetAndExpire(-absl::InfiniteDuration())->value, "1");
   EXPECT_TRUE(absl::IsNotFound(node_->Key("a").GetAndDelete().status()));
 }
 
 TEST_F(Keys, SortReadsTheKeysOfItsPatterns) {
-  for (const char* name : {"ann", "bob"})
-    ASSERT_TRUE(node_->List("users").PushBack(name).ok());
+  for (const char* name : {"ann", "bob"}) ASSERT_TRUE(node_->List("users").PushBack(name).ok());
   ASSERT_TRUE(node_->Hash("user:ann").SetMany({{"age", "30"}}).ok());
   ASSERT_TRUE(node_->Set("city:bob", "Oslo").ok());
   const SortOptions by_age{.by = "user:*->age", .get = {"#", "city:*"}};
@@ -57,13 +54,10 @@ TEST_F(Keys, SortReadsTheKeysOfItsPatterns) {
 }
 
 TEST_F(Keys, WhatIsTooLargeForOneWriteChangesNothing) {
-  const auto node =
-      Node::Open({.max_key_bytes = 100, .max_value_bytes = 1000}).value();
-  for (int i = 0; i < 40; ++i)
-    ASSERT_TRUE(node->List("a").PushBack(std::string(1000, 'x')).ok());
+  const auto node = Node::Open({.max_key_bytes = 100, .max_value_bytes = 1000}).value();
+  for (int i = 0; i < 40; ++i) ASSERT_TRUE(node->List("a").PushBack(std::string(1000, 'x')).ok());
   EXPECT_EQ(ReasonOf(node->Key("a").MoveTo("b").status()), Reason::kTooLarge);
-  EXPECT_EQ(ReasonOf(node->Key("a").SortInto("b", {.as_text = true}).status()),
-            Reason::kTooLarge);
+  EXPECT_EQ(ReasonOf(node->Key("a").SortInto("b", {.as_text = true}).status()), Reason::kTooLarge);
   EXPECT_THAT(node->Scan({})->keys, testing::ElementsAre("a"));
 }
 

@@ -19,8 +19,7 @@ TEST_F(Lists, ValuesComeAndGoAtBothEnds) {
   EXPECT_EQ(list.MoveFrontTo("other")->value, "b");
   EXPECT_THAT(list.PopMany(ListEnd::kBack, 9)->value, ElementsAre("d", "c"));
   EXPECT_TRUE(absl::IsNotFound(list.PopFront().status()));
-  EXPECT_EQ(list.PopAny({"none", "other"}, ListEnd::kFront, 1)->value.key,
-            "other");
+  EXPECT_EQ(list.PopAny({"none", "other"}, ListEnd::kFront, 1)->value.key, "other");
   EXPECT_EQ(*node_->KeyCount(), 0u);
 }
 

@@ -40,8 +40,7 @@ TEST_F(Streams, AutomaticIdsGrowEvenIfTheClockIsBehind) {
 TEST_F(Streams, AGroupReadsAsManyLongEntriesAsItAsksFor) {
   const auto stream = node_->Stream("s");
   ASSERT_TRUE(stream.Group("g").Create().ok());
-  for (int i = 0; i < 30; ++i)
-    ASSERT_TRUE(stream.Add({{"f", std::string(1 << 20, 'v')}}).ok());
+  for (int i = 0; i < 30; ++i) ASSERT_TRUE(stream.Add({{"f", std::string(1 << 20, 'v')}}).ok());
   EXPECT_EQ(stream.Group("g").Read("c", {.count = 20})->value.size(), 20u);
 }
 
@@ -51,11 +50,9 @@ TEST_F(Streams, AnEntryNeedsAField) {
 }
 
 TEST_F(Streams, ApproximateTrimmingRemovesAHundredSmallEntriesAtOnce) {
-  const StreamAddOptions capped{
-      .trim = {{.max_size = 50, .approximate = true}}};
+  const StreamAddOptions capped{.trim = {{.max_size = 50, .approximate = true}}};
   for (int i = 1; i <= 200; ++i) {
-    ASSERT_EQ(node_->Stream("s").Add({{"a", "1"}}, capped)->value.trimmed,
-              i == 150 ? 100u : 0u);
+    ASSERT_EQ(node_->Stream("s").Add({{"a", "1"}}, capped)->value.trimmed, i == 150 ? 100u : 0u);
   }
 }
 

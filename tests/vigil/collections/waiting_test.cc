@@ -21,12 +21,10 @@ struct WaitingPop {
   explicit WaitingPop(Node& node, const PopOptions& options = kWaitForever) {
     const auto promise = std::make_shared<std::promise<std::string>>();
     answer = promise->get_future();
-    call = node.async().List("jobs").PopFront(options).Then(
-        [promise](auto popped) {
-          promise->set_value(
-              popped.ok() ? popped->value
-                          : absl::StatusCodeToString(popped.status().code()));
-        });
+    call = node.async().List("jobs").PopFront(options).Then([promise](auto popped) {
+      promise->set_value(popped.ok() ? popped->value
+                                     : absl::StatusCodeToString(popped.status().code()));
+    });
   }
   std::future<std::string> answer;
   AsyncOperation call;
@@ -34,8 +32,7 @@ struct WaitingPop {
 
 // When a later wait has timed out, the earlier ones stand in their queues.
 void LetWaitsBegin(Node& node) {
-  EXPECT_EQ(WaitingPop(node, {.wait = absl::Milliseconds(2)}).answer.get(),
-            "NOT_FOUND");
+  EXPECT_EQ(WaitingPop(node, {.wait = absl::Milliseconds(2)}).answer.get(), "NOT_FOUND");
 }
 
 TEST_F(Waiting, ItsEndIsNotFoundForOneValueAndEmptyForSeveral) {
@@ -64,9 +61,8 @@ TEST_F(Waiting, AnEntryOfAStreamReachesAReaderAndEachGroup) {
       return stream.Group(name).Read("ann", {.wait = kWaitForever.wait})->value;
     }));
   }
-  reads.push_back(std::async(std::launch::async, [&] {
-    return *stream.Read({}, {.wait = kWaitForever.wait});
-  }));
+  reads.push_back(std::async(std::launch::async,
+                             [&] { return *stream.Read({}, {.wait = kWaitForever.wait}); }));
   LetWaitsBegin(*node_);
   EXPECT_TRUE(stream.Add({{"job", "x"}}).ok());
   for (auto& read : reads) EXPECT_EQ(read.get().at(0).Find("job"), "x");

@@ -26,9 +26,7 @@ class SmallContainer : public ::testing::Test {
     std::filesystem::create_directories(path.parent_path());
     std::ofstream(path) << line << "\n";
   }
-  std::string Warning() const {
-    return WarningOfSmallContainer(options_, root_.path());
-  }
+  std::string Warning() const { return WarningOfSmallContainer(options_, root_.path()); }
 
   const TempDir root_;
   Options options_;

@@ -33,8 +33,7 @@ TEST(MakeReplicationOptions, ASmallMemoryLimitMakesTheSendWindowSmall) {
 TEST(MakeReplicationOptions, AMasterIsIsolatedAfterHalfOfDownAfterByDefault) {
   Options options;
   options.sentinel.down_after = absl::Seconds(4);
-  EXPECT_EQ(MakeReplicationOptions(options).isolation_timeout,
-            absl::Seconds(2));
+  EXPECT_EQ(MakeReplicationOptions(options).isolation_timeout, absl::Seconds(2));
 }
 
 TEST(MakeReplicationOptions, TheHeartbeatFollowsTheShortestTimeOutUpToASecond) {
@@ -65,8 +64,7 @@ TEST(MakeReplicationOptions, TheZoneIsTheLabelOfThatName) {
 TEST(LogMemoryBytes, FollowsMaxMemoryUnlessItIsSet) {
   constexpr size_t kMiB = 1 << 20;
   Options options;
-  for (const auto& [limit, log] :
-       {std::pair(0, 64), {1, 4}, {32, 4}, {256, 16}, {4096, 64}}) {
+  for (const auto& [limit, log] : {std::pair(0, 64), {1, 4}, {32, 4}, {256, 16}, {4096, 64}}) {
     options.max_memory = limit * kMiB;
     EXPECT_EQ(LogMemoryBytes(options), log * kMiB) << limit;
   }

@@ -36,8 +36,7 @@ TEST(OptionTable, EachChangeableOptionIsReadAndWrittenByItsName) {
 
 // Regression test: a store that got a limit became a cache, and evicted.
 TEST(OptionTable, ANewLimitLeavesAllKeys) {
-  EXPECT_EQ(WithChanges({}, {.max_memory = 1 << 20}).eviction_policy(),
-            Eviction::kCacheEntries);
+  EXPECT_EQ(WithChanges({}, {.max_memory = 1 << 20}).eviction_policy(), Eviction::kCacheEntries);
 }
 
 TEST(OptionTable, UnitsAreThoseOfRedis) {
@@ -52,14 +51,12 @@ TEST(OptionTable, ShowsTheFixedOptionsButNoSecret) {
   EXPECT_EQ(texts.at("fsync"), "never");
   EXPECT_EQ(texts.at("databases"), "16");
   EXPECT_THAT(texts,
-              testing::Each(testing::Pair(
-                  testing::_, testing::Not(testing::HasSubstr("secret")))));
+              testing::Each(testing::Pair(testing::_, testing::Not(testing::HasSubstr("secret")))));
 }
 
 TEST(OptionTable, ErrorsSayWhatIsAllowed) {
   const std::string rows[][3] = {
-      {"maxmemory", "1",
-       "not an option; these change at run time: max_memory, "},
+      {"maxmemory", "1", "not an option; these change at run time: max_memory, "},
       {"databases", "2", "only when the node is opened again"},
       {"max_memory", "", "a whole number"},
       {"max_memory", "1.5gb", "a whole number"},
@@ -76,8 +73,7 @@ TEST(OptionTable, ErrorsSayWhatIsAllowed) {
 }
 
 TEST(FormerNames, AreSentAndAClientShowsTheCurrentOnes) {
-  const OptionTexts texts =
-      FormatOptions({.max_key_bytes = 7, .max_value_bytes = 8});
+  const OptionTexts texts = FormatOptions({.max_key_bytes = 7, .max_value_bytes = 8});
   const OptionTexts sent = WithFormerNames(texts);
   EXPECT_EQ(sent.at("key_bytes_max"), "7");
   EXPECT_EQ(sent.at("value_bytes_max"), "8");
@@ -91,13 +87,13 @@ TEST(LiveOptions, OneBadValueChangesNothing) {
       {}, [&](const Options&) { ++applied; }, nullptr);
   Labels many;
   for (int i = 0; i < 17; ++i) many[std::to_string(i)] = "";
-  for (const OptionChanges& bad : std::vector<OptionChanges>{
-           {.max_memory = 1 << 20, .down_after = absl::Minutes(1)},
-           {.priority = 5, .quorum = 4},
-           {.labels = many},
-           {.labels = Labels{{"a b", "x"}}},
-           {.labels = Labels{{"a", "x,y"}}},
-           {.labels = Labels{{"a", std::string(256, 'x')}}}}) {
+  for (const OptionChanges& bad :
+       std::vector<OptionChanges>{{.max_memory = 1 << 20, .down_after = absl::Minutes(1)},
+                                  {.priority = 5, .quorum = 4},
+                                  {.labels = many},
+                                  {.labels = Labels{{"a b", "x"}}},
+                                  {.labels = Labels{{"a", "x,y"}}},
+                                  {.labels = Labels{{"a", std::string(256, 'x')}}}}) {
     EXPECT_TRUE(absl::IsInvalidArgument(live.Set(bad, 3)));
   }
   EXPECT_EQ(applied, 0);

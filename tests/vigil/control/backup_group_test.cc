@@ -37,8 +37,7 @@ class HangingBackup : public testing::Test {
 };
 
 // The backup hangs in a disk operation, which cannot be interrupted.
-TEST_F(HangingBackup,
-       EndsAtItsDeadlineAndHoldsTheNextOneOffUntilTheDiskAnswers) {
+TEST_F(HangingBackup, EndsAtItsDeadlineAndHoldsTheNextOneOffUntilTheDiskAnswers) {
   const absl::Status late = BackUp(Limit::In(absl::Milliseconds(20)));
   EXPECT_TRUE(absl::IsDeadlineExceeded(late)) << late;
   EXPECT_TRUE(absl::IsUnavailable(BackUp({})));

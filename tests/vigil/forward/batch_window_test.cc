@@ -28,8 +28,7 @@ class BatchWindowTest : public ::testing::Test {
 
   // Each writer begins its next write a moment after its last write has returned.
   void StartWriters(int writers) {
-    for (int i = 0; i < writers; ++i)
-      After(Microseconds(i), [this] { Begin(); });
+    for (int i = 0; i < writers; ++i) After(Microseconds(i), [this] { Begin(); });
   }
   void Run(absl::Duration time) {
     const MonoTime end = now_ + time;
@@ -64,8 +63,7 @@ class BatchWindowTest : public ::testing::Test {
   void FailOver() {
     ++connection_;
     attached_ = {};
-    core_.OnRoute(ForwardRoute{{++epoch_, NodeId{9}}, absl::StrCat(epoch_)},
-                  now_);
+    core_.OnRoute(ForwardRoute{{++epoch_, NodeId{9}}, absl::StrCat(epoch_)}, now_);
   }
 
   void ExpectEachWriteAppliedOnceAndInOrder() {
@@ -99,8 +97,7 @@ class BatchWindowTest : public ::testing::Test {
   }
   void Begin() {
     if (stopped_) return;
-    begun_[core_.Begin(now_ + Seconds(5), true, write_bytes_, now_).value()] =
-        now_;
+    begun_[core_.Begin(now_ + Seconds(5), true, write_bytes_, now_).value()] = now_;
   }
 
   void CarryOut() {
@@ -115,11 +112,9 @@ class BatchWindowTest : public ::testing::Test {
       for (const ForwardCore::Action& action : actions) {
         if (const auto* send = std::get_if<ForwardCore::Send>(&action)) {
           Send(*send);
-        } else if (const auto* wait =
-                       std::get_if<ForwardCore::CatchUp>(&action)) {
+        } else if (const auto* wait = std::get_if<ForwardCore::CatchUp>(&action)) {
           core_.OnCaughtUp(wait->write);
-        } else if (const auto* finish =
-                       std::get_if<ForwardCore::Finish>(&action)) {
+        } else if (const auto* finish = std::get_if<ForwardCore::Finish>(&action)) {
           EXPECT_EQ(finish->result.status(), absl::OkStatus());
           slowest_ = std::max(slowest_, now_ - begun_.at(finish->write));
           After(random_.Between({}, Microseconds(100)), [this] { Begin(); });
@@ -129,9 +124,8 @@ class BatchWindowTest : public ::testing::Test {
   }
   void Send(const ForwardCore::Send& send) {
     if (!connected_)
-      return core_.OnBroken(
-          send.batch, NotSentError({.repeat = send.repeat}, "no connection"),
-          now_);
+      return core_.OnBroken(send.batch, NotSentError({.repeat = send.repeat}, "no connection"),
+                            now_);
     last_batch_ = std::max(last_batch_, send.batch);
     if (!frozen_) Travel(round_trip_ / 2, [this, send] { Serve(send); });
   }
@@ -142,8 +136,7 @@ class BatchWindowTest : public ::testing::Test {
         sequences_[copy.slot] = copy.sequence;
         applied_.push_back(copy.write);
       }
-      answer.replies.push_back(
-          {.call = copy.call, .kind = ForwardReply::Kind::kDone});
+      answer.replies.push_back({.call = copy.call, .kind = ForwardReply::Kind::kDone});
     }
     if (send.repeat) {
       answer = attached_.Repeat(/*replica=*/1, send.batch);
@@ -151,8 +144,7 @@ class BatchWindowTest : public ::testing::Test {
       attached_.Keep(/*replica=*/1, answer, now_);
       if (loses_answer_()) return;
     }
-    Travel(round_trip_ / 2 + queueing_(),
-           [this, answer] { core_.OnAnswer(answer, now_); });
+    Travel(round_trip_ / 2 + queueing_(), [this, answer] { core_.OnAnswer(answer, now_); });
   }
 
   MonoTime now_{1'000'000'000};
@@ -184,12 +176,9 @@ TEST_F(BatchWindowTest, MoreWritersThanBatchesWaitForOneRoundTripToo) {
   EXPECT_LE(slowest_, Milliseconds(12));
 }
 
-TEST_F(BatchWindowTest,
-       AQuickNetworkHasOneBatchInFlightThoughMostAnswersAreLate) {
+TEST_F(BatchWindowTest, AQuickNetworkHasOneBatchInFlightThoughMostAnswersAreLate) {
   round_trip_ = Microseconds(100);
-  queueing_ = [this] {
-    return Milliseconds(random_.Uniform(20) == 0 ? 0 : 30);
-  };
+  queueing_ = [this] { return Milliseconds(random_.Uniform(20) == 0 ? 0 : 30); };
   StartWriters(8);
   Measure(Seconds(3), Seconds(25));
   EXPECT_EQ(in_flight_max_, 1u);

@@ -60,8 +60,7 @@ class ForwardCoreTest : public ::testing::Test {
     return number.value_or(0);
   }
   uint64_t BeginPop() {
-    const uint64_t pop =
-        core_.Begin(now_ + kTimeout, true, 1, now_, /*pops=*/true).value();
+    const uint64_t pop = core_.Begin(now_ + kTimeout, true, 1, now_, /*pops=*/true).value();
     core_.Flush(now_);
     return pop;
   }
@@ -85,8 +84,7 @@ class ForwardCoreTest : public ::testing::Test {
         ended_ = std::move(finish->result);
       } else if (auto* wait = std::get_if<ForwardCore::CatchUp>(&action)) {
         catch_up_ = *wait;
-      } else if (auto* commit =
-                     std::get_if<ForwardCore::AwaitCommit>(&action)) {
+      } else if (auto* commit = std::get_if<ForwardCore::AwaitCommit>(&action)) {
         commit_ = *commit;
       }
     }
@@ -133,21 +131,18 @@ TEST_F(ForwardCoreTest, AWriteThatWasNeverSentIsNotInDoubt) {
     }
     Wait();
   }
-  EXPECT_EQ(Ended(),
-            absl::UnavailableError("the master could not be reached in "
-                                   "time (refused); nothing was applied"));
+  EXPECT_EQ(Ended(), absl::UnavailableError("the master could not be reached in "
+                                            "time (refused); nothing was applied"));
   EXPECT_EQ(core_.counters().retried, 0u);
 }
 
 TEST_F(ForwardCoreTest, ACancelledPopThatWasRefusedIsNotSentAgain) {
   core_.Cancel(BeginPop());
   Answer(TheSend(), Refused({}, Kind::kNotMaster));
-  EXPECT_EQ(Ended(), absl::CancelledError(
-                         "the write was cancelled; nothing was applied"));
+  EXPECT_EQ(Ended(), absl::CancelledError("the write was cancelled; nothing was applied"));
 }
 
-TEST_F(ForwardCoreTest,
-       ACancelledPopThatFoundNothingUnconfirmedAwaitsItsNextCopy) {
+TEST_F(ForwardCoreTest, ACancelledPopThatFoundNothingUnconfirmedAwaitsItsNextCopy) {
   core_.Cancel(BeginPop());
   Answer(TheSend(), UnknownAt(0));
   Wait();
@@ -182,8 +177,7 @@ TEST_F(ForwardCoreTest, OfAWriteInDoubtNoErrorSaysThatNothingWasApplied) {
   const absl::StatusOr<ForwardReply> answers[] = {
       NotSentError({}, "refused"), Refused({}, Kind::kNotMaster),
       Refused(absl::UnavailableError("too few; nothing was applied")),
-      Refused(absl::UnavailableError("nothing was applied, because"),
-              Kind::kUnknown)};
+      Refused(absl::UnavailableError("nothing was applied, because"), Kind::kUnknown)};
   for (const auto& answer : answers) {
     Restart(kA);
     Begin();
@@ -322,8 +316,7 @@ TEST_F(ForwardCoreTest, WhatGathersForAFrozenMasterIsNeverSentAndNotInDoubt) {
   EXPECT_EQ(repeats_, 1);
 }
 
-TEST_F(ForwardCoreTest,
-       ABrokenConnectionLosesEarlierBatchesTooButOneNotSentDoesNot) {
+TEST_F(ForwardCoreTest, ABrokenConnectionLosesEarlierBatchesTooButOneNotSentDoesNot) {
   for (const bool sent : {true, false}) {
     Restart(kA);
     Begin();
@@ -475,18 +468,14 @@ TEST_F(ForwardCoreTest, ARefusalEndsAWriteOnlyIfNoOtherCopyCanBeApplied) {
   const absl::Status full = absl::ResourceExhaustedError("f");
   constexpr auto kUnknown = absl::StatusCode::kDeadlineExceeded;
   const Case cases[] = {
-      {"invalid", Refused(invalid), true, absl::StatusCode::kInvalidArgument,
-       kUnknown},
-      {"too few members", Refused(unavailable), true,
-       absl::StatusCode::kUnavailable, std::nullopt},
-      {"memory is full", Refused(full), true,
+      {"invalid", Refused(invalid), true, absl::StatusCode::kInvalidArgument, kUnknown},
+      {"too few members", Refused(unavailable), true, absl::StatusCode::kUnavailable, std::nullopt},
+      {"memory is full", Refused(full), true, absl::StatusCode::kResourceExhausted, std::nullopt},
+      {"back-pressure, and it waits", Refused(full, Kind::kBackPressure), true, std::nullopt,
+       std::nullopt},
+      {"back-pressure, and it does not", Refused(full, Kind::kBackPressure), false,
        absl::StatusCode::kResourceExhausted, std::nullopt},
-      {"back-pressure, and it waits", Refused(full, Kind::kBackPressure), true,
-       std::nullopt, std::nullopt},
-      {"back-pressure, and it does not", Refused(full, Kind::kBackPressure),
-       false, absl::StatusCode::kResourceExhausted, std::nullopt},
-      {"not master", Refused(unavailable, Kind::kNotMaster), false,
-       std::nullopt, std::nullopt},
+      {"not master", Refused(unavailable, Kind::kNotMaster), false, std::nullopt, std::nullopt},
       {"decided to be wrong", Refused(invalid, Kind::kDone), true,
        absl::StatusCode::kInvalidArgument, absl::StatusCode::kInvalidArgument},
   };
@@ -515,8 +504,7 @@ TEST_F(ForwardCoreTest, ARefusalEndsAWriteOnlyIfNoOtherCopyCanBeApplied) {
   }
 }
 
-TEST_F(ForwardCoreTest,
-       AnAckThatIsNotReachedIsAskedForAgainAndReturnedAtTheEnd) {
+TEST_F(ForwardCoreTest, AnAckThatIsNotReachedIsAskedForAgainAndReturnedAtTheEnd) {
   Begin();
   Answer(TheSend(), UnknownAt(8));
   Wait();
@@ -569,8 +557,7 @@ TEST_F(ForwardCoreTest, WhatHasNoSlotWaitsInOrderAndIsBounded) {
   const auto sends = Sends();
   ASSERT_EQ(sends.size(), 2u);
   EXPECT_EQ(core_.counters().waiting, 2u);
-  EXPECT_TRUE(absl::IsResourceExhausted(
-      core_.Begin(now_ + kTimeout, true, 1, now_).status()))
+  EXPECT_TRUE(absl::IsResourceExhausted(core_.Begin(now_ + kTimeout, true, 1, now_).status()))
       << "too many";
   Answer(sends[1], DoneAt(1));
   const auto third = TheSend();
@@ -578,8 +565,7 @@ TEST_F(ForwardCoreTest, WhatHasNoSlotWaitsInOrderAndIsBounded) {
   EXPECT_EQ(third.slot, sends[1].slot);
   core_.OnCaughtUp(sends[1].write);
   Sends();
-  EXPECT_TRUE(absl::IsResourceExhausted(
-      core_.Begin(now_ + kTimeout, true, 701, now_).status()))
+  EXPECT_TRUE(absl::IsResourceExhausted(core_.Begin(now_ + kTimeout, true, 701, now_).status()))
       << "too much";
 }
 
@@ -623,8 +609,7 @@ TEST_F(ForwardCoreTest, ACancelledWriteSaysWhetherItMayHaveBeenApplied) {
 TEST_F(ForwardCoreTest, ARefusedWriteMayHaveBeenAppliedOnlyIfACopyWasLost) {
   for (const absl::Status& refusal :
        {absl::UnavailableError(""), absl::ResourceExhaustedError(""),
-        absl::InvalidArgumentError(""), absl::InternalError(""),
-        absl::CancelledError("")}) {
+        absl::InvalidArgumentError(""), absl::InternalError(""), absl::CancelledError("")}) {
     for (const bool lost : {false, true}) {
       Restart(kA);
       Begin();

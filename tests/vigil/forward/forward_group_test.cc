@@ -40,16 +40,14 @@ ForwardRequest AnIncrement(uint64_t sequence, bool in_doubt = false) {
       .sequence = sequence,
       .epoch = kFirst,
       .in_doubt = in_doubt,
-      .command = CopyCommand(
-          internal::IncrementRequest("n", 1, {.ack = Ack::kMemory}).command()),
+      .command = CopyCommand(internal::IncrementRequest("n", 1, {.ack = Ack::kMemory}).command()),
       .time_left = kPatience};
 }
 
 // A group whose nodes forward to each other.
 class Forwarding : public ::testing::Test {
  protected:
-  explicit Forwarding(WriterOptions writer = {})
-      : writer_(writer), group_(replication::Patient()) {
+  explicit Forwarding(WriterOptions writer = {}) : writer_(writer), group_(replication::Patient()) {
     group_.Bootstrap();
     for (size_t i = 0; i < 3; ++i) OpenWriters(i);
   }
@@ -65,22 +63,15 @@ class Forwarding : public ::testing::Test {
 
   // Increments "n" asynchronously, at kQuorum. `increment_` gets the result.
   void BeginIncrementOn(size_t i) {
-    EXPECT_TRUE(nodes_[i]
-                    ->async.Increment("n", 1, Quorum())
-                    .Then(increment_.done())
-                    .accepted());
+    EXPECT_TRUE(nodes_[i]->async.Increment("n", 1, Quorum()).Then(increment_.done()).accepted());
   }
-  ForwardReply Serve(size_t i, const ForwardRequest& request) {
-    return nodes_[i]->Serve(request);
-  }
+  ForwardReply Serve(size_t i, const ForwardRequest& request) { return nodes_[i]->Serve(request); }
 
   std::string On(size_t i, const std::string& key) {
     const auto entry = group_[i].engine->Get(key);
     return entry ? entry->value : "(none)";
   }
-  WriteOptions Quorum() const {
-    return {.ack = Ack::kQuorum, .timeout = kPatience};
-  }
+  WriteOptions Quorum() const { return {.ack = Ack::kQuorum, .timeout = kPatience}; }
 
   const WriterOptions writer_;
   Promised<IncrementResult> increment_;
@@ -105,43 +96,36 @@ TEST_F(Forwarding, AWriteOnAReplicaIsDoneByTheMasterAndSeenHereAtOnce) {
 TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   NodeWriters& b = *nodes_[1];
   const WriteOptions quorum = Quorum();
-  const auto set =
-      b.Set("k", "5", {.return_previous = true, .ack = Ack::kQuorum});
+  const auto set = b.Set("k", "5", {.return_previous = true, .ack = Ack::kQuorum});
   ASSERT_TRUE(set.ok()) << set.status();
   EXPECT_TRUE(set->applied);
   EXPECT_FALSE(set->previous.has_value());
   EXPECT_EQ(set->receipt.reached, Ack::kQuorum);
-  const auto refused =
-      b.Set("k", "6", {.when = When::kIfAbsent, .return_previous = true});
+  const auto refused = b.Set("k", "6", {.when = When::kIfAbsent, .return_previous = true});
   EXPECT_FALSE(refused->applied);
   EXPECT_EQ(refused->previous->data, "5");
   EXPECT_EQ(refused->previous->version, set->receipt.index);
   EXPECT_EQ(b.Increment("k", 3, quorum)->value, 8);
   EXPECT_EQ(b.IncrementFloat("k", 0.5, quorum)->value, 8.5);
-  EXPECT_EQ(b.Append("k", "00", {.ack = Ack::kDisk})->receipt.reached,
-            Ack::kDisk);
+  EXPECT_EQ(b.Append("k", "00", {.ack = Ack::kDisk})->receipt.reached, Ack::kDisk);
   EXPECT_EQ(b.SetRange("k", 0, "9")->size, 5u);
   EXPECT_TRUE(b.Rename("k", "n")->applied);
   EXPECT_EQ(On(1, "n"), "9.500");
   EXPECT_TRUE(absl::IsNotFound(b.Rename("k", "n").status()));
   EXPECT_TRUE(b.Expire("n", absl::Hours(1))->applied);
   EXPECT_NE(group_[1].engine->Get("n")->expires_at, WallTime{});
-  EXPECT_FALSE(
-      b.Expire("n", absl::Hours(2), {.when = ExpireIf::kNoExpiry})->applied);
+  EXPECT_FALSE(b.Expire("n", absl::Hours(2), {.when = ExpireIf::kNoExpiry})->applied);
   EXPECT_TRUE(b.Persist("n")->applied);
   EXPECT_TRUE(b.ExpireAt("n", absl::InfinitePast())->applied);
   EXPECT_EQ(On(1, "n"), "(none)");
-  const auto batch =
-      b.Write(Batch().Set("x", "1").Set("y", "2").Increment("x"), quorum);
+  const auto batch = b.Write(Batch().Set("x", "1").Set("y", "2").Increment("x"), quorum);
   ASSERT_EQ(batch->results.size(), 3u);
   EXPECT_EQ(batch->results[2].integer, 2);
   EXPECT_TRUE(absl::IsAborted(b.Write(Batch().CheckAbsent("x")).status()));
   EXPECT_EQ(b.Wait(batch->receipt, Ack::kDisk, kPatience)->reached, Ack::kDisk);
-  EXPECT_TRUE(
-      absl::IsAborted(b.Wait({0, 0, 1}, Ack::kDisk, kPatience).status()));
+  EXPECT_TRUE(absl::IsAborted(b.Wait({0, 0, 1}, Ack::kDisk, kPatience).status()));
   const LogPosition leaderless{batch->receipt.epoch, 0, batch->receipt.index};
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      b.Wait(leaderless, Ack::kDisk, kPatience).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(b.Wait(leaderless, Ack::kDisk, kPatience).status()));
   EXPECT_TRUE(b.Delete("x")->existed);
   ASSERT_TRUE(b.Set("x", "v", {.database = 3}).ok());
   EXPECT_EQ(b.DeleteMany({"x", "y"}, {.database = 3})->deleted, 1u);
@@ -152,14 +136,11 @@ TEST_F(Forwarding, EveryOperationGivesWhatItGivesOnTheMaster) {
   EXPECT_TRUE(b.FlushDatabase().ok());
   EXPECT_EQ(On(1, "z"), "(none)");
   EXPECT_TRUE(b.FlushAll(quorum).ok());
-  EXPECT_TRUE(
-      absl::IsInvalidArgument(b.Set(std::string(65537, 'k'), "v").status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(b.Set(std::string(65537, 'k'), "v").status()));
   // Past the replica's own check: the master may have fewer databases.
   EXPECT_TRUE(absl::IsInvalidArgument(
       b.forwarder()
-          .Await(internal::DeleteRequest("k",
-                                         {.ack = Ack::kMemory, .database = 16})
-                     .command())
+          .Await(internal::DeleteRequest("k", {.ack = Ack::kMemory, .database = 16}).command())
           .status()));
 }
 
@@ -196,8 +177,7 @@ TEST_F(Forwarding, ALostWriteIsAppliedBeforeTheNextOne) {
 
 TEST_F(Forwarding, WhatWasNotAppliedInDoubtIsNotAppliedByACopyThatComesLate) {
   net_.LoseRequests(1);
-  const auto refused = nodes_[1]->Set(
-      "k", "v", {.when = When::kIfPresent, .timeout = kPatience});
+  const auto refused = nodes_[1]->Set("k", "v", {.when = When::kIfPresent, .timeout = kPatience});
   ASSERT_TRUE(refused.ok()) << refused.status();
   EXPECT_FALSE(refused->applied);
   // The condition holds now, and the delayed copy of the request arrives.
@@ -209,11 +189,10 @@ TEST_F(Forwarding, WhatWasNotAppliedInDoubtIsNotAppliedByACopyThatComesLate) {
 TEST_F(Forwarding, AnErrorInDoubtStaysThatErrorToo) {
   group_[0].Set("n", "no number");
   net_.LoseRequests(1);
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      nodes_[1]->Increment("n", 1, {.timeout = kPatience}).status()));
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(nodes_[1]->Increment("n", 1, {.timeout = kPatience}).status()));
   group_[0].Set("n", "1");
-  EXPECT_EQ(ReasonOf(Serve(0, net_.requests()[0]).status),
-            Reason::kNotAnInteger);
+  EXPECT_EQ(ReasonOf(Serve(0, net_.requests()[0]).status), Reason::kNotAnInteger);
   EXPECT_EQ(On(0, "n"), "1");
 }
 
@@ -224,8 +203,7 @@ TEST_F(Forwarding, AnErrorInDoubtIsReturnedOnlyWhenItsAckIsReached) {
   net_.LoseRequests(1);
   const uint64_t before = group_[0].engine->last_index();
   BeginIncrementOn(1);
-  ASSERT_TRUE(group_.Eventually(
-      [&] { return group_[0].engine->last_index() > before; }));
+  ASSERT_TRUE(group_.Eventually([&] { return group_[0].engine->last_index() > before; }));
   EXPECT_EQ(nodes_[1]->forwarder().counters().in_flight, 1u);
   group_.Join();
   EXPECT_TRUE(absl::IsInvalidArgument(increment_.Get().status()));
@@ -238,8 +216,7 @@ TEST_F(Forwarding, ACopyForAnEpochThatIsOverDoesNothing) {
   ASSERT_TRUE(group_.Eventually([&] { return On(2, "n") == "1"; }));
   const ForwardRequest copy = net_.requests()[0];
   const size_t master = group_.FailOver({2, NodeId{9}}, {0, 1, 2});
-  for (size_t i = 0; i < 3; ++i)
-    EXPECT_EQ(Serve(i, copy).kind, ForwardReply::Kind::kNotMaster);
+  for (size_t i = 0; i < 3; ++i) EXPECT_EQ(Serve(i, copy).kind, ForwardReply::Kind::kNotMaster);
   net_.HoldAnswers(false);
   EXPECT_EQ(increment_.Get()->value, 1);
   EXPECT_EQ(On(master, "n"), "1");
@@ -250,8 +227,7 @@ TEST_F(Forwarding, AfterAFailoverTheNewMasterKnowsWhatItHasOfTheOld) {
   // write.
   net_.HoldAnswers(true);
   BeginIncrementOn(1);
-  ASSERT_TRUE(group_.Eventually(
-      [&] { return On(1, "n") == "1" && On(2, "n") == "1"; }));
+  ASSERT_TRUE(group_.Eventually([&] { return On(1, "n") == "1" && On(2, "n") == "1"; }));
   Close(0);
   const size_t master = group_.FailOver({2, NodeId{9}});
   net_.HoldAnswers(false);
@@ -265,14 +241,13 @@ TEST_F(Forwarding, AfterAFailoverTheNewMasterKnowsWhatItHasOfTheOld) {
 
 // With the epoch of the new master it would be the receipt of a lost write.
 TEST_F(Forwarding, TheReceiptOfAnUnknownOutcomeNamesTheMasterThatWroteIt) {
-  const auto done = nodes_[1]->Increment(
-      "n", 1, {.ack = Ack::Replicas(2), .timeout = kPatience});
+  const auto done = nodes_[1]->Increment("n", 1, {.ack = Ack::Replicas(2), .timeout = kPatience});
   ASSERT_TRUE(done.ok()) << done.status();
   Close(0);
   const Epoch second{2, NodeId{9}};
   const size_t master = group_.FailOver(second);
-  ASSERT_TRUE(group_.Eventually(
-      [&] { return group_[master].replicator->master_epoch() == second; }));
+  ASSERT_TRUE(
+      group_.Eventually([&] { return group_[master].replicator->master_epoch() == second; }));
   // Another copy arrives there, and can no longer reach its Ack.
   ForwardRequest copy = net_.requests()[0];
   copy.epoch = second;
@@ -303,8 +278,7 @@ TEST_F(Forwarding, AWriteThatIsLostWithTheOldMasterIsDoneByTheNewOne) {
   EXPECT_EQ(group_[0].status().counters.full_syncs, 0u) << "a rewind is enough";
 }
 
-TEST_F(Forwarding,
-       AnUpdateIsNotFooledByAVersionThatAFailoverGaveToAnotherValue) {
+TEST_F(Forwarding, AnUpdateIsNotFooledByAVersionThatAFailoverGaveToAnotherValue) {
   constexpr Epoch kSecond{2, NodeId{9}};
   group_.Separate();
   uint64_t version = 0;
@@ -320,16 +294,15 @@ TEST_F(Forwarding,
       ForwardRoute{.epoch = kSecond, .address = group_[master].address});
 
   const SystemClock clock;
-  Transactions transactions({*group_[0].engine, nodes_[0]->commands,
-                             *nodes_[0]->reader, clock, nodes_[0]->presence});
+  Transactions transactions(
+      {*group_[0].engine, nodes_[0]->commands, *nodes_[0]->reader, clock, nodes_[0]->presence});
   const uint64_t received = nodes_[master]->server().counters().received;
   auto updated = std::async(std::launch::async, [&] {
-    return transactions.Update(
-        {"k"}, [](Transaction& t) { return t.Append("k", "+").status(); },
-        {.timeout = kPatience});
+    return transactions.Update({"k"}, [](Transaction& t) { return t.Append("k", "+").status(); },
+                               {.timeout = kPatience});
   });
-  ASSERT_TRUE(group_.Eventually(
-      [&] { return nodes_[master]->server().counters().received > received; }));
+  ASSERT_TRUE(
+      group_.Eventually([&] { return nodes_[master]->server().counters().received > received; }));
   group_.Join();
   group_.Follow(group_[0], group_[master], kSecond);
   EXPECT_EQ(updated.get().status(), absl::OkStatus());
@@ -350,8 +323,7 @@ TEST_F(Forwarding, AWriteWaitsForTheMasterThatIsToCome) {
 TEST_F(Forwarding, AMasterThatEndsLeavesTheWritesOfOthersToTheNextOne) {
   nodes_[0]->commands.Close();
   BeginIncrementOn(1);
-  ASSERT_TRUE(group_.Eventually(
-      [&] { return nodes_[1]->forwarder().counters().retried > 0; }));
+  ASSERT_TRUE(group_.Eventually([&] { return nodes_[1]->forwarder().counters().retried > 0; }));
   Close(0);
   group_.FailOver({2, NodeId{9}});
   const auto done = increment_.Get();
@@ -361,15 +333,12 @@ TEST_F(Forwarding, AMasterThatEndsLeavesTheWritesOfOthersToTheNextOne) {
 
 TEST_F(Forwarding, WithoutAMasterTheErrorSaysThatNothingWasApplied) {
   Close(0);
-  const auto late =
-      nodes_[1]->Increment("n", 1, {.timeout = absl::Milliseconds(50)});
+  const auto late = nodes_[1]->Increment("n", 1, {.timeout = absl::Milliseconds(50)});
   // The write was sent to the old master's address, so its outcome may be
   // unknown.
-  EXPECT_TRUE(absl::IsDeadlineExceeded(late.status()) ||
-              absl::IsUnavailable(late.status()))
+  EXPECT_TRUE(absl::IsDeadlineExceeded(late.status()) || absl::IsUnavailable(late.status()))
       << late.status();
-  const auto at_once =
-      nodes_[1]->Increment("n", 1, {.timeout = absl::ZeroDuration()});
+  const auto at_once = nodes_[1]->Increment("n", 1, {.timeout = absl::ZeroDuration()});
   EXPECT_TRUE(absl::IsFailedPrecondition(at_once.status())) << at_once.status();
 }
 
@@ -397,8 +366,7 @@ TEST_F(Forwarding, CopiesThatComeTogetherAreOneWrite) {
     for (int c = 0; c < kCopies; ++c) {
       copies.emplace_back([&] {
         const ForwardReply reply = Serve(0, request);
-        const auto result =
-            internal::TupleReader(reply.outcome).Read<OperationResult>();
+        const auto result = internal::TupleReader(reply.outcome).Read<OperationResult>();
         wrong += result.integer != static_cast<int64_t>(i);
       });
     }
@@ -441,10 +409,9 @@ TEST_F(Forwarding, AWriteThatItsSenderHasGivenUpDoesNothingBehindTheNextOne) {
 TEST_F(Forwarding, WhatChangedNothingHasNoReceiptWhenItsOutcomeIsUnknown) {
   group_[0].Set("lock", "another's");
   group_.Separate();
-  const auto result = nodes_[1]->Set("lock", "mine",
-                                     {.when = When::kIfAbsent,
-                                      .ack = Ack::kQuorum,
-                                      .timeout = absl::Milliseconds(300)});
+  const auto result = nodes_[1]->Set(
+      "lock", "mine",
+      {.when = When::kIfAbsent, .ack = Ack::kQuorum, .timeout = absl::Milliseconds(300)});
   EXPECT_TRUE(absl::IsDeadlineExceeded(result.status())) << result.status();
   EXPECT_FALSE(ReceiptOf(result.status()).has_value());
   group_.Join();
@@ -452,18 +419,15 @@ TEST_F(Forwarding, WhatChangedNothingHasNoReceiptWhenItsOutcomeIsUnknown) {
 
 TEST_F(Forwarding, OfALargePreviousValueOnlyThatItWasIsRemembered) {
   group_[0].Set("k", std::string(kOutcomeBytesMax + 1, 'x'));
-  const auto result =
-      nodes_[1]->Set("k", "1", {.return_previous = true, .timeout = kPatience});
+  const auto result = nodes_[1]->Set("k", "1", {.return_previous = true, .timeout = kPatience});
   ASSERT_TRUE(result.ok()) << result.status();
   EXPECT_EQ(result->previous->data.size(), kOutcomeBytesMax + 1);
   group_[0].Set("k", std::string(kOutcomeBytesMax + 1, 'x'));
   net_.LoseAnswers(1);
-  const auto lost =
-      nodes_[1]->Set("k", "2", {.return_previous = true, .timeout = kPatience});
+  const auto lost = nodes_[1]->Set("k", "2", {.return_previous = true, .timeout = kPatience});
   EXPECT_TRUE(absl::IsDeadlineExceeded(lost.status())) << lost.status();
   ASSERT_TRUE(ReceiptOf(lost.status()).has_value());
-  EXPECT_EQ(ReceiptOf(lost.status())->index,
-            group_[0].engine->Get("k")->version);
+  EXPECT_EQ(ReceiptOf(lost.status())->index, group_[0].engine->Get("k")->version);
   EXPECT_EQ(On(0, "k"), "2");
 }
 
@@ -476,21 +440,16 @@ TEST_F(ForwardingToABoundedMaster, ABlockingWriteWaitsOutItsBackPressure) {
   group_.Separate();
   ASSERT_TRUE(nodes_[0]->Set("k", "v").ok());
   Promised<IncrementResult> refused;
-  EXPECT_TRUE(nodes_[1]
-                  ->async.Increment("n", 1, {.timeout = kPatience})
-                  .Then(refused.done())
-                  .accepted());
+  EXPECT_TRUE(
+      nodes_[1]->async.Increment("n", 1, {.timeout = kPatience}).Then(refused.done()).accepted());
   EXPECT_TRUE(absl::IsResourceExhausted(refused.Get().status()));
-  const auto late =
-      nodes_[1]->Increment("n", 1, {.timeout = absl::Milliseconds(50)});
+  const auto late = nodes_[1]->Increment("n", 1, {.timeout = absl::Milliseconds(50)});
   // A copy may be under way at the deadline: then the outcome is unknown.
-  EXPECT_TRUE(absl::IsResourceExhausted(late.status()) ||
-              absl::IsDeadlineExceeded(late.status()))
+  EXPECT_TRUE(absl::IsResourceExhausted(late.status()) || absl::IsDeadlineExceeded(late.status()))
       << late.status();
   EXPECT_EQ(On(0, "n"), "(none)");
-  std::thread waits([&] {
-    EXPECT_TRUE(nodes_[1]->Increment("n", 1, {.timeout = kPatience}).ok());
-  });
+  std::thread waits(
+      [&] { EXPECT_TRUE(nodes_[1]->Increment("n", 1, {.timeout = kPatience}).ok()); });
   group_.Join();
   waits.join();
   EXPECT_EQ(On(0, "n"), "1");
@@ -542,8 +501,7 @@ TEST_F(Forwarding, ManyIncrementsOverManyFailoversAreAppliedOnceEach) {
       was_master = true;
       const Epoch first{epoch.number, NodeId{10}};
       group_.Fence(group_[other], first);
-      ASSERT_TRUE(
-          group_.Promote(group_[1], first, group_.Fence(group_[1], first)));
+      ASSERT_TRUE(group_.Promote(group_[1], first, group_.Fence(group_[1], first)));
       group_.Follow(group_[other], group_[1], first);
       ASSERT_TRUE(group_.AreLevel(group_[1], group_[other]));
       epoch = {epoch.number, NodeId{11}};
@@ -557,8 +515,7 @@ TEST_F(Forwarding, ManyIncrementsOverManyFailoversAreAppliedOnceEach) {
     OpenWriters(2 - master);
     group_.Fence(group_[2 - master], epoch);
     group_.Follow(group_[2 - master], group_[master], epoch);
-    ASSERT_TRUE(group_.Eventually(
-        [&] { return group_[2 - master].status().view.formed; }));
+    ASSERT_TRUE(group_.Eventually([&] { return group_[2 - master].status().view.formed; }));
   }
   const int target = done[0] + 5;
   EXPECT_TRUE(group_.Eventually([&] { return done[0] >= target; }));

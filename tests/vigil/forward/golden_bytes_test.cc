@@ -16,8 +16,7 @@ namespace vigil::golden_bytes_test {
 namespace {
 
 absl::Status Refusal() {
-  return engine::WithReason(Reason::kWrongType,
-                            absl::FailedPreconditionError("why"));
+  return engine::WithReason(Reason::kWrongType, absl::FailedPreconditionError("why"));
 }
 
 // Also expects that the decoder loses nothing.
@@ -39,27 +38,20 @@ TEST(GoldenBytes, OfASessionsKey) {
 
 // No two flags are set in the same entries, so a swap of two would show.
 TEST(GoldenBytes, OfASessionsEntry) {
-  EXPECT_EQ(HexOf(SessionEntry{
-                .sequence = 300, .outcome = "out", .done_again = {5, 6}}),
+  EXPECT_EQ(HexOf(SessionEntry{.sequence = 300, .outcome = "out", .done_again = {5, 6}}),
             "0105ac02020506006f7574");
+  EXPECT_EQ(HexOf(SessionEntry{.sequence = 7, .outcome = "out", .popped = true}), "010907006f7574");
   EXPECT_EQ(
-      HexOf(SessionEntry{.sequence = 7, .outcome = "out", .popped = true}),
-      "010907006f7574");
-  EXPECT_EQ(HexOf(SessionEntry{.sequence = 8,
-                               .verdict = Refusal(),
-                               .changed = false,
-                               .kept = false}),
-            "010208e902776879");
+      HexOf(SessionEntry{.sequence = 8, .verdict = Refusal(), .changed = false, .kept = false}),
+      "010208e902776879");
 }
 
 TEST(GoldenBytes, OfACallOfAProcedure) {
   const KeyName keys[] = {{"a", {2}}, {"b", {3}}};
-  const CallOptions options{.all_keys = true,
-                            .ack = Ack::Replicas(4),
-                            .busy_after = absl::Seconds(5)};
-  const std::string bytes = EncodeCommand(
-      internal::CallRequest("name", keys, "argument", options, {6, 7, 8})
-          .command());
+  const CallOptions options{
+      .all_keys = true, .ack = Ack::Replicas(4), .busy_after = absl::Seconds(5)};
+  const std::string bytes =
+      EncodeCommand(internal::CallRequest("name", keys, "argument", options, {6, 7, 8}).command());
   EXPECT_EQ(absl::BytesToHexString(bytes),
             "040000000601610401620608046e616d6502904e08617267756d656e74000408"
             "0c10");
@@ -67,25 +59,22 @@ TEST(GoldenBytes, OfACallOfAProcedure) {
 }
 
 TEST(GoldenBytes, OfAProceduresAnswer) {
-  EXPECT_EQ(HexOf(ProcedureAnswer{Ack::Replicas(5), "result", true}),
-            "040a020000726573756c74");
-  EXPECT_EQ(HexOf(ProcedureAnswer{Ack::kQuorumDurable, Refusal()}),
-            "0800001216776879");
+  EXPECT_EQ(HexOf(ProcedureAnswer{Ack::Replicas(5), "result", true}), "040a020000726573756c74");
+  EXPECT_EQ(HexOf(ProcedureAnswer{Ack::kQuorumDurable, Refusal()}), "0800001216776879");
 }
 
 TEST(GoldenBytes, OfAnAnswerAndItsAttachment) {
   const ForwardAnswer answer{
       .batch = 20,
-      .replies = {
-          {.call = 21,
-           .kind = ForwardReply::Kind::kUncommitted,
-           .duplicate = true,
-           .status = Refusal(),
-           .receipt = {{22, 23, 24}, Ack::Replicas(5)},
-           .outcome = "out",
-           .record = 25},
-          {.call = 26, .kind = ForwardReply::Kind::kDone, .popped = true},
-          {.call = 27, .kind = ForwardReply::Kind::kDone, .changed = true}}};
+      .replies = {{.call = 21,
+                   .kind = ForwardReply::Kind::kUncommitted,
+                   .duplicate = true,
+                   .status = Refusal(),
+                   .receipt = {{22, 23, 24}, Ack::Replicas(5)},
+                   .outcome = "out",
+                   .record = 25},
+                  {.call = 26, .kind = ForwardReply::Kind::kDone, .popped = true},
+                  {.call = 27, .kind = ForwardReply::Kind::kDone, .changed = true}}};
   const std::string bytes = EncodeAnswer(answer);
   EXPECT_EQ(absl::BytesToHexString(bytes),
             "2802152a0c121603776879022c30040a036f75740032002e020f340200000000"

@@ -29,8 +29,7 @@ ForwardRequest ASet(uint64_t call, size_t bytes = 1) {
   return {
       .call = call,
       .sequence = 1,
-      .command = CopyCommand(
-          internal::SetRequest("k", value, {.ack = Ack::kMemory}).command())};
+      .command = CopyCommand(internal::SetRequest("k", value, {.ack = Ack::kMemory}).command())};
 }
 
 // Keeps the replies and the errors that a transport reports.
@@ -76,8 +75,7 @@ class GrpcForwarding : public testing::Test, private ForwardHandler {
   static constexpr size_t kCommandBytesMax = 3 << 20;
 
   GrpcForwarding() {
-    loop_.builder().AddListeningPort(
-        address_, replication::MakeServerCredentials(credentials_));
+    loop_.builder().AddListeningPort(address_, replication::MakeServerCredentials(credentials_));
     EXPECT_TRUE(loop_.StartServer({service_.get()}));
   }
   void Serve(const ForwardBatch& batch, Respond respond) override {
@@ -86,8 +84,7 @@ class GrpcForwarding : public testing::Test, private ForwardHandler {
       answer.replies.push_back(
           {.call = request.call,
            .kind = ForwardReply::Kind::kDone,
-           .outcome =
-               std::to_string(batch.requests.size()).append(padding_, ' ')});
+           .outcome = std::to_string(batch.requests.size()).append(padding_, ' ')});
     }
     respond(std::move(answer));
   }
@@ -110,8 +107,8 @@ class GrpcForwarding : public testing::Test, private ForwardHandler {
   const replication::Credentials credentials_;
   const std::unique_ptr<replication::Authenticator> authenticator_ =
       replication::MakeAuthenticator(credentials_, address_, clock_, {});
-  const std::unique_ptr<replication::GrpcService> service_ = MakeForwardService(
-      *this, *authenticator_, [] { return kCommandBytesMax; });
+  const std::unique_ptr<replication::GrpcService> service_ =
+      MakeForwardService(*this, *authenticator_, [] { return kCommandBytesMax; });
   replication::GrpcLoop loop_;
   Sender sender_;
   const std::unique_ptr<ForwardTransport> transport_ =
@@ -139,8 +136,8 @@ TEST_F(GrpcForwarding, ABadWriteIsRefusedAndHarmsNoOtherOfItsBatch) {
 TEST_F(GrpcForwarding, AWriteWithAnUnknownArgumentIsRefused) {
   Connect();
   ForwardRequest later = ASet(2);
-  later.command = CopyCommand(
-      internal::Request({.rule = "string.append", .key = {"k"}}, 1).command());
+  later.command =
+      CopyCommand(internal::Request({.rule = "string.append", .key = {"k"}}, 1).command());
   Send({2, {later}});
   const auto refused = sender_.Next();
   EXPECT_EQ(refused->kind, ForwardReply::Kind::kRefused);
@@ -167,15 +164,12 @@ TEST_F(GrpcForwarding, OutcomesThatAreTooLargeTogetherStillArrive) {
   Connect();
   padding_ = 1 << 20;
   Send({2, {ASet(2), ASet(3), ASet(4)}});
-  for (uint64_t call = 2; call <= 4; ++call)
-    EXPECT_EQ(sender_.Next().value().call, call);
+  for (uint64_t call = 2; call <= 4; ++call) EXPECT_EQ(sender_.Next().value().call, call);
 }
 
 // Otherwise a new write could overtake those that were lost.
 TEST_F(GrpcForwarding, ABrokenStreamTakesNothingUntilItsSenderKnows) {
-  sender_.on_broken = [&] {
-    transport_->Send(address_, {2, {ASet(2)}}, sender_);
-  };
+  sender_.on_broken = [&] { transport_->Send(address_, {2, {ASet(2)}}, sender_); };
   Connect();
   transport_->KeepOnly("another address");  // closes the stream
   EXPECT_TRUE(absl::IsUnavailable(sender_.Next().status()));

@@ -37,11 +37,9 @@ class Calls : public ::testing::Test {
   Calls() {
     group_.Bootstrap();
     for (size_t i = 0; i < 3; ++i)
-      nodes_[i] =
-          std::make_unique<NodeWriters>(group_[i], WriterOptions{}, &net_);
+      nodes_[i] = std::make_unique<NodeWriters>(group_[i], WriterOptions{}, &net_);
     Register("count", [](Transaction& t, auto keys, std::string_view) -> Text {
-      return std::to_string(
-          t.Increment(keys[0].name, 1, {.ack = Ack::kQuorum})->value);
+      return std::to_string(t.Increment(keys[0].name, 1, {.ack = Ack::kQuorum})->value);
     });
     Register("take", [](Transaction& t, auto keys, std::string_view) -> Text {
       return t.List(keys[0]).PopFront().value_or(Job{}).value;
@@ -50,21 +48,15 @@ class Calls : public ::testing::Test {
 
   // Only on node 0.
   void Register(std::string_view name, Procedure procedure) {
-    registered_.push_back(
-        writer().procedures().Register(name, std::move(procedure)).value());
+    registered_.push_back(writer().procedures().Register(name, std::move(procedure)).value());
   }
   Writer& writer() { return nodes_[0]->commands.writer(); }
   void Push(std::string_view job) {
-    ASSERT_TRUE(nodes_[0]
-                    ->List("q")
-                    .PushBack(job, {.ack = Ack::Replicas(2), .timeout = kLong})
-                    .ok());
+    ASSERT_TRUE(
+        nodes_[0]->List("q").PushBack(job, {.ack = Ack::Replicas(2), .timeout = kLong}).ok());
   }
   AsyncOperation BeginPop(size_t i, Ack ack, absl::Duration timeout = kLong) {
-    return nodes_[i]
-        ->async.List("q")
-        .PopFront({.ack = ack, .timeout = timeout})
-        .Then(job_.done());
+    return nodes_[i]->async.List("q").PopFront({.ack = ack, .timeout = timeout}).Then(job_.done());
   }
   static void ExpectUnconfirmed(const absl::StatusOr<Job>& job) {
     ASSERT_TRUE(job.ok()) << job.status();
@@ -73,8 +65,8 @@ class Calls : public ::testing::Test {
     EXPECT_NE(job->receipt.index, 0u);
   }
   Transactions TransactionsOf(size_t i) {
-    return Transactions({*group_[i].engine, nodes_[i]->commands,
-                         *nodes_[i]->reader, clock_, nodes_[i]->presence});
+    return Transactions(
+        {*group_[i].engine, nodes_[i]->commands, *nodes_[i]->reader, clock_, nodes_[i]->presence});
   }
 
   const SystemClock clock_;
@@ -103,8 +95,7 @@ TEST_F(Calls, AreAppliedOnceAndReachTheAckOfTheirBody) {
 TEST_F(Calls, ThatNeedACombinedAckAreRefusedUntilTheUpgradeIsFinished) {
   const auto call = [&](uint32_t protocol) {
     group_[0].engine->SetLimits(16, 1 << 10, 1 << 20, {protocol});
-    return nodes_[0]->Call("count", {"n"}, "",
-                           {.ack = Ack::Replicas(2), .timeout = kLong});
+    return nodes_[0]->Call("count", {"n"}, "", {.ack = Ack::Replicas(2), .timeout = kLong});
   };
   EXPECT_EQ(call(7).status().code(), absl::StatusCode::kUnavailable);
   const auto called = call(8);
@@ -116,9 +107,7 @@ TEST_F(Calls, ThatNeedACombinedAckAreRefusedUntilTheUpgradeIsFinished) {
 TEST_F(Calls, ThatChangeNothingHaveNoReceiptIfTheyMissACombinedAck) {
   const Ack ack = internal::AckForBoth(Ack::kQuorum, Ack::Replicas(3));
   const absl::Status missed =
-      nodes_[1]
-          ->Call("take", {"empty"}, "", {.ack = ack, .timeout = kLong})
-          .status();
+      nodes_[1]->Call("take", {"empty"}, "", {.ack = ack, .timeout = kLong}).status();
   EXPECT_EQ(missed.code(), absl::StatusCode::kDeadlineExceeded);
   EXPECT_FALSE(ReceiptOf(missed).has_value());
 }
@@ -127,12 +116,9 @@ TEST_F(Calls, ANewMasterHasTheResultEvenWithoutTheProcedure) {
   Promised<CallResult> called;
   net_.HoldAnswers(true);
   Async& async = nodes_[1]->async;
-  ASSERT_TRUE(async.Call("count", {"n"}, "", {.timeout = kLong})
-                  .Then(called.done())
-                  .accepted());
-  ASSERT_TRUE(group_.Eventually([&] {
-    return group_[1].engine->Get("n") && group_[2].engine->Get("n");
-  }));
+  ASSERT_TRUE(async.Call("count", {"n"}, "", {.timeout = kLong}).Then(called.done()).accepted());
+  ASSERT_TRUE(
+      group_.Eventually([&] { return group_[1].engine->Get("n") && group_[2].engine->Get("n"); }));
   nodes_[0].reset();
   group_.Close(group_[0]);
   group_.FailOver(kNext);
@@ -147,8 +133,7 @@ TEST_F(Calls, AreNotDeniedByAMasterThatHasCommittedNothing) {
     t.Set("k", "v").IgnoreError();
     return "";
   });
-  ASSERT_TRUE(
-      group_.Eventually([&] { return group_[1].replicator->view().formed; }));
+  ASSERT_TRUE(group_.Eventually([&] { return group_[1].replicator->view().formed; }));
   group_.Separate();
   ASSERT_TRUE(nodes_[2]->Call("once", {"k"}, "", {.timeout = kLong}).ok());
   ASSERT_TRUE(group_.Promote(group_[1], kNext, group_.Fence(group_[1], kNext)));
@@ -158,8 +143,7 @@ TEST_F(Calls, AreNotDeniedByAMasterThatHasCommittedNothing) {
   again.in_doubt = fails = true;
   again.epoch = kNext;
   ForwardedAttempt attempt;
-  const auto written =
-      attempt.Apply(again, next, clock_.Wall(), [] { return true; });
+  const auto written = attempt.Apply(again, next, clock_.Wall(), [] { return true; });
   ASSERT_TRUE(written);
   attempt.Complete(written->ack.receipt);
   EXPECT_EQ(attempt.reply.kind, ForwardReply::Kind::kUnknown)
@@ -177,8 +161,7 @@ TEST_F(Calls, AnyErrorOfTheBodyIsReturnedAsItIsAndAppliesNothing) {
   for (int code = 1; code <= 16; ++code) {
     error = absl::Status(static_cast<absl::StatusCode>(code), "not the master");
     for (const size_t i : {0, 1})
-      EXPECT_EQ(nodes_[i]->Call("fail", {"k"}, "", {.timeout = kLong}).status(),
-                error);
+      EXPECT_EQ(nodes_[i]->Call("fail", {"k"}, "", {.timeout = kLong}).status(), error);
   }
   EXPECT_EQ(runs, 32);
   EXPECT_FALSE(group_[0].engine->Get("k"));
@@ -191,11 +174,9 @@ TEST_F(Calls, WhatCannotRunAppliesNothing) {
     return std::string(how == "large" ? 33 << 20 : 0, 'x');
   });
   for (const size_t i : {0, 1}) {
-    const auto call = [&](KeyName key, std::string_view how,
-                          LogPosition read_at = {}) {
+    const auto call = [&](KeyName key, std::string_view how, LogPosition read_at = {}) {
       return internal::Access::Execute<CallResult>(
-                 *nodes_[i], internal::CallRequest("odd", {key}, how,
-                                                   {.timeout = kLong}, read_at))
+                 *nodes_[i], internal::CallRequest("odd", {key}, how, {.timeout = kLong}, read_at))
           .status();
     };
     EXPECT_TRUE(absl::IsUnknown(call("k", "throw")));
@@ -206,8 +187,8 @@ TEST_F(Calls, WhatCannotRunAppliesNothing) {
     EXPECT_TRUE(absl::IsAborted(call("k", "", {1, /*of_leader=*/12345, 1})));
   }
   registered_.clear();
-  EXPECT_TRUE(absl::IsUnimplemented(
-      nodes_[1]->Call("odd", {"k"}, "", {.timeout = kLong}).status()));
+  EXPECT_TRUE(
+      absl::IsUnimplemented(nodes_[1]->Call("odd", {"k"}, "", {.timeout = kLong}).status()));
   EXPECT_FALSE(group_[0].engine->Get("k"));
 }
 
@@ -219,19 +200,13 @@ TEST_F(Pops, ThatMissTheirAckDeliverButTransactionsFail) {
   group_.Separate();
   // A move keeps the element, so an error loses nothing.
   EXPECT_TRUE(absl::IsDeadlineExceeded(
-      nodes_[0]
-          ->List("q")
-          .MoveFrontTo("mine", {.ack = Ack::kQuorum, .timeout = kShort})
-          .status()));
-  ExpectUnconfirmed(
-      nodes_[0]->List("q").PopFront({.ack = Ack::kQuorum, .timeout = kShort}));
+      nodes_[0]->List("q").MoveFrontTo("mine", {.ack = Ack::kQuorum, .timeout = kShort}).status()));
+  ExpectUnconfirmed(nodes_[0]->List("q").PopFront({.ack = Ack::kQuorum, .timeout = kShort}));
   for (const size_t i : {0, 1}) {
     // The master's answer must reach node 1 in time.
     const absl::Duration timeout = i == 0 ? kShort : absl::Seconds(2);
     const absl::Status missed =
-        nodes_[i]
-            ->Call("take", {"q"}, "", {.ack = Ack::kQuorum, .timeout = timeout})
-            .status();
+        nodes_[i]->Call("take", {"q"}, "", {.ack = Ack::kQuorum, .timeout = timeout}).status();
     EXPECT_TRUE(absl::IsDeadlineExceeded(missed)) << missed;
     EXPECT_EQ(UnconfirmedResultOf(missed), "job");
     EXPECT_TRUE(ReceiptOf(missed));
@@ -244,13 +219,11 @@ TEST_F(Pops, ThatMissTheirAckDeliverButTransactionsFail) {
 
 TEST_F(Pops, AreHandedOverByAMasterThatRefusesTheirNextCopy) {
   Push("job");
-  const Receipt receipt =
-      nodes_[1]->List("q").PopFront({.timeout = kLong})->receipt;
+  const Receipt receipt = nodes_[1]->List("q").PopFront({.timeout = kLong})->receipt;
   ForwardRequest again = net_.requests()[0];
   again.in_doubt = true;
   ForwardedAttempt attempt;
-  EXPECT_FALSE(
-      attempt.Apply(again, writer(), clock_.Wall(), [] { return false; }));
+  EXPECT_FALSE(attempt.Apply(again, writer(), clock_.Wall(), [] { return false; }));
   EXPECT_TRUE(attempt.reply.popped);
   EXPECT_EQ(attempt.reply.kind, ForwardReply::Kind::kUnknown);
   EXPECT_EQ(attempt.reply.receipt, receipt);
@@ -268,8 +241,7 @@ TEST_F(Pops, AreNotConfirmedByAMasterThatHasCommittedNothing) {
   again.in_doubt = true;
   again.epoch = kNext;
   ForwardedAttempt attempt;
-  const auto written =
-      attempt.Apply(again, next, clock_.Wall(), [] { return true; });
+  const auto written = attempt.Apply(again, next, clock_.Wall(), [] { return true; });
   ASSERT_TRUE(written);
   attempt.Complete(written->ack.receipt);
   EXPECT_EQ(attempt.reply.kind, ForwardReply::Kind::kUnknown);
@@ -279,10 +251,8 @@ TEST_F(Pops, AreNotConfirmedByAMasterThatHasCommittedNothing) {
 TEST_F(Pops, HaveATrueReceiptOrNoEffectIfTheRoleIsLostAndRegained) {
   Epoch epoch = kNext;
   const auto regain = [&] {
-    EXPECT_TRUE(
-        group_.Promote(group_[0], epoch, group_.Fence(group_[0], epoch)));
-    EXPECT_TRUE(
-        group_.Eventually([&] { return writer().master_epoch() == epoch; }));
+    EXPECT_TRUE(group_.Promote(group_[0], epoch, group_.Fence(group_[0], epoch)));
+    EXPECT_TRUE(group_.Eventually([&] { return writer().master_epoch() == epoch; }));
     ++epoch.number;
   };
   const auto write = [&](bool regains_first) {
@@ -345,8 +315,7 @@ TEST_F(Pops, AreToldToTheirSenderLongBeforeTheirTimeOut) {
   group_.Separate();
   ASSERT_TRUE(BeginPop(1, Ack::kQuorum, absl::Hours(1)).accepted());
   Forwarder& forwarder = nodes_[1]->forwarder();
-  ASSERT_TRUE(
-      group_.Eventually([&] { return forwarder.counters().retried > 0; }));
+  ASSERT_TRUE(group_.Eventually([&] { return forwarder.counters().retried > 0; }));
   forwarder.Stop();
   ExpectUnconfirmed(job_.Get());
 }
@@ -355,8 +324,7 @@ TEST_F(Pops, WithoutAnAnswerHaveAnUnknownOutcome) {
   Push("job");
   net_.HoldAnswers(true);
   ASSERT_TRUE(BeginPop(1, Ack::kMemory).accepted());
-  ASSERT_TRUE(
-      group_.Eventually([&] { return !group_[0].engine->Exists("q"); }));
+  ASSERT_TRUE(group_.Eventually([&] { return !group_[0].engine->Exists("q"); }));
   nodes_[1]->forwarder().Stop();
   net_.HoldAnswers(false);
   const absl::Status status = job_.Get().status();
@@ -380,8 +348,7 @@ TEST_F(Pops, ALargeElementSurvivesLostAnswersAndIsThenFreed) {
   EXPECT_EQ(job_.Get().value().value, large);
   const ForwardRequest pop = net_.requests()[0];
   EXPECT_TRUE(group_.Eventually([&] {
-    const auto entry =
-        group_[0].engine->ReadDedupEntry(SessionKey(pop.session, pop.slot));
+    const auto entry = group_[0].engine->ReadDedupEntry(SessionKey(pop.session, pop.slot));
     return !entry || entry->value.size() < 100;
   }));
 }
@@ -392,8 +359,7 @@ using Updates = Calls;
 TEST_F(Calls, RunWhileTheirProcedureComesAndGoes) {
   const auto call = [&](size_t i) {
     for (int n = 0; n < 50; ++n) {
-      const absl::Status status =
-          nodes_[i]->Call("brief", {}, "", {.timeout = kLong}).status();
+      const absl::Status status = nodes_[i]->Call("brief", {}, "", {.timeout = kLong}).status();
       EXPECT_TRUE(status.ok() || absl::IsUnimplemented(status)) << status;
     }
   };
@@ -411,8 +377,7 @@ TEST_F(Updates, AreReplayedWithTheChanceAndTheTimeThatTheirBodySaw) {
     return absl::OkStatus();
   };
   ASSERT_TRUE(TransactionsOf(0)
-                  .Update({"old"},
-                          [&](Transaction& t) { return fill(t, "old"); },
+                  .Update({"old"}, [&](Transaction& t) { return fill(t, "old"); },
                           {.ack = Ack::Replicas(2), .timeout = kLong})
                   .ok());
   std::map<std::string, std::vector<std::string>> left;
@@ -428,9 +393,7 @@ TEST_F(Updates, AreReplayedWithTheChanceAndTheTimeThatTheirBodySaw) {
     return absl::OkStatus();
   };
   net_.LoseRequests(1);  // so the master's clock has moved on
-  ASSERT_TRUE(TransactionsOf(1)
-                  .Update({"old", "new", "log"}, body, {.timeout = kLong})
-                  .ok());
+  ASSERT_TRUE(TransactionsOf(1).Update({"old", "new", "log"}, body, {.timeout = kLong}).ok());
   const auto compare = [&](Transaction& t) {
     for (const auto& [key, members] : left)
       EXPECT_EQ(*t.UnorderedSet(key).Members(), members) << key;
@@ -444,8 +407,7 @@ TEST_F(Updates, OfOneKeyFromAllNodesSucceed) {
   const auto work = [&](size_t i) {
     for (int n = 0; n < 20; ++n) {
       const auto updated = TransactionsOf(i).Update(
-          {"n"}, [](Transaction& t) { return t.Increment("n").status(); },
-          {.timeout = kLong});
+          {"n"}, [](Transaction& t) { return t.Increment("n").status(); }, {.timeout = kLong});
       EXPECT_EQ(updated.status(), absl::OkStatus());
     }
   };

@@ -30,10 +30,9 @@ class RoundTrip : public ::testing::TestWithParam<Ack::Level> {
   RoundTrip() {
     group_.Bootstrap();
     for (size_t i = 0; i < 3; ++i)
-      nodes_[i] =
-          std::make_unique<NodeWriters>(group_[i], WriterOptions{}, &net_);
-    EXPECT_TRUE(group_.Eventually(
-        [&] { return group_[1].replicator->followed().completes_quorum; }));
+      nodes_[i] = std::make_unique<NodeWriters>(group_[i], WriterOptions{}, &net_);
+    EXPECT_TRUE(
+        group_.Eventually([&] { return group_[1].replicator->followed().completes_quorum; }));
   }
   ~RoundTrip() override {
     resume_.set_value();
@@ -48,9 +47,7 @@ class RoundTrip : public ::testing::TestWithParam<Ack::Level> {
   void StopThePace() {
     for (size_t i = 0; i < 3; ++i) {
       group_[i].on_tick = [this] {
-        if (resumed_.wait_for(std::chrono::seconds(0)) ==
-            std::future_status::ready)
-          return;
+        if (resumed_.wait_for(std::chrono::seconds(0)) == std::future_status::ready) return;
         stopped_.count_down();
         resumed_.wait();
       };
@@ -65,9 +62,7 @@ class RoundTrip : public ::testing::TestWithParam<Ack::Level> {
   std::string IncrementOnAThread() {
     const auto who = std::make_shared<std::promise<std::string>>();
     nodes_[1]->forwarder().Begin(
-        internal::IncrementRequest("n", 1,
-                                   {.ack = GetParam(), .timeout = kLong})
-            .command(),
+        internal::IncrementRequest("n", 1, {.ack = GetParam(), .timeout = kLong}).command(),
         OnFull::kWait, [who](const absl::StatusOr<Outcome>& outcome) {
           EXPECT_EQ(outcome.status(), absl::OkStatus());
           char name[16];
@@ -100,8 +95,7 @@ TEST_P(RoundTrip, ALoneWriteTakesTwoMessagesAndOnlyTheNetworksThreads) {
   char caller[16];
   pthread_getname_np(pthread_self(), caller, sizeof caller);
   for (int i = 1; i <= 100; ++i) {
-    EXPECT_THAT(IncrementOnAThread(),
-                ::testing::AnyOf("vigil-link", ::testing::StrEq(caller)));
+    EXPECT_THAT(IncrementOnAThread(), ::testing::AnyOf("vigil-link", ::testing::StrEq(caller)));
     EXPECT_EQ(group_[1].engine->Get("n")->value, std::to_string(i));
   }
   EXPECT_EQ(net_.messages(), 100) << "no answer is a message of its own";
@@ -112,16 +106,14 @@ TEST_P(RoundTrip, EightWritersCauseLessThanOneMessageForEachWrite) {
   StopThePace();
   // The delay stands for a busy master on a quick network.
   nodes_[1]->set_pipelining(false);
-  group_.network().Delay(group_[0].address, group_[1].address,
-                         absl::Milliseconds(1));
+  group_.network().Delay(group_[0].address, group_[1].address, absl::Milliseconds(1));
   const int before = group_.network().messages();
   std::atomic<int> begun{0};
   {
     std::vector<std::jthread> writers;
     for (int i = 0; i < 8; ++i) {
       writers.emplace_back([&] {
-        while (++begun <= kWrites)
-          EXPECT_EQ(Increment().status(), absl::OkStatus());
+        while (++begun <= kWrites) EXPECT_EQ(Increment().status(), absl::OkStatus());
       });
     }
   }
@@ -140,11 +132,10 @@ TEST_P(RoundTrip, AnswersThatAreLostWithTheStreamAreRepeatedAndLeaveNoDoubt) {
   EXPECT_EQ(Increment()->value, 1);
   // That round trip was long, so the next two batches are in flight together.
   Promised<IncrementResult> second;
-  ASSERT_TRUE(
-      nodes_[1]
-          ->async.Increment("n", 1, {.ack = GetParam(), .timeout = kLong})
-          .Then(second.done())
-          .accepted());
+  ASSERT_TRUE(nodes_[1]
+                  ->async.Increment("n", 1, {.ack = GetParam(), .timeout = kLong})
+                  .Then(second.done())
+                  .accepted());
   EXPECT_EQ(Increment()->value, 3);
   EXPECT_EQ(second.Get()->value, 2);
   EXPECT_EQ(nodes_[1]->forwarder().counters().retried, 0u);
@@ -153,11 +144,10 @@ TEST_P(RoundTrip, AnswersThatAreLostWithTheStreamAreRepeatedAndLeaveNoDoubt) {
 TEST_P(RoundTrip, AWriteThatWaitsForItsAckHoldsUpNoOther) {
   group_.network().Freeze(group_[2].address, true);
   Promised<IncrementResult> waiting;
-  ASSERT_TRUE(
-      nodes_[1]
-          ->async.Increment("n", 1, {.ack = Ack::Replicas(2), .timeout = kLong})
-          .Then(waiting.done())
-          .accepted());
+  ASSERT_TRUE(nodes_[1]
+                  ->async.Increment("n", 1, {.ack = Ack::Replicas(2), .timeout = kLong})
+                  .Then(waiting.done())
+                  .accepted());
   EXPECT_EQ(Increment()->value, 2);
   group_.network().Freeze(group_[2].address, false);
   EXPECT_EQ(waiting.Get()->value, 1);
@@ -167,8 +157,7 @@ TEST_P(RoundTrip, AWriteThatWaitsForItsAckHoldsUpNoOther) {
 TEST_P(RoundTrip, AReplyDoesNotWaitLongForASlowWriteOfItsBatch) {
   std::latch answered(1);
   const auto slow = nodes_[0]->commands.writer().procedures().Register(
-      "slow",
-      [&](Transaction&, auto, std::string_view) -> absl::StatusOr<std::string> {
+      "slow", [&](Transaction&, auto, std::string_view) -> absl::StatusOr<std::string> {
         answered.wait();
         return "";
       });
@@ -176,24 +165,20 @@ TEST_P(RoundTrip, AReplyDoesNotWaitLongForASlowWriteOfItsBatch) {
       .call = 1,
       .sequence = 1,
       .epoch = group_[0].replicator->master_epoch(),
-      .command = CopyCommand(
-          internal::IncrementRequest("n", 1, {.ack = GetParam()}).command()),
+      .command = CopyCommand(internal::IncrementRequest("n", 1, {.ack = GetParam()}).command()),
       .time_left = kLong};
   ForwardRequest second = first;
   second.call = second.slot = 2;
-  second.command = CopyCommand(
-      internal::CallRequest("slow", {"k"}, "", {.ack = Ack::kMemory})
-          .command());
-  nodes_[0]->server().Serve(
-      {.number = 1, .requests = {first, second}, .completes_quorum = true},
-      [&](const ForwardAnswer& answer) {
-        if (answer.replies.at(0).call == 1) answered.count_down();
-      });
+  second.command =
+      CopyCommand(internal::CallRequest("slow", {"k"}, "", {.ack = Ack::kMemory}).command());
+  nodes_[0]->server().Serve({.number = 1, .requests = {first, second}, .completes_quorum = true},
+                            [&](const ForwardAnswer& answer) {
+                              if (answer.replies.at(0).call == 1) answered.count_down();
+                            });
   nodes_[0]->server().Stop();  // its thread uses the latch
 }
 
-INSTANTIATE_TEST_SUITE_P(Acks, RoundTrip,
-                         ::testing::Values(Ack::kMemory, Ack::kQuorum));
+INSTANTIATE_TEST_SUITE_P(Acks, RoundTrip, ::testing::Values(Ack::kMemory, Ack::kQuorum));
 
 }  // namespace
 }  // namespace vigil

@@ -13,9 +13,8 @@ namespace {
 TEST(WriteSession, EachSlotOfEachSessionHasAKeyOfItsOwn) {
   const std::string key = SessionKey({1, 2}, 3);
   EXPECT_EQ(key, SessionKey({1, 2}, 3));
-  for (const std::string& other :
-       {SessionKey({2, 2}, 3), SessionKey({1, 3}, 3), SessionKey({1, 2}, 4),
-        SessionKey({1, 2}, 3 + 256)}) {
+  for (const std::string& other : {SessionKey({2, 2}, 3), SessionKey({1, 3}, 3),
+                                   SessionKey({1, 2}, 4), SessionKey({1, 2}, 3 + 256)}) {
     EXPECT_NE(key, other);
   }
   EXPECT_FALSE(engine::ConcernsDatabases(key));
@@ -26,8 +25,7 @@ TEST(WriteSession, AnEntryComesBackAsItWas) {
        {SessionEntry{.sequence = 1, .outcome = "what"},
         SessionEntry{.sequence = 2, .changed = false, .outcome = "nothing"},
         SessionEntry{.sequence = 9, .outcome = "what", .done_again = {3, 7}},
-        SessionEntry{.sequence = 1ull << 60,
-        .verdict = absl::AbortedError("a condition")}}) {
+        SessionEntry{.sequence = 1ull << 60, .verdict = absl::AbortedError("a condition")}}) {
     const auto read = DecodeSessionEntry(EncodeSessionEntry(entry));
     ASSERT_TRUE(read.ok()) << read.status();
     EXPECT_EQ(read->sequence, entry.sequence);
@@ -40,8 +38,8 @@ TEST(WriteSession, AnEntryComesBackAsItWas) {
 }
 
 TEST(WriteSession, OfAnOutcomeThatIsTooLargeOnlyThatItWasIsKept) {
-  const std::string bytes = EncodeSessionEntry(
-      {.sequence = 5, .outcome = std::string(kOutcomeBytesMax + 1, 'x')});
+  const std::string bytes =
+      EncodeSessionEntry({.sequence = 5, .outcome = std::string(kOutcomeBytesMax + 1, 'x')});
   EXPECT_LT(bytes.size(), 20u);
   const auto read = DecodeSessionEntry(bytes);
   ASSERT_TRUE(read.ok());
@@ -50,10 +48,10 @@ TEST(WriteSession, OfAnOutcomeThatIsTooLargeOnlyThatItWasIsKept) {
 }
 
 TEST(WriteSession, WhatIsNoEntryIsRefused) {
-  for (const std::string& bytes : std::vector<std::string>{
-           "", "x", std::string("\2\1\1\0", 4), std::string("\1\20\1\0", 4),
-           std::string("\1\1\xff", 3), std::string("\1\1\1\x13", 4),
-           std::string("\1\1\1\x60", 4)}) {
+  for (const std::string& bytes :
+       std::vector<std::string>{"", "x", std::string("\2\1\1\0", 4), std::string("\1\20\1\0", 4),
+                                std::string("\1\1\xff", 3), std::string("\1\1\1\x13", 4),
+                                std::string("\1\1\1\x60", 4)}) {
     EXPECT_TRUE(absl::IsDataLoss(DecodeSessionEntry(bytes).status()));
   }
 }
@@ -65,8 +63,7 @@ TEST(SessionTable, NewSessionsAreBoundedUntilOldOnesHaveExpired) {
   EXPECT_TRUE(table.Register({0, 2}, 0, start + kSessionTtl / 2));
   EXPECT_FALSE(table.Register({0, 3}, 0, start + kSessionTtl));
   EXPECT_TRUE(table.Register({0, 2}, 0, start + kSessionTtl)) << "it is known";
-  EXPECT_TRUE(
-      table.Register({0, 3}, 0, start + kSessionTtl + absl::Seconds(1)));
+  EXPECT_TRUE(table.Register({0, 3}, 0, start + kSessionTtl + absl::Seconds(1)));
   EXPECT_EQ(table.size(), 2u);
 }
 
@@ -74,8 +71,7 @@ TEST(SessionTable, ASessionCountsWithTheSlotsThatItHasUsed) {
   SessionTable runs;
   for (uint64_t i = 0; i < 5000; ++i) ASSERT_TRUE(runs.Register({1, i}, 0, {}));
   SessionTable busy;
-  for (uint64_t i = 0; i < 1000; ++i)
-    ASSERT_TRUE(busy.Register({1, i}, kSessionSlots - 1, {}));
+  for (uint64_t i = 0; i < 1000; ++i) ASSERT_TRUE(busy.Register({1, i}, kSessionSlots - 1, {}));
   EXPECT_FALSE(busy.Register({2, 0}, 0, {}));
 }
 

@@ -12,10 +12,8 @@ namespace {
 
 NodeStatus Master() {
   NodeStatus s;
-  s.role = {.role = NodeRole::kMaster,
-            .epoch = 3,
-            .master = "a",
-            .master_address = "127.0.0.1:7001"};
+  s.role = {
+      .role = NodeRole::kMaster, .epoch = 3, .master = "a", .master_address = "127.0.0.1:7001"};
   s.last_index = 120;
   s.persisted_index = 119;
   s.durable_index = 110;
@@ -30,27 +28,18 @@ NodeStatus Master() {
   s.evicted_keys = 5;
   s.hits = 90;
   s.misses = 10;
-  s.replicas = {{.name = "b",
-                 .address = "127.0.0.1:7002",
-                 .linked = true,
-                 .match_index = 119,
-                 .lag = 1},
-                {.name = "c", .address = "[::1]:7003", .lag = 120}};
+  s.replicas = {
+      {.name = "b", .address = "127.0.0.1:7002", .linked = true, .match_index = 119, .lag = 1},
+      {.name = "c", .address = "[::1]:7003", .lag = 120}};
   s.good_replicas = 1;
   s.unreplicated = {.operations = 2, .bytes = 80, .age = absl::Milliseconds(7)};
-  s.peers = {{.name = "b",
-              .address = "127.0.0.1:7002",
-              .last_seen = absl::Milliseconds(40)},
-             {.name = "c",
-              .address = "[::1]:7003",
-              .sdown = true,
-              .last_seen = absl::Seconds(9)}};
-  s.back_pressure = {
-      .backlog_bytes = 4096,
-      .waiting_writes = 2,
-      .delayed_writes = 7,
-      .delayed = absl::Milliseconds(30),
-      .refused = {.memory = 1, .log_full = 2, .replicas = 4, .not_master = 6}};
+  s.peers = {{.name = "b", .address = "127.0.0.1:7002", .last_seen = absl::Milliseconds(40)},
+             {.name = "c", .address = "[::1]:7003", .sdown = true, .last_seen = absl::Seconds(9)}};
+  s.back_pressure = {.backlog_bytes = 4096,
+                     .waiting_writes = 2,
+                     .delayed_writes = 7,
+                     .delayed = absl::Milliseconds(30),
+                     .refused = {.memory = 1, .log_full = 2, .replicas = 4, .not_master = 6}};
   s.failover = "none";
   s.server = {.version = "0.2.0",
               .group = "orders",
@@ -88,8 +77,7 @@ NodeStatus Master() {
                                {absl::Nanoseconds(928), 2},
                                {absl::Nanoseconds(2048), 1}}},
                   {.name = "set", .calls = 1}};
-  s.keyspaces = {{.database = 0, .keys = 10, .expires = 2},
-                 {.database = 7, .keys = 1}};
+  s.keyspaces = {{.database = 0, .keys = 10, .expires = 2}, {.database = 7, .keys = 1}};
   s.tasks = {{.what = "backup",
               .keys = 50,
               .total = 200,
@@ -339,8 +327,7 @@ member0_refusal:it has\nanother secret
 TEST(Info, TheLastBucketOfAHistogramMayHaveNoEnd) {
   NodeStatus s;
   s.operations = {
-      {.name = "get",
-       .buckets = {{absl::Nanoseconds(2), 1}, {absl::InfiniteDuration(), 2}}}};
+      {.name = "get", .buckets = {{absl::Nanoseconds(2), 1}, {absl::InfiniteDuration(), 2}}}};
   EXPECT_EQ(InfoText(s, "latencyhistogram"), R"(# Latencyhistogram
 latency_histogram_usec_get:0.002=1,inf=3
 )");
@@ -372,9 +359,7 @@ log_disk_bytes:0
             std::string::npos);
 }
 
-TEST(Info, AnUnknownSectionIsEmpty) {
-  EXPECT_EQ(InfoText(Master(), "clients"), "");
-}
+TEST(Info, AnUnknownSectionIsEmpty) { EXPECT_EQ(InfoText(Master(), "clients"), ""); }
 
 TEST(Info, TheFieldsOfASectionAreItsLines) {
   const auto fields = InfoFields(Master(), "KEYSPACE");
@@ -403,9 +388,8 @@ TEST(Metrics, HaveBaseUnitsAndCumulativeBuckets) {
        {"# TYPE vigil_master gauge\nvigil_master{group=\"orders\",node=\"a\"} "
         "1\n",
         "vigil_unreplicated_age_seconds{group=\"orders\",node=\"a\"} 0.007\n",
-        "vigil_peer_up{group=\"orders\",node=\"a\",peer=\"c\"} 0\n",
-        "reason=\"replicas\"} 4\n", "operation=\"get\",le=\"2.56e-07\"} 5\n",
-        "operation=\"get\",le=\"1.024e-06\"} 7\n",
+        "vigil_peer_up{group=\"orders\",node=\"a\",peer=\"c\"} 0\n", "reason=\"replicas\"} 4\n",
+        "operation=\"get\",le=\"2.56e-07\"} 5\n", "operation=\"get\",le=\"1.024e-06\"} 7\n",
         "operation=\"get\",le=\"+Inf\"} 8\n",
         "_sum{group=\"orders\",node=\"a\",operation=\"get\"} 2e-06\n"}) {
     EXPECT_NE(text.find(part), std::string::npos) << part << text;
@@ -421,24 +405,19 @@ TEST(Metrics, OfACacheHaveItsEscapedNameAsALabel) {
         R"(requests_total{result="stale_hit",cache="pages"} 5)",
         R"(requests_total{result="miss",cache="pages"} 15)",
         R"(load_duration_seconds_sum{cache="pages"} 1.5)",
-        R"(load_duration_seconds_count{cache="pages"} 12)",
-        R"(load_errors_total{cache="pages"} 2)",
-        R"(dropped_fills_total{cache="pages"} 3)",
-        R"(pending_fills{cache="pages"} 4)",
-        R"(pending_bytes{cache="pages"} 400)",
-        R"(undelivered_invalidations{cache="pages"} 1)",
+        R"(load_duration_seconds_count{cache="pages"} 12)", R"(load_errors_total{cache="pages"} 2)",
+        R"(dropped_fills_total{cache="pages"} 3)", R"(pending_fills{cache="pages"} 4)",
+        R"(pending_bytes{cache="pages"} 400)", R"(undelivered_invalidations{cache="pages"} 1)",
         R"(pending_fills{cache="\\\"\\xff"} 0)"}) {
-    EXPECT_NE(text.find("\nvigil_cache_" + line + "\n"), std::string::npos)
-        << line;
+    EXPECT_NE(text.find("\nvigil_cache_" + line + "\n"), std::string::npos) << line;
   }
 }
 
 TEST(Metrics, HaveTheIdentityOfTheGroupAsALabel) {
   NodeStatus s = Master();
   s.group_id = "7-1";
-  EXPECT_NE(
-      Metrics(s).find(R"(master{group="orders",group_id="7-1",node="a"})"),
-      std::string::npos);
+  EXPECT_NE(Metrics(s).find(R"(master{group="orders",group_id="7-1",node="a"})"),
+            std::string::npos);
 }
 
 TEST(Metrics, SayWhoHoldsBackAnUpgrade) {
@@ -452,14 +431,12 @@ TEST(Metrics, SayWhoHoldsBackAnUpgrade) {
 TEST(Metrics, CountCopiesAndTellAHandoverFromAFailure) {
   NodeStatus s = Master();
   const auto has = [&](const std::string& name, const std::string& value) {
-    return Metrics(s).find("\nvigil_" + name + R"({group="orders",node="a"} )" +
-                           value + "\n") != std::string::npos;
+    return Metrics(s).find("\nvigil_" + name + R"({group="orders",node="a"} )" + value + "\n") !=
+           std::string::npos;
   };
   EXPECT_TRUE(has("copies", "2")) << "c is not linked";
-  s.last_failover = {.epoch = 3,
-                     .old_master = "b",
-                     .new_master = "a",
-                     .cause = "master b down (timeout)"};
+  s.last_failover = {
+      .epoch = 3, .old_master = "b", .new_master = "a", .cause = "master b down (timeout)"};
   EXPECT_TRUE(has("unplanned_failover_epoch", "3"));
   s.last_failover->cause = "master b hands over (shutdown)";
   EXPECT_TRUE(has("unplanned_failover_epoch", "0"));
@@ -477,9 +454,7 @@ TEST(Metrics, CountCopiesAndTellAHandoverFromAFailure) {
 TEST(Metrics, GiveCertificatesAndBackupsAsTimestampsWhereTheyApply) {
   NodeStatus s;
   EXPECT_EQ(Metrics(s).find("timestamp"), std::string::npos);
-  const auto has = [&](const char* line) {
-    return Metrics(s).find(line) != std::string::npos;
-  };
+  const auto has = [&](const char* line) { return Metrics(s).find(line) != std::string::npos; };
   s.persistent = true;
   EXPECT_TRUE(has("\nvigil_last_backup_timestamp_seconds 0\n"));
   s.last_backup = absl::FromUnixSeconds(1'800'000'000);
@@ -498,16 +473,15 @@ TEST(Metrics, OfAPrivateStoreHaveNoGroupAndEscapeTheirLabels) {
 }
 
 TEST(FailoverReport, ReadsAsText) {
-  EXPECT_EQ(ToString(FailoverReport{
-                .epoch = 2,
-                .leader = "c",
-                .old_master = "a",
-                .new_master = "b",
-                .ended = absl::FromUnixMillis(1500),
-                .took = absl::Microseconds(4321),
-                .cause = "master a down",
-                .candidates = {{"a", 1, 9, 100, "is down"}, {"b", 1, 8, 50}},
-                .steps = {"chosen b"}}),
+  EXPECT_EQ(ToString(FailoverReport{.epoch = 2,
+                                    .leader = "c",
+                                    .old_master = "a",
+                                    .new_master = "b",
+                                    .ended = absl::FromUnixMillis(1500),
+                                    .took = absl::Microseconds(4321),
+                                    .cause = "master a down",
+                                    .candidates = {{"a", 1, 9, 100, "is down"}, {"b", 1, 8, 50}},
+                                    .steps = {"chosen b"}}),
             R"(epoch 2: b became master in place of a
   when:  1970-01-01 00:00:01.500 UTC, led by c, in 4.3ms
   cause: master a down

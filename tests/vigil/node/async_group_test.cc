@@ -26,10 +26,9 @@ TEST(Async, EveryOperationReturnsWhatItsBlockingTwinDoes) {
   const WriteOptions quorum{.ack = Ack::kQuorum};
 
   Promised<SetResult> set;
-  EXPECT_TRUE(
-      a.async.Set("k", "5", {.return_previous = true, .ack = Ack::kQuorum})
-          .Then(set.done())
-          .accepted());
+  EXPECT_TRUE(a.async.Set("k", "5", {.return_previous = true, .ack = Ack::kQuorum})
+                  .Then(set.done())
+                  .accepted());
   const auto was_set = set.Get();
   ASSERT_TRUE(was_set.ok()) << was_set.status();
   EXPECT_TRUE(was_set->applied);
@@ -37,27 +36,22 @@ TEST(Async, EveryOperationReturnsWhatItsBlockingTwinDoes) {
   EXPECT_EQ(was_set->receipt.index, group[0].engine->Get("k")->version);
 
   Promised<SetResult> again;
-  EXPECT_TRUE(
-      a.async.Set("k", "6", {.when = When::kIfAbsent, .return_previous = true})
-          .Then(again.done())
-          .accepted());
+  EXPECT_TRUE(a.async.Set("k", "6", {.when = When::kIfAbsent, .return_previous = true})
+                  .Then(again.done())
+                  .accepted());
   const auto refused = again.Get();
   EXPECT_FALSE(refused->applied);
   EXPECT_EQ(refused->previous->data, "5");
   EXPECT_EQ(refused->receipt.reached, Ack::kMemory);
 
   Promised<IncrementResult> increment;
-  EXPECT_TRUE(
-      a.async.Increment("k", 3, quorum).Then(increment.done()).accepted());
+  EXPECT_TRUE(a.async.Increment("k", 3, quorum).Then(increment.done()).accepted());
   EXPECT_EQ(increment.Get()->value, 8);
   Promised<IncrementFloatResult> real;
-  EXPECT_TRUE(
-      a.async.IncrementFloat("k", 0.5, quorum).Then(real.done()).accepted());
+  EXPECT_TRUE(a.async.IncrementFloat("k", 0.5, quorum).Then(real.done()).accepted());
   EXPECT_EQ(real.Get()->value, 8.5);
   Promised<SizeResult> append;
-  EXPECT_TRUE(a.async.Append("k", "00", {.ack = Ack::kDisk})
-                  .Then(append.done())
-                  .accepted());
+  EXPECT_TRUE(a.async.Append("k", "00", {.ack = Ack::kDisk}).Then(append.done()).accepted());
   const auto appended = append.Get();
   EXPECT_EQ(appended->size, 5u);
   EXPECT_EQ(appended->receipt.reached, Ack::kDisk);
@@ -69,35 +63,30 @@ TEST(Async, EveryOperationReturnsWhatItsBlockingTwinDoes) {
   EXPECT_TRUE(rename.Get()->applied);
   EXPECT_EQ(group[0].engine->Get("n")->value, "9.500");
   Promised<ChangeResult> expire;
-  EXPECT_TRUE(
-      a.async.Expire("n", absl::Hours(1)).Then(expire.done()).accepted());
+  EXPECT_TRUE(a.async.Expire("n", absl::Hours(1)).Then(expire.done()).accepted());
   EXPECT_TRUE(expire.Get()->applied);
   Promised<ChangeResult> persist;
   EXPECT_TRUE(a.async.Persist("n").Then(persist.done()).accepted());
   EXPECT_TRUE(persist.Get()->applied);
   Promised<ChangeResult> gone;
-  EXPECT_TRUE(
-      a.async.ExpireAt("n", absl::InfinitePast()).Then(gone.done()).accepted());
+  EXPECT_TRUE(a.async.ExpireAt("n", absl::InfinitePast()).Then(gone.done()).accepted());
   EXPECT_TRUE(gone.Get()->applied);
   EXPECT_FALSE(group[0].engine->Exists("n"));
 
   Promised<BatchResult> write;
-  EXPECT_TRUE(a.async.Write(Batch().Set("x", "1").Set("y", "2"), quorum)
-                  .Then(write.done())
-                  .accepted());
+  EXPECT_TRUE(
+      a.async.Write(Batch().Set("x", "1").Set("y", "2"), quorum).Then(write.done()).accepted());
   const auto written = write.Get();
   EXPECT_EQ(written->results.size(), 2u);
   Promised<Receipt> wait;
-  EXPECT_TRUE(a.async.Wait(written->receipt, Ack::kDisk, absl::Seconds(30))
-                  .Then(wait.done())
-                  .accepted());
+  EXPECT_TRUE(
+      a.async.Wait(written->receipt, Ack::kDisk, absl::Seconds(30)).Then(wait.done()).accepted());
   EXPECT_EQ(wait.Get()->reached, Ack::kDisk);
   Promised<DeleteResult> one;
   EXPECT_TRUE(a.async.Delete("x", quorum).Then(one.done()).accepted());
   EXPECT_TRUE(one.Get()->existed);
   Promised<DeleteManyResult> many;
-  EXPECT_TRUE(
-      a.async.DeleteMany({"x", "y", "y"}, quorum).Then(many.done()).accepted());
+  EXPECT_TRUE(a.async.DeleteMany({"x", "y", "y"}, quorum).Then(many.done()).accepted());
   EXPECT_EQ(many.Get()->deleted, 1u);
 
   Promised<Receipt> swap;
@@ -106,8 +95,7 @@ TEST(Async, EveryOperationReturnsWhatItsBlockingTwinDoes) {
   EXPECT_TRUE(swap.Get().ok());
   EXPECT_TRUE(group[0].engine->Exists("z", 1));
   Promised<Receipt> flush;
-  EXPECT_TRUE(
-      a.async.FlushDatabase({.database = 1}).Then(flush.done()).accepted());
+  EXPECT_TRUE(a.async.FlushDatabase({.database = 1}).Then(flush.done()).accepted());
   EXPECT_TRUE(flush.Get().ok());
   Promised<Receipt> all;
   EXPECT_TRUE(a.async.FlushAll(quorum).Then(all.done()).accepted());
@@ -122,28 +110,20 @@ TEST(Async, ErrorsAreReturnedToo) {
   NodeWriters b(group[1]);
   const auto set = [](NodeWriters& node, std::string_view key, int database) {
     Promised<SetResult> result;
-    EXPECT_TRUE(node.async.Set(key, "v", {.database = database})
-                    .Then(result.done())
-                    .accepted());
+    EXPECT_TRUE(node.async.Set(key, "v", {.database = database}).Then(result.done()).accepted());
     return result.Get().status();
   };
-  EXPECT_TRUE(absl::IsInvalidArgument(set(a, std::string(65537, 'k'), 0)))
-      << "too long";
+  EXPECT_TRUE(absl::IsInvalidArgument(set(a, std::string(65537, 'k'), 0))) << "too long";
   EXPECT_TRUE(absl::IsInvalidArgument(set(a, "k", 16))) << "no such database";
   EXPECT_TRUE(absl::IsFailedPrecondition(set(b, "k", 0))) << "a replica";
   Promised<BatchResult> rejected;
-  EXPECT_TRUE(a.async.Write(Batch().Set("k", "v").CheckExists("no"))
-                  .Then(rejected.done())
-                  .accepted());
+  EXPECT_TRUE(
+      a.async.Write(Batch().Set("k", "v").CheckExists("no")).Then(rejected.done()).accepted());
   EXPECT_TRUE(absl::IsAborted(rejected.Get().status()));
   EXPECT_FALSE(group[0].engine->Exists("k"));
-  EXPECT_TRUE(a.async.Set("quiet", "v", {.ack = Ack::kQuorum})
-                  .Then(nullptr)
-                  .accepted());
+  EXPECT_TRUE(a.async.Set("quiet", "v", {.ack = Ack::kQuorum}).Then(nullptr).accepted());
   Promised<SetResult> last;
-  EXPECT_TRUE(a.async.Set("k", "v", {.ack = Ack::kQuorum})
-                  .Then(last.done())
-                  .accepted());
+  EXPECT_TRUE(a.async.Set("k", "v", {.ack = Ack::kQuorum}).Then(last.done()).accepted());
   EXPECT_TRUE(last.Get().ok());
   EXPECT_TRUE(group[0].engine->Exists("quiet"));
 }
@@ -153,12 +133,9 @@ TEST(Async, AWriteWithoutQuorumEndsWithItsDeadlineItsCancellationOrItsEpoch) {
   group.Bootstrap();
   group.Separate();
   NodeWriters a(group[0]);
-  const SetOptions patient{.ack = Ack::kQuorum,
-                           .timeout = absl::InfiniteDuration()};
+  const SetOptions patient{.ack = Ack::kQuorum, .timeout = absl::InfiniteDuration()};
   Promised<SetResult> late;
-  EXPECT_TRUE(a.async
-                  .Set("late", "v",
-                       {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(20)})
+  EXPECT_TRUE(a.async.Set("late", "v", {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(20)})
                   .Then(late.done())
                   .accepted());
   const absl::Status timed_out = late.Get().status();
@@ -166,8 +143,7 @@ TEST(Async, AWriteWithoutQuorumEndsWithItsDeadlineItsCancellationOrItsEpoch) {
   EXPECT_EQ(ReceiptOf(timed_out)->index, group[0].engine->Get("late")->version);
 
   Promised<SetResult> cancelled;
-  const AsyncOperation operation =
-      a.async.Set("cancelled", "v", patient).Then(cancelled.done());
+  const AsyncOperation operation = a.async.Set("cancelled", "v", patient).Then(cancelled.done());
   const AsyncOperation copy = operation;
   copy.Cancel();
   const absl::Status ended = cancelled.Get().status();
@@ -177,8 +153,7 @@ TEST(Async, AWriteWithoutQuorumEndsWithItsDeadlineItsCancellationOrItsEpoch) {
   operation.Cancel();
 
   Promised<SetResult> deposed;
-  EXPECT_TRUE(
-      a.async.Set("deposed", "v", patient).Then(deposed.done()).accepted());
+  EXPECT_TRUE(a.async.Set("deposed", "v", patient).Then(deposed.done()).accepted());
   group.Fence(group[0], kSecond);
   const absl::Status lost = deposed.Get().status();
   EXPECT_TRUE(absl::IsDeadlineExceeded(lost)) << lost;
@@ -194,10 +169,8 @@ TEST(Async, TheEndOfTheNodeCancelsWhatWaitsAndAHandleMayOutliveIt) {
   {
     NodeWriters a(group[0]);
     for (int i = 0; i < 100; ++i) {
-      operation =
-          a.async
-              .Set("k", "v", {.ack = Ack::kQuorum, .timeout = absl::Hours(1)})
-              .Then(answers.For(i));
+      operation = a.async.Set("k", "v", {.ack = Ack::kQuorum, .timeout = absl::Hours(1)})
+                      .Then(answers.For(i));
     }
   }
   ASSERT_EQ(answers.Now().size(), 100u);
@@ -224,8 +197,7 @@ TEST(Async, AFullLogRefusesAtOnceAndAHangingDiskIsWaitedForByNobody) {
                     .Then(answers.For(calls))
                     .accepted());
   }
-  EXPECT_TRUE(
-      a.async.SwapDatabases(0, 1).Then(answers.For(calls++)).accepted());
+  EXPECT_TRUE(a.async.SwapDatabases(0, 1).Then(answers.For(calls++)).accepted());
   const auto early = answers.Await(100);
   for (const auto& result : early) {
     EXPECT_TRUE(absl::IsResourceExhausted(result.status)) << result.status;
@@ -247,10 +219,9 @@ TEST(Async, AFailedDiskIsReported) {
   NodeWriters a(group[0]);
   group[0].disk->FailSyncs(absl::InternalError("broken"));
   Promised<SetResult> set;
-  EXPECT_TRUE(
-      a.async.Set("k", "v", {.ack = Ack::kDisk, .timeout = absl::Hours(1)})
-          .Then(set.done())
-          .accepted());
+  EXPECT_TRUE(a.async.Set("k", "v", {.ack = Ack::kDisk, .timeout = absl::Hours(1)})
+                  .Then(set.done())
+                  .accepted());
   const absl::Status result = set.Get().status();
   EXPECT_TRUE(absl::IsInternal(result)) << result;
   EXPECT_TRUE(ReceiptOf(result).has_value());
@@ -269,8 +240,7 @@ TEST(Async, WhereWritesGoOnWithoutTheDiskOnlyThoseThatWaitForItAreRefused) {
   EXPECT_TRUE(a.async.Set("k", "v", disk).Then(set.done()).accepted());
   const absl::Status result = set.Get().status();
   EXPECT_TRUE(absl::IsInternal(result)) << result;
-  EXPECT_TRUE(ReceiptOf(result).has_value())
-      << "applied before the disk failed";
+  EXPECT_TRUE(ReceiptOf(result).has_value()) << "applied before the disk failed";
 
   const auto refused = a.Set("k", "no", disk);
   EXPECT_TRUE(absl::IsInternal(refused.status())) << refused.status();
@@ -292,9 +262,7 @@ TEST(Async, ManyOutstandingWritesShareTheirWakeUps) {
     std::vector<Promised<SetResult>> writes(kWrites);
     group[0].disk->Hang(true);
     for (auto& write : writes)
-      EXPECT_TRUE(a.async.Set("k", "v", {.ack = Ack::kDisk})
-                      .Then(write.done())
-                      .accepted());
+      EXPECT_TRUE(a.async.Set("k", "v", {.ack = Ack::kDisk}).Then(write.done()).accepted());
     group[0].disk->Hang(false);
     for (auto& write : writes) EXPECT_TRUE(write.Get().ok());
   }

@@ -31,8 +31,7 @@ class FreshReads : public testing::Test {
       node.replicator->Stop();
     }
     // Returns the value of "k", or "" if there is none.
-    absl::StatusOr<std::string> Get(const Freshness& freshness,
-                                    absl::Duration timeout = kLong) {
+    absl::StatusOr<std::string> Get(const Freshness& freshness, absl::Duration timeout = kLong) {
       std::string value;
       const auto point = reader.Read(
           freshness,
@@ -67,8 +66,7 @@ class FreshReads : public testing::Test {
 
   Receipt Set(EngineGroup::Node& node, const std::string& value) {
     const Epoch epoch = node.replicator->master_epoch();
-    return {{epoch.number, epoch.leader.value, node.Set("k", value)},
-            Ack::kMemory};
+    return {{epoch.number, epoch.leader.value, node.Set("k", value)}, Ack::kMemory};
   }
   // Cuts off "a", promotes "b" in epoch 2, and makes "c" its replica.
   void FailOver() {
@@ -107,20 +105,16 @@ TEST_F(FreshReads, WhatALinearizableReadSawIsCommittedBeforeItIsAnswered) {
   bool was_read = false;
   const auto read = [&] {
     was_read = true;
-    for (const char* replica : {"b:1", "c:1"})
-      group_.network().Freeze(replica, true);
+    for (const char* replica : {"b:1", "c:1"}) group_.network().Freeze(replica, true);
     Set(a_.node, "not yet");
   };
   // On a busy machine the replicas may confirm the master too late.
   while (!was_read) {
     EXPECT_EQ(
-        a_.reader.Read(Freshness::Linearizable(), read, absl::Milliseconds(100))
-            .status()
-            .code(),
+        a_.reader.Read(Freshness::Linearizable(), read, absl::Milliseconds(100)).status().code(),
         absl::StatusCode::kDeadlineExceeded);
   }
-  for (const char* replica : {"b:1", "c:1"})
-    group_.network().Freeze(replica, false);
+  for (const char* replica : {"b:1", "c:1"}) group_.network().Freeze(replica, false);
   EXPECT_EQ(a_.Get(Freshness::Linearizable()).value(), "not yet");
 }
 
@@ -129,13 +123,11 @@ class FreshReadsOfTheIsolated : public FreshReads {
   FreshReadsOfTheIsolated() : FreshReads(absl::Milliseconds(500)) {}
 };
 
-TEST_F(FreshReadsOfTheIsolated,
-       AMasterThatWasReplacedAnswersNoLinearizableRead) {
+TEST_F(FreshReadsOfTheIsolated, AMasterThatWasReplacedAnswersNoLinearizableRead) {
   Set(a_.node, "old");
   FailOver();
   Set(b_.node, "new");
-  EXPECT_EQ(a_.Get(Freshness::Linearizable()).status().code(),
-            absl::StatusCode::kUnavailable);
+  EXPECT_EQ(a_.Get(Freshness::Linearizable()).status().code(), absl::StatusCode::kUnavailable);
   EXPECT_EQ(a_.Get(Freshness::Local()).value(), "old") << "but it can be read";
   EXPECT_EQ(c_.Get(Freshness::Linearizable()).value(), "new");
 }
@@ -154,8 +146,7 @@ TEST_F(FreshReads, ALinearizableReadWaitsForTheNextMaster) {
 TEST_F(FreshReads, ALocalReadKnowsItsAgeThoughNobodyHasAskedTheMaster) {
   for (Reader* reader : {&a_, &b_, &c_}) {
     EXPECT_TRUE(group_.Eventually([&] {
-      return reader->Get(Freshness::Local()).ok() &&
-             reader->seen.age < absl::Hours(1);
+      return reader->Get(Freshness::Local()).ok() && reader->seen.age < absl::Hours(1);
     })) << reader->node.name;
   }
 }
@@ -186,31 +177,25 @@ TEST_F(FreshReads, WhoKnowsThatItsDataAreFreshEnoughDoesNotAsk) {
   group_.Separate();
   // It need not ask the master again, and could not.
   EXPECT_TRUE(b_.Get(Freshness::MaxStaleness(absl::Hours(1))).ok());
-  EXPECT_EQ(b_.Get(Freshness::MaxStaleness(absl::ZeroDuration()),
-                   absl::Milliseconds(50))
-                .status()
-                .code(),
-            absl::StatusCode::kUnavailable);
+  EXPECT_EQ(
+      b_.Get(Freshness::MaxStaleness(absl::ZeroDuration()), absl::Milliseconds(50)).status().code(),
+      absl::StatusCode::kUnavailable);
 }
 
 TEST_F(FreshReads, DataThatHaveGrownOlderThanTheBoundAreNotRead) {
   constexpr absl::Duration kBound = absl::Milliseconds(20);
   ASSERT_TRUE(b_.Get(Freshness::Linearizable()).ok());
   group_.Separate();
-  ASSERT_TRUE(group_.Eventually([&] {
-    return b_.clock.Mono() - b_.node.replicator->fresh_as_of() > kBound;
-  }));
-  const absl::Status refused =
-      b_.Get(Freshness::MaxStaleness(kBound), kBound).status();
+  ASSERT_TRUE(group_.Eventually(
+      [&] { return b_.clock.Mono() - b_.node.replicator->fresh_as_of() > kBound; }));
+  const absl::Status refused = b_.Get(Freshness::MaxStaleness(kBound), kBound).status();
   EXPECT_TRUE(absl::IsUnavailable(refused)) << refused;
 }
 
 TEST_F(FreshReads, AReceiptIsWaitedForOnAnyNode) {
   group_.network().Freeze("b:1", true);
   const Receipt receipt = Set(a_.node, "v");
-  EXPECT_EQ(b_.Get(Freshness::AtLeast(receipt), absl::Milliseconds(20))
-                .status()
-                .code(),
+  EXPECT_EQ(b_.Get(Freshness::AtLeast(receipt), absl::Milliseconds(20)).status().code(),
             absl::StatusCode::kDeadlineExceeded);
   group_.network().Freeze("b:1", false);
   EXPECT_EQ(b_.Get(Freshness::AtLeast(receipt)).value(), "v");
@@ -228,9 +213,8 @@ TEST_F(FreshReads, AreRefusedWhileAFullSyncHasFreedTheData) {
   engine::Engine& engine = *c_.node.engine;
   ASSERT_TRUE(engine.BeginStaging(receipt.index).ok());
   ASSERT_TRUE(engine.SetDamagedAside().ok());
-  for (const Freshness& freshness :
-       {Freshness::Local(), Freshness::MaxStaleness(absl::Hours(1)),
-        Freshness::AtLeast(receipt), Freshness::Linearizable()}) {
+  for (const Freshness& freshness : {Freshness::Local(), Freshness::MaxStaleness(absl::Hours(1)),
+                                     Freshness::AtLeast(receipt), Freshness::Linearizable()}) {
     const absl::Status refused = c_.Get(freshness).status();
     EXPECT_TRUE(absl::IsUnavailable(refused)) << refused;
   }
@@ -243,8 +227,7 @@ TEST_F(FreshReads, AReceiptThatAFailoverLostIsSaidToBeLost) {
   group_.Separate();
   const Receipt lost = Set(a_.node, "alone");
   FailOver();
-  EXPECT_EQ(b_.Get(Freshness::AtLeast(lost)).status().code(),
-            absl::StatusCode::kAborted);
+  EXPECT_EQ(b_.Get(Freshness::AtLeast(lost)).status().code(), absl::StatusCode::kAborted);
 }
 
 TEST_F(FreshReads, AReadThatARewindOverlapsIsRepeated) {
@@ -278,8 +261,7 @@ TEST_F(FreshReads, AReadThatArrivesDuringTheSwitchOfARewindWaitsForIt) {
   Promised<ReadPoint> result;
   a_.node.in_switch = [&] {
     a_.reader.Begin(
-        Freshness::Local(),
-        [&] { values.push_back(a_.node.engine->Get("k")->value); }, kLong,
+        Freshness::Local(), [&] { values.push_back(a_.node.engine->Get("k")->value); }, kLong,
         result.done());
     // The switch goes on when the read has taken its first step.
     const auto begun = std::make_shared<std::promise<void>>();
@@ -303,8 +285,7 @@ TEST_F(FreshReads, WithoutAThreadThatWaits) {
     std::string value;
     Promised<ReadPoint> result;
     b_.reader.Begin(
-        freshness, [&] { value = b_.node.engine->Get("k")->value; }, kLong,
-        result.done());
+        freshness, [&] { value = b_.node.engine->Get("k")->value; }, kLong, result.done());
     EXPECT_TRUE(result.Get().ok());
     EXPECT_EQ(value, "v");
   }
@@ -326,12 +307,10 @@ TEST_F(FreshReads, WhoWaitsIsAnsweredWhenTheNodeCloses) {
   b_.reader.Begin(
       Freshness::AtLeast(kNever), [] {}, kLong, result.done());
   std::thread closing([&] { b_.reader.Stop(); });
-  EXPECT_EQ(b_.Get(Freshness::AtLeast(kNever)).status().code(),
-            absl::StatusCode::kCancelled);
+  EXPECT_EQ(b_.Get(Freshness::AtLeast(kNever)).status().code(), absl::StatusCode::kCancelled);
   EXPECT_EQ(result.Get().status().code(), absl::StatusCode::kCancelled);
   closing.join();
-  EXPECT_EQ(b_.Get(Freshness::Local()).status().code(),
-            absl::StatusCode::kCancelled)
+  EXPECT_EQ(b_.Get(Freshness::Local()).status().code(), absl::StatusCode::kCancelled)
       << "none begins any more";
 }
 

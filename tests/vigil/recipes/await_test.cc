@@ -27,16 +27,13 @@ using namespace std::chrono_literals;
 constexpr char kLongText[] = "a text that is on the heap";
 const std::vector<std::string> kAB = {"a", "b"};
 const std::vector<std::string> kOther = {"other"};
-const std::vector<std::pair<std::string, std::string>> kPairs = {{"a", "1"},
-                                                                 {"b", "2"}};
+const std::vector<std::pair<std::string, std::string>> kPairs = {{"a", "1"}, {"b", "2"}};
 
 Begun AwaitStrings(Node& node) {
   Async& async = node.async();
   const auto body = [](Transaction&) { return absl::OkStatus(); };
   const Subscription registered =
-      Hooks(node)
-          .RegisterProcedure("p", [](auto&, auto, auto) { return ""; })
-          .value();
+      Hooks(node).RegisterProcedure("p", [](auto&, auto, auto) { return ""; }).value();
   EXPECT_AWAITS(async.Set("n", "1"));
   EXPECT_AWAITS(async.Set("n", "1", {.ttl = 1h, .ack = Ack::kQuorum}));
   EXPECT_AWAITS(async.SetMany(kPairs, {.ttl = 1h}));
@@ -59,8 +56,7 @@ Begun AwaitStrings(Node& node) {
   EXPECT_AWAITS(async.Delete("m"));
   EXPECT_AWAITS(async.DeleteMany(kAB));
   EXPECT_AWAITS(async.Publish("channel", kLongText));
-  EXPECT_AWAITS(
-      async.Write(Batch().Set("k", kLongText), {.ack = Ack::kQuorum}));
+  EXPECT_AWAITS(async.Write(Batch().Set("k", kLongText), {.ack = Ack::kQuorum}));
   EXPECT_AWAITS(async.Call("p", kAB, kLongText, {.all_keys = true}));
   EXPECT_AWAITS(async.Update(kAB, body, {.all_keys = true}));
   EXPECT_AWAITS(async.Read(Freshness::Linearizable(), [] {}));
@@ -74,8 +70,7 @@ Begun AwaitCaches(Node& node) {
   using Strings = Cache<std::string>;
   const auto cache = Strings(node, kLongText).async();
   const auto load = [](Done<std::string> loaded) { loaded("v"); };
-  const auto load_many = [](const std::vector<std::string>& keys,
-                            Done<Strings::Loaded> loaded) {
+  const auto load_many = [](const std::vector<std::string>& keys, Done<Strings::Loaded> loaded) {
     loaded(Strings::Loaded{{keys[0], "v"}});
   };
   const CacheEntryOptions tagged{.tags = {kLongText}};
@@ -170,8 +165,7 @@ Begun AwaitLists(Async& async) {
 
 Begun AwaitSortedSets(Async& async) {
   const auto set = async.SortedSet("sorted");
-  const std::vector<std::pair<std::string, double>> scores = {{"a", 1},
-                                                              {"b", 2}};
+  const std::vector<std::pair<std::string, double>> scores = {{"a", 1}, {"b", 2}};
   const std::vector<double> one = {2}, two = {2, 3};
   EXPECT_AWAITS(set.AddMany(scores));
   EXPECT_AWAITS(set.Add("c", 3, {.only_if = ScoreIf::kGreater}));
@@ -269,8 +263,7 @@ Begun AwaitRecipes(Node& node) {
   const Queue queue(node, "queue");
   EXPECT_AWAITS(queue.async().Push("x"));
   EXPECT_AWAITS(queue.async().Push("x", {.id = "short"}));
-  EXPECT_AWAITS(
-      Queue(node, "queue", {.lease = 1h}).async().Push("x", {.id = kLongText}));
+  EXPECT_AWAITS(Queue(node, "queue", {.lease = 1h}).async().Push("x", {.id = kLongText}));
   EXPECT_AWAITS(queue.async().Push("x", {.id = kLongText + std::to_string(1)}));
   EXPECT_AWAITS(queue.async().PushMany(kAB));
   EXPECT_AWAITS(queue.async().PushMany(kAB, {.priority = -1}));
@@ -279,14 +272,11 @@ Begun AwaitRecipes(Node& node) {
   EXPECT_AWAITS(queue.async().Extend(queue.Pop().value()));
   EXPECT_AWAITS(queue.async().Release(queue.Pop().value()));
   EXPECT_AWAITS(queue.async().Retry(queue.Pop().value()));
-  EXPECT_AWAITS(queue.async().Retry(queue.Pop().value(),
-                                    {.delay = 1s, .error = kLongText}));
+  EXPECT_AWAITS(queue.async().Retry(queue.Pop().value(), {.delay = 1s, .error = kLongText}));
   EXPECT_AWAITS(queue.async().Done(queue.Pop().value()));
   EXPECT_AWAITS(Lock(node, "a").async().Acquire());
   EXPECT_AWAITS(Lock(node, "b", {.ttl = 2h}).async().TryAcquire());
-  auto guard = co_await Lock(node, "c", {.ttl = 2h, .holder = kLongText})
-                   .async()
-                   .Acquire(1s);
+  auto guard = co_await Lock(node, "c", {.ttl = 2h, .holder = kLongText}).async().Acquire(1s);
   EXPECT_EQ(Lock(node, "c").status().value().holder, kLongText);
   EXPECT_AWAITS(AsyncLock::Release(std::move(guard.value())));
   EXPECT_AWAITS(RateLimiter(node, "rate", {.limit = 2}).async().Take("ann"));
@@ -295,8 +285,8 @@ Begun AwaitRecipes(Node& node) {
 TEST(Coroutines, AwaitEveryCallWithDefaultAndWithInlineOptions) {
   const auto node = Node::Open({}).value();
   AwaitStrings(*node).ended.get();
-  for (const auto await : {AwaitHashesAndSets, AwaitLists, AwaitSortedSets,
-                           AwaitBitmaps, AwaitStreams}) {
+  for (const auto await :
+       {AwaitHashesAndSets, AwaitLists, AwaitSortedSets, AwaitBitmaps, AwaitStreams}) {
     await(node->async()).ended.get();
     ASSERT_TRUE(node->FlushAll().ok());
   }

@@ -31,8 +31,7 @@ absl::StatusOr<T> ResultOf(Deferred<T> call) {
 
 // Returns the level and the replicas that a write has reached, or its error, as text.
 std::string Reached(Ack ack) {
-  return std::to_string(static_cast<int>(ack.level())) + " with " +
-         std::to_string(ack.replicas());
+  return std::to_string(static_cast<int>(ack.level())) + " with " + std::to_string(ack.replicas());
 }
 template <typename T>
 std::string Reached(const absl::StatusOr<T>& result) {
@@ -44,13 +43,11 @@ std::string Reached(const absl::StatusOr<T>& result) {
   }
 }
 
-#define EXPECT_WAITS(...) \
-  EXPECT_EQ(Reached(ResultOf(__VA_ARGS__)), Reached(ack)) << #__VA_ARGS__
+#define EXPECT_WAITS(...) EXPECT_EQ(Reached(ResultOf(__VA_ARGS__)), Reached(ack)) << #__VA_ARGS__
 
 const std::vector<std::string> kAB = {"a", "b"};
 const std::vector<std::string> kOther = {"other"};
-const std::vector<std::pair<std::string, std::string>> kPairs = {{"a", "1"},
-                                                                 {"b", "2"}};
+const std::vector<std::pair<std::string, std::string>> kPairs = {{"a", "1"}, {"b", "2"}};
 
 // `api` is a Store or its Async.
 void WriteStrings(auto& api, Ack ack) {
@@ -144,8 +141,7 @@ void WriteHashesSetsAndLists(auto& api, Ack ack) {
 
 void WriteSortedSetsAndStreams(auto& api, Ack ack) {
   const auto set = api.SortedSet("sorted");
-  const std::vector<std::pair<std::string, double>> scores = {
-      {"a", 1}, {"b", 2}, {"d", 4}};
+  const std::vector<std::pair<std::string, double>> scores = {{"a", 1}, {"b", 2}, {"d", 4}};
   EXPECT_WAITS(set.AddMany(scores));
   EXPECT_WAITS(set.Add("c", 3));
   EXPECT_WAITS(set.Increment("a"));
@@ -223,30 +219,25 @@ void WriteByRecipes(Store& store, Ack ack) {
 
 void AddProcedures(Options& options) {
   NoFailover(options);
-  options.procedures["set"] = [](Transaction& t, auto keys,
-                                 auto) -> absl::StatusOr<std::string> {
+  options.procedures["set"] = [](Transaction& t, auto keys, auto) -> absl::StatusOr<std::string> {
     if (auto set = t.Set(keys[0].name, "v"); !set.ok()) return set.status();
     return "";
   };
-  options.procedures["push"] = [](Transaction& t, auto,
-                                  auto) -> absl::StatusOr<std::string> {
+  options.procedures["push"] = [](Transaction& t, auto, auto) -> absl::StatusOr<std::string> {
     if (absl::Status s = Queue(t, "mails").Push("x"); !s.ok()) return s;
     return "";
   };
 }
 
-Ack QuorumAndReplicas(int count) {
-  return internal::AckOf(Ack::kQuorum, count);
-}
+Ack QuorumAndReplicas(int count) { return internal::AckOf(Ack::kQuorum, count); }
 
 TEST(DefaultAck, EveryWriteWaitsForThatOfAClient) {
-  const std::pair<Ack, Ack> kDefaultAndOfRecipes[] = {
-      {Ack::kMemory, Ack::kQuorum},
-      {Ack::kDisk, Ack::kQuorumDurable},
-      {Ack::Replicas(1), QuorumAndReplicas(1)},
-      {Ack::Replicas(2), QuorumAndReplicas(2)},
-      {Ack::kQuorum, Ack::kQuorum},
-      {Ack::kQuorumDurable, Ack::kQuorumDurable}};
+  const std::pair<Ack, Ack> kDefaultAndOfRecipes[] = {{Ack::kMemory, Ack::kQuorum},
+                                                      {Ack::kDisk, Ack::kQuorumDurable},
+                                                      {Ack::Replicas(1), QuorumAndReplicas(1)},
+                                                      {Ack::Replicas(2), QuorumAndReplicas(2)},
+                                                      {Ack::kQuorum, Ack::kQuorum},
+                                                      {Ack::kQuorumDurable, Ack::kQuorumDurable}};
   testing::Group group(3, {.directories = true, .configure = AddProcedures});
   for (const auto& [given, of_recipes] : kDefaultAndOfRecipes) {
     SCOPED_TRACE(Reached(given));
@@ -278,9 +269,7 @@ TEST(DefaultAck, AnAckThatIsNamedReplacesItAndTheMinimumOfARecipe) {
 TEST(DefaultAck, TheReplicasOfADiskAckAreAwaitedToo) {
   testing::Group group(2, {.directories = true, .configure = NoFailover});
   const Ack ack = internal::AckOf(Ack::kDisk, 1);
-  const auto body = [](Transaction& t) {
-    return t.Set("k", "v", {.ack = Ack::kDisk}).status();
-  };
+  const auto body = [](Transaction& t) { return t.Set("k", "v", {.ack = Ack::kDisk}).status(); };
   for (Store* const store : EachWay(group))
     EXPECT_WAITS(store->Update({"k"}, body, {.ack = Ack::Replicas(1)}));
 }
@@ -295,16 +284,14 @@ TEST(DefaultAck, NoRecipeSucceedsWithoutTheDiskThatItAsksFor) {
     const RateLimiter limiter(client, "r", {});
     const Lock lock(client, "x");
     for (const absl::Status& status :
-         {queue.Push("x"), queue.PushMany(kAB), queue.Pop().status(),
-          queue.Done(job), queue.Retry(job), queue.Release(job),
-          queue.Extend(job), queue.Cancel("id"), queue.Clear(),
-          queue.Redrive().status(), queue.ClearDeadLetters().status(),
+         {queue.Push("x"), queue.PushMany(kAB), queue.Pop().status(), queue.Done(job),
+          queue.Retry(job), queue.Release(job), queue.Extend(job), queue.Cancel("id"),
+          queue.Clear(), queue.Redrive().status(), queue.ClearDeadLetters().status(),
           ResultOf(queue.async().Pop()).status(), limiter.Take("k").status(),
           ResultOf(limiter.async().Take("k")).status(), lock.Acquire().status(),
           ResultOf(lock.async().Acquire()).status()}) {
       EXPECT_THAT(status.ToString(),
-                  ::testing::HasSubstr(
-                      "ack is 'kQuorumDurable' on a node without data_dir"));
+                  ::testing::HasSubstr("ack is 'kQuorumDurable' on a node without data_dir"));
     }
   }
 }

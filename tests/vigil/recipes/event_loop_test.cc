@@ -14,9 +14,7 @@ namespace vigil {
 namespace {
 
 Begun UseData(Async& async) {
-  const auto append = [](Transaction& t) {
-    return t.Append("k", "w").status();
-  };
+  const auto append = [](Transaction& t) { return t.Append("k", "w").status(); };
   const auto update = async.Update({"k"}, append);
   (co_await async.Set("k", "v")).value();
   (co_await update).value();
@@ -29,8 +27,7 @@ Begun UseData(Async& async) {
 Begun UseRecipes(Store& store) {
   const AsyncQueue queue = Queue(store, "q").async();
   const AsyncLock lock = Lock(store, "x").async();
-  const AsyncRateLimiter limiter =
-      RateLimiter(store, "r", {.limit = 9}).async();
+  const AsyncRateLimiter limiter = RateLimiter(store, "r", {.limit = 9}).async();
   absl::StatusOr<LockGuard> guard = co_await lock.Acquire(kForever);
   const auto job = co_await queue.Pop(kForever);
   (co_await queue.Extend(job.value())).value();
@@ -63,19 +60,15 @@ TEST(EventLoopsInAGroup, WaitsEndWithTheirTokenOrWithTheirStore) {
   std::vector<Begun> left;
   {
     testing::Group group(3, {.configure = NoFailover});
-    const LockGuard guard =
-        Lock(group[0], "x", {.ttl = absl::Hours(1)}).Acquire().value();
+    const LockGuard guard = Lock(group[0], "x", {.ttl = absl::Hours(1)}).Acquire().value();
     for (Store* const store : EachWay(group)) {
       std::stop_source stop;
       const Begun calls[] = {
-          ExpectCancelled(Queue(*store, "q").async().Pop(kForever),
-                          stop.get_token()),
-          ExpectCancelled(Lock(*store, "x").async().Acquire(kForever),
-                          stop.get_token())};
+          ExpectCancelled(Queue(*store, "q").async().Pop(kForever), stop.get_token()),
+          ExpectCancelled(Lock(*store, "x").async().Acquire(kForever), stop.get_token())};
       stop.request_stop();
       for (const Begun& each : calls) each.ended.wait();
-      left.push_back(
-          ExpectCancelled(Queue(*store, "q").async().Pop(kForever), {}));
+      left.push_back(ExpectCancelled(Queue(*store, "q").async().Pop(kForever), {}));
     }
   }
   for (const Begun& each : left) each.ended.wait();

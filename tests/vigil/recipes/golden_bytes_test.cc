@@ -30,11 +30,8 @@ auto CountFrom(uint64_t first) {
 
 TEST(GoldenBytes, OfAQueuesCommands) {
   const auto queue = std::make_shared<recipes::QueueCommands>(
-      "q", QueueOptions{.lease = absl::Milliseconds(10),
-                        .max_attempts = 11,
-                        .ack = Ack::kQuorum});
-  const PushOptions push{
-      .id = "id", .delay = absl::Milliseconds(12), .priority = -13};
+      "q", QueueOptions{.lease = absl::Milliseconds(10), .max_attempts = 11, .ack = Ack::kQuorum});
+  const PushOptions push{.id = "id", .delay = absl::Milliseconds(12), .priority = -13};
   const Job job{.id = "id", .token = 14};
   EXPECT_EQ(HexOf(queue->Push("data", push).command),
             "008499889b0a0c71756575653a6a6f62733a71fc010005026964191804646174"
@@ -60,8 +57,7 @@ TEST(GoldenBytes, OfAQueuesCommands) {
 
 TEST(GoldenBytes, OfALocksCommands) {
   const absl::Duration ttl = absl::Milliseconds(10);
-  const recipes::LockCommands lock{
-      "l", {.ttl = ttl, .holder = "me", .ack = Ack::kQuorum}};
+  const recipes::LockCommands lock{"l", {.ttl = ttl, .holder = "me", .ack = Ack::kQuorum}};
   EXPECT_EQ(HexOf(lock.Renew(11)),
             "00e2beb3c9060b6c6f636b3a626561743a6cfc010f0c6c6f636b3a6f776e6572"
             "3a6cfc010116000006000000");
@@ -70,8 +66,7 @@ TEST(GoldenBytes, OfALocksCommands) {
             "3a6cfc0102181a000006000000");
 
   // It sees the heartbeat 14 for a whole ttl, and then names it.
-  recipes::Contender contender(lock, absl::Seconds(1), CountFrom(15),
-                               [] { return MonoTime{}; });
+  recipes::Contender contender(lock, absl::Seconds(1), CountFrom(15), [] { return MonoTime{}; });
   contender.Start({});
   internal::Outcome held;
   held.tuple.assign(engine::TupleOf(false, 14, ttl, absl::ZeroDuration()));
@@ -85,11 +80,9 @@ TEST(GoldenBytes, OfALocksCommands) {
 
 TEST(GoldenBytes, OfARateLimitersCounter) {
   const auto node = Node::Open({}).value();
-  const RateLimiter limiter(*node, "api",
-                            {.limit = 7, .window = absl::Minutes(90)});
+  const RateLimiter limiter(*node, "api", {.limit = 7, .window = absl::Minutes(90)});
   EXPECT_EQ(limiter.Take("ann", 3).value().remaining, 4);
-  const Value counter =
-      node->Get("rate:1h30m:3:apiann", {kProtectedDatabase}).value();
+  const Value counter = node->Get("rate:1h30m:3:apiann", {kProtectedDatabase}).value();
   EXPECT_EQ(absl::BytesToHexString(counter.data), "06");
 }
 

@@ -28,14 +28,12 @@ class Contending {
  public:
   explicit Contending(absl::Duration wait)
       : contender(
-            {"x", {.ttl = kTtl}}, wait, [this] { return numbers_ += 2; },
-            [this] { return now_; }) {
+            {"x", {.ttl = kTtl}}, wait, [this] { return numbers_ += 2; }, [this] { return now_; }) {
     contender.Start(now_);
   }
 
   // The master answers.
-  CallStep Sees(double at, uint64_t beat, absl::Duration age = {},
-                bool taken = false) {
+  CallStep Sees(double at, uint64_t beat, absl::Duration age = {}, bool taken = false) {
     Outcome outcome;
     internal::TupleWriter<>(outcome.tuple).Add(taken, beat, kTtl, age);
     return contender.OnOutcome(outcome, now_ = At(at));

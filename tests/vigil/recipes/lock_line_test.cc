@@ -48,8 +48,7 @@ class WaitingLine {
     const Cost before = Total();
     all();
     const Cost after = Total();
-    return {(after.records - before.records) / times,
-            (after.log_bytes - before.log_bytes) / times,
+    return {(after.records - before.records) / times, (after.log_bytes - before.log_bytes) / times,
             (after.dry_runs - before.dry_runs) / times};
   }
   // Whether the log brings a replica to the same line.
@@ -111,18 +110,16 @@ class WaitingLine {
   MonoTime began_ = clock_.Mono();
   Random random_{1};
   const std::unique_ptr<engine::Engine> master_ = Open();
-  AckWaiter unused_thread_{[] { return AckProgress{}; }, master_->durable(),
-                           nullptr, clock_, 0};
+  AckWaiter unused_thread_{[] { return AckProgress{}; }, master_->durable(), nullptr, clock_, 0};
   TurnWaiter turns_{*master_, unused_thread_, clock_};
   std::deque<std::unique_ptr<Contender>> line_;  // the holder is first
   std::deque<Contender*> woken_;
 };
 
-void ExpectAlike(const char* what, WaitingLine::Cost few,
-                 WaitingLine::Cost many) {
+void ExpectAlike(const char* what, WaitingLine::Cost few, WaitingLine::Cost many) {
   for (const auto& [waiters, cost] : {std::pair(25, few), {500, many}}) {
-    std::printf("%s, %d waiters: %.1f records, %.0f bytes, %.1f dry runs\n",
-                what, waiters, cost.records, cost.log_bytes, cost.dry_runs);
+    std::printf("%s, %d waiters: %.1f records, %.0f bytes, %.1f dry runs\n", what, waiters,
+                cost.records, cost.log_bytes, cost.dry_runs);
   }
   EXPECT_LE(many.records, few.records);
   EXPECT_LE(many.log_bytes, few.log_bytes);
@@ -146,8 +143,7 @@ TEST(LockLine, ATurnCostsWith500WaitersWhatItDoesWith25) {
 TEST(LockLine, AHeartbeatNeitherLogsTheLineNorWakesIt) {
   const auto cost = [](int waiters) {
     WaitingLine line(waiters);
-    const auto each = line.CostOf(
-        waiters, [&] { line.Pass(Lease::Period(LockOptions().ttl)); });
+    const auto each = line.CostOf(waiters, [&] { line.Pass(Lease::Period(LockOptions().ttl)); });
     EXPECT_EQ(each.records, 1);
     EXPECT_TRUE(line.Replicates());
     return each;

@@ -17,8 +17,7 @@ class LockReaping : public ::testing::Test, private Clock {
   // The grant is 7.
   void Acquire(const std::string& name) {
     const LockCommands lock{name, {.ack = Ack::kQuorum}};
-    ASSERT_TRUE(
-        Run(*lock.Make({.rule = "lock.acquire"}, 1, lock.options.ttl, 7)));
+    ASSERT_TRUE(Run(*lock.Make({.rule = "lock.acquire"}, 1, lock.options.ttl, 7)));
   }
   bool Renew(const std::string& name) {
     return Run(*LockCommands{name, {.ack = Ack::kQuorum}}.Renew(7));
@@ -35,8 +34,7 @@ class LockReaping : public ::testing::Test, private Clock {
   MonoTime mono_;
   WallTime wall_{1'700'000'000'000};
   const std::unique_ptr<engine::Engine> master_ =
-      engine::Engine::Open({.background = false}, nullptr, *this, nullptr)
-          .value();
+      engine::Engine::Open({.background = false}, nullptr, *this, nullptr).value();
 
  private:
   MonoTime Mono() const override { return mono_; }
@@ -64,18 +62,15 @@ TEST_F(LockReaping, ALockOfAnUnknownFormatStaysAndHoldsUpNoOther) {
   Outcome outcome;
   ASSERT_TRUE(
       master_
-          ->Execute(internal::SetRequest("lock:beat:new", "\4",
-                                         {.database = kProtectedDatabase})
+          ->Execute(internal::SetRequest("lock:beat:new", "\4", {.database = kProtectedDatabase})
                         .command(),
                     outcome)
           .ok());
 
   std::string renewals;
   for (const char* name : {"new", "old"})
-    internal::TupleWriter(renewals).Add(
-        *LockCommands{name, {.ack = Ack::kQuorum}}.Renew(7));
-  ASSERT_TRUE(
-      master_->Execute({.rule = "batch", .value = renewals}, outcome).ok());
+    internal::TupleWriter(renewals).Add(*LockCommands{name, {.ack = Ack::kQuorum}}.Renew(7));
+  ASSERT_TRUE(master_->Execute({.rule = "batch", .value = renewals}, outcome).ok());
   internal::TupleReader results(outcome.tuple.view());
   EXPECT_FALSE(internal::TupleReader(results.String()).Bool());
   EXPECT_TRUE(internal::TupleReader(results.String()).Bool());

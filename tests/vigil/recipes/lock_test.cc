@@ -52,32 +52,24 @@ TEST_F(Locks, ExcludeOthersUntilReleasedAndFenceWrites) {
 }
 
 TEST_F(Locks, RefuseWhatWouldBeUnsafe) {
-  for (const LockOptions& options :
-       {LockOptions{.ack = Ack::kMemory}, {.ttl = kForever}})
-    EXPECT_TRUE(
-        absl::IsInvalidArgument(Lock(*node_, "x", options).Acquire().status()));
+  for (const LockOptions& options : {LockOptions{.ack = Ack::kMemory}, {.ttl = kForever}})
+    EXPECT_TRUE(absl::IsInvalidArgument(Lock(*node_, "x", options).Acquire().status()));
 }
 
 TEST_F(Locks, AreFreeInTheDataOfVersion02) {
   ASSERT_TRUE(node_
                   ->Write(Batch()
-                              .Set("lock:beat:x", "10s 1 2",
-                                   {.database = kProtectedDatabase})
-                              .Set("lock:owner:x", "2",
-                                   {.database = kProtectedDatabase}))
+                              .Set("lock:beat:x", "10s 1 2", {.database = kProtectedDatabase})
+                              .Set("lock:owner:x", "2", {.database = kProtectedDatabase}))
                   .ok());
   EXPECT_EQ(Try(), absl::OkStatus());
 }
 
 TEST_F(Locks, OfAnUnknownFormatAreAnErrorAndStayAsTheyAre) {
   const LockGuard held = Lock(*node_, "y", kLong).Acquire().value();
-  const std::string known =
-      node_->Get("lock:beat:y", {kProtectedDatabase})->data;
-  for (const std::string& value :
-       {"\4" + known.substr(1), known + "more", std::string()}) {
-    ASSERT_TRUE(
-        node_->Set("lock:beat:x", value, {.database = kProtectedDatabase})
-            .ok());
+  const std::string known = node_->Get("lock:beat:y", {kProtectedDatabase})->data;
+  for (const std::string& value : {"\4" + known.substr(1), known + "more", std::string()}) {
+    ASSERT_TRUE(node_->Set("lock:beat:x", value, {.database = kProtectedDatabase}).ok());
     const uint64_t index = node_->status().last_index;
     const absl::Status refused = lock_.Acquire(kForever).status();
     EXPECT_TRUE(absl::IsUnimplemented(refused)) << refused;
@@ -93,13 +85,11 @@ TEST_F(Locks, ServeWaitersInOrderAndSkipThoseWhoGiveUp) {
   std::vector<std::jthread> waiters;
   for (int i = 0; i < 5; ++i) {
     waiters.emplace_back([&, i](const std::stop_token& stop) {
-      if (const auto guard = lock_.Acquire(kForever, stop); guard.ok())
-        order.push_back(i);
+      if (const auto guard = lock_.Acquire(kForever, stop); guard.ok()) order.push_back(i);
     });
     AwaitWaiters(lock_, i + 1);
   }
-  EXPECT_THAT(Metrics(node_->status()),
-              ::testing::HasSubstr("vigil_lock_waiters{lock=\"x\"} 5\n"));
+  EXPECT_THAT(Metrics(node_->status()), ::testing::HasSubstr("vigil_lock_waiters{lock=\"x\"} 5\n"));
   for (const int i : {0, 2}) waiters[i] = {};
   EXPECT_EQ(first.Release(), absl::OkStatus());
   const LockGuard again = lock_.Acquire(kForever).value();
@@ -109,9 +99,7 @@ TEST_F(Locks, ServeWaitersInOrderAndSkipThoseWhoGiveUp) {
 TEST_F(Locks, ThousandsAreRenewedByFewWrites) {
   std::vector<LockGuard> guards;
   for (int i = 0; i < 1000; ++i)
-    guards.push_back(Lock(*node_, std::to_string(i), {.ttl = absl::Seconds(10)})
-                         .Acquire()
-                         .value());
+    guards.push_back(Lock(*node_, std::to_string(i), {.ttl = absl::Seconds(10)}).Acquire().value());
   const auto version = [&] {
     return node_->Inspect("lock:beat:999", {kProtectedDatabase})->version;
   };
@@ -135,9 +123,7 @@ TEST(LocksDeathTest, EndBeforeExitDestroysAStaticNode) {
 
 TEST_F(Locks, AndTheirWaitersEndWithTheNode) {
   const LockGuard guard = lock_.Acquire().value();
-  std::jthread waiter([&] {
-    EXPECT_TRUE(absl::IsCancelled(lock_.Acquire(kForever).status()));
-  });
+  std::jthread waiter([&] { EXPECT_TRUE(absl::IsCancelled(lock_.Acquire(kForever).status())); });
   EXPECT_EQ(node_->Close(), absl::OkStatus());
   waiter.join();
   node_.reset();
@@ -146,8 +132,7 @@ TEST_F(Locks, AndTheirWaitersEndWithTheNode) {
 }
 
 TEST_F(Locks, LeaderGivesUpWhenItsJobEndsOrThrows) {
-  const LeaderElection election(*node_, "x",
-                                {.ttl = kLong.ttl, .holder = "ann"});
+  const LeaderElection election(*node_, "x", {.ttl = kLong.ttl, .holder = "ann"});
   const auto job = [&](auto, auto) {
     EXPECT_TRUE(absl::IsAborted(Try()));
     EXPECT_EQ(election.Leader().value(), "ann");
@@ -166,15 +151,14 @@ TEST_F(Locks, LeaderIsStoppedByALossAndLeadsAgainUntilCancelled) {
   const auto job = [&](const std::stop_token& stop, uint64_t token) {
     tokens.push_back(token);
     if (tokens.size() == 1) {
-      EXPECT_TRUE(
-          node_->Delete("lock:owner:x", {.database = kProtectedDatabase}).ok());
+      EXPECT_TRUE(node_->Delete("lock:owner:x", {.database = kProtectedDatabase}).ok());
     } else {
       cancel.request_stop();
     }
     AwaitStop(stop);
   };
-  EXPECT_TRUE(absl::IsCancelled(LeaderElection(*node_, "x", kBrief)
-                                    .WhileLeader(job, cancel.get_token())));
+  EXPECT_TRUE(
+      absl::IsCancelled(LeaderElection(*node_, "x", kBrief).WhileLeader(job, cancel.get_token())));
   EXPECT_LT(tokens.at(0), tokens.at(1));
 }
 
@@ -182,13 +166,11 @@ TEST(LocksInAGroup, PassBetweenNodesAndClientsAndOutlastAFailover) {
   testing::Group group(3);
   const int replica = group.replicas()[0];
   LockGuard first = Lock(group[replica], "x", kLong).Acquire(kForever).value();
-  EXPECT_EQ(Lock(group.Connect(), "x").status().value().holder,
-            group.options(replica).node_id);
+  EXPECT_EQ(Lock(group.Connect(), "x").status().value().holder, group.options(replica).node_id);
   std::atomic<uint64_t> last = first.token();
   const auto contend = [&](Store* store) {
     for (int i = 0; i < 5; ++i) {
-      const LockGuard guard =
-          Lock(*store, "x", kLong).Acquire(kForever).value();
+      const LockGuard guard = Lock(*store, "x", kLong).Acquire(kForever).value();
       EXPECT_LT(last.exchange(guard.token()), guard.token());
     }
   };
@@ -201,8 +183,7 @@ TEST(LocksInAGroup, PassBetweenNodesAndClientsAndOutlastAFailover) {
 }
 
 TEST(LocksInAGroup, EndWithTheirClient) {
-  LockGuard guard =
-      Lock(testing::Group(1).Connect(), "x", kLong).Acquire().value();
+  LockGuard guard = Lock(testing::Group(1).Connect(), "x", kLong).Acquire().value();
   EXPECT_FALSE(guard.held());
   EXPECT_TRUE(absl::IsAborted(guard.Release()));
 }
@@ -211,8 +192,7 @@ TEST(LocksInAGroup, MasterThatIsPausedLosesItsLockFirst) {
   testing::Group group(3);
   const int old = group.master();
   const Lock other(group[group.replicas()[0]], "x", kBrief);
-  const LockGuard first =
-      Lock(group[old], "x", kBrief).Acquire(kForever).value();
+  const LockGuard first = Lock(group[old], "x", kBrief).Acquire(kForever).value();
   group.Pause(old);
   EXPECT_NE(group.WaitForMaster(), old);
   const LockGuard second = other.Acquire(kForever).value();
@@ -226,44 +206,36 @@ TEST(LocksInAGroup, AMasterThatIsCutOffConfirmsNoFencedWriteAndNoLimit) {
   testing::Group group(3, {.configure = NoFailover});
   Node& master = group[group.master()];
   const LockGuard guard =
-      Lock(master, "x", {.ttl = kLong.ttl, .timeout = absl::Seconds(1)})
-          .Acquire(kForever)
-          .value();
+      Lock(master, "x", {.ttl = kLong.ttl, .timeout = absl::Seconds(1)}).Acquire(kForever).value();
   group.Isolate(group.master());
-  EXPECT_FALSE(
-      master.Write(guard.Fenced().Set("k", "v"), {.timeout = kSoon}).ok());
+  EXPECT_FALSE(master.Write(guard.Fenced().Set("k", "v"), {.timeout = kSoon}).ok());
   EXPECT_FALSE(RateLimiter(master, "r", {.timeout = kSoon}).Take("ann").ok());
   group.Heal();
 }
 
 // The result of a fenced write, by the blocking call and by the asynchronous one.
-std::array<absl::StatusOr<BatchResult>, 2> WriteFenced(
-    Store& store, const LockGuard& guard, const WriteOptions& options) {
+std::array<absl::StatusOr<BatchResult>, 2> WriteFenced(Store& store, const LockGuard& guard,
+                                                       const WriteOptions& options) {
   const Batch batch = guard.Fenced().Set("k", "v");
   Promised<BatchResult> written;
-  EXPECT_TRUE(
-      store.async().Write(batch, options).Then(written.done()).accepted());
+  EXPECT_TRUE(store.async().Write(batch, options).Then(written.done()).accepted());
   return {written.Get(), store.Write(batch, options)};
 }
 
-TEST(LocksInAGroup,
-     WithDirectoriesAFencedWriteWaitsForTheDiskThatIsTheDefault) {
+TEST(LocksInAGroup, WithDirectoriesAFencedWriteWaitsForTheDiskThatIsTheDefault) {
   for (const Ack ack : {Ack::kDisk, Ack::kQuorumDurable}) {
-    testing::Group group(1, {.directories = true, .configure = [&](Options& o) {
-                               o.default_ack = ack;
-                             }});
+    testing::Group group(
+        1, {.directories = true, .configure = [&](Options& o) { o.default_ack = ack; }});
     const LockGuard guard = Lock(group[0], "x", kLong).Acquire().value();
-    for (Store* const store : std::array<Store*, 2>{
-             &group[0], &group.Connect({.default_ack = ack})}) {
-      for (const auto& written :
-           WriteFenced(*store, guard, {.timeout = kLong.timeout}))
+    for (Store* const store :
+         std::array<Store*, 2>{&group[0], &group.Connect({.default_ack = ack})}) {
+      for (const auto& written : WriteFenced(*store, guard, {.timeout = kLong.timeout}))
         EXPECT_EQ(written.value().receipt.reached, Ack::kQuorumDurable);
     }
   }
 }
 
-TEST(LocksInAGroup,
-     AFencedWriteWaitsForTheQuorumAndForTheReplicasThatAreTheDefault) {
+TEST(LocksInAGroup, AFencedWriteWaitsForTheQuorumAndForTheReplicasThatAreTheDefault) {
   const auto configure = [](Options& options) {
     NoFailover(options);
     options.default_ack = Ack::Replicas(2);
@@ -271,19 +243,15 @@ TEST(LocksInAGroup,
   testing::Group group(3, {.configure = configure});
   Node& master = group[group.master()];
   const LockGuard guard =
-      Lock(master, "x", {.ttl = kLong.ttl, .timeout = absl::Seconds(5)})
-          .Acquire(kForever)
-          .value();
+      Lock(master, "x", {.ttl = kLong.ttl, .timeout = absl::Seconds(5)}).Acquire(kForever).value();
   // Not with more replicas than there are.
   const Batch other = guard.Fenced().Set("other", "v");
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      master.Write(other, {.ack = Ack::Replicas(3)}).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(master.Write(other, {.ack = Ack::Replicas(3)}).status()));
   EXPECT_FALSE(master.Exists("other").value());
 
   group.Isolate(group.replicas()[1]);
   for (Store* const store : {&master, &group[group.replicas()[0]]}) {
-    for (const auto& written :
-         WriteFenced(*store, guard, {.timeout = absl::Milliseconds(100)})) {
+    for (const auto& written : WriteFenced(*store, guard, {.timeout = absl::Milliseconds(100)})) {
       // On a busy machine, the time may end before a forwarded write is sent.
       EXPECT_TRUE(absl::IsDeadlineExceeded(written.status()) ||
                   (store != &master && absl::IsUnavailable(written.status())))
@@ -298,8 +266,7 @@ TEST(LocksInAGroup, NoWallClockFreesOneButAWaiterThatDiedIsSkipped) {
   const Lock lock(group[group.master()], "x", kLong);
   LockGuard first = lock.Acquire().value();
   const int dies = group.replicas()[0];
-  std::jthread waiter(
-      [&] { Lock(group[dies], "x", kLong).Acquire(kForever).IgnoreError(); });
+  std::jthread waiter([&] { Lock(group[dies], "x", kLong).Acquire(kForever).IgnoreError(); });
   AwaitWaiters(lock, 1);
   group.Kill(dies);
   group.MoveClock(group.master(), absl::Hours(9));
@@ -317,8 +284,7 @@ TEST(LocksInAGroup, TheNextLeadsAsSoonAsTheJobOfAClosedNodeHasReturned) {
       leads.count_down();
       AwaitStop(stop);
     };
-    EXPECT_TRUE(absl::IsCancelled(
-        LeaderElection(group[leaves], "x", kLong).WhileLeader(job)));
+    EXPECT_TRUE(absl::IsCancelled(LeaderElection(group[leaves], "x", kLong).WhileLeader(job)));
   });
   leads.wait();
   group.Stop(leaves);
@@ -332,35 +298,28 @@ TEST(RecipesInAGroup, AStopTokenEndsThemWithoutAMaster) {
   std::latch leading(std::ssize(stores));
   std::vector<std::jthread> calls;
   for (Store* const store : stores) {
-    calls.emplace_back([&, store, name = std::to_string(calls.size())](
-                           const std::stop_token& cancel) {
+    calls.emplace_back([&, store,
+                        name = std::to_string(calls.size())](const std::stop_token& cancel) {
       const auto job = [&](const std::stop_token& stop, uint64_t) {
         leading.count_down();
         AwaitStop(stop);
       };
-      EXPECT_TRUE(absl::IsCancelled(
-          LeaderElection(*store, name, kLong).WhileLeader(job, cancel)));
+      EXPECT_TRUE(absl::IsCancelled(LeaderElection(*store, name, kLong).WhileLeader(job, cancel)));
     });
   }
   leading.wait();
-  for (const int node : group.replicas())
-    group.Delay(group.master(), node, absl::Hours(1));
+  for (const int node : group.replicas()) group.Delay(group.master(), node, absl::Hours(1));
   for (Store* const store : stores) {
     calls.emplace_back([store](const std::stop_token& cancel) {
-      const absl::Status ended =
-          Lock(*store, "x", kLong).Acquire(kForever, cancel).status();
+      const absl::Status ended = Lock(*store, "x", kLong).Acquire(kForever, cancel).status();
       EXPECT_TRUE(absl::IsCancelled(ended)) << ended;
     });
     calls.emplace_back([store](const std::stop_token& cancel) {
-      EXPECT_TRUE(
-          absl::IsCancelled(Queue(*store, "q", {.timeout = kLong.timeout})
-                                .Pop({}, cancel)
-                                .status()));
+      EXPECT_TRUE(absl::IsCancelled(
+          Queue(*store, "q", {.timeout = kLong.timeout}).Pop({}, cancel).status()));
     });
   }
-  EXPECT_FALSE(stores[0]
-                   ->Set("k", "v", {.ack = Ack::kQuorum, .timeout = 5 * kSoon})
-                   .ok());
+  EXPECT_FALSE(stores[0]->Set("k", "v", {.ack = Ack::kQuorum, .timeout = 5 * kSoon}).ok());
 }
 
 TEST(RecipesInAGroup, DoNotDependOnTheCallbackThread) {
@@ -372,11 +331,7 @@ TEST(RecipesInAGroup, DoNotDependOnTheCallbackThread) {
   for (Store* const store : EachWay(group)) {
     std::promise<void> checked;
     const auto in_callback = [&](auto) {
-      store->async()
-          .Get("k")
-          .Then(nullptr)
-          .status()
-          .IgnoreError();  // takes the permit
+      store->async().Get("k").Then(nullptr).status().IgnoreError();  // takes the permit
       const Lock lock(*store, "x", kLong);
       LockGuard first = lock.Acquire().value();
       std::jthread waiter([&] { EXPECT_TRUE(lock.Acquire(kForever).ok()); });

@@ -34,8 +34,7 @@ TEST(ProtectedDatabase, KeepsLocksJobsAndCountersInACache) {
   ASSERT_TRUE(master.FlushAll().ok());
   const WriteOptions there{.database = kProtectedDatabase};
   for (const absl::Status& refused :
-       {master.FlushDatabase(there).status(),
-        master.SwapDatabases(0, there.database).status(),
+       {master.FlushDatabase(there).status(), master.SwapDatabases(0, there.database).status(),
         master.SwapDatabases(there.database, 0).status(),
         master.DeletePrefix("lock:", there).status()})
     EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
@@ -58,8 +57,7 @@ TEST(ProtectedDatabase, WhenItFillsTheStoreAllButPushesWork) {
     ASSERT_EQ(queue.Retry(queue.Pop().value(), {}, "failed"), absl::OkStatus());
   EXPECT_EQ(queue.Redrive().value(), pushed);
   EXPECT_EQ(queue.Done(queue.Pop().value()), absl::OkStatus());
-  for (uint64_t i = 1; i < pushed; ++i)
-    ASSERT_TRUE(queue.Retry(queue.Pop().value()).ok());
+  for (uint64_t i = 1; i < pushed; ++i) ASSERT_TRUE(queue.Retry(queue.Pop().value()).ok());
   EXPECT_EQ(lock.Release(), absl::OkStatus());
   EXPECT_EQ(queue.ClearDeadLetters().value(), pushed - 1);
 }
@@ -84,10 +82,8 @@ TEST(ProtectedDatabase, IsCountedButNotWatchedWithTheOthers) {
   const auto watch = node->Watch({}, [&](const ChangeBatch& batch) {
     if (!batch.changes.empty()) first.set_value(batch.changes[0].key);
   });
-  ASSERT_TRUE(node->Write(Batch()
-                              .Set("a", "", {.database = kProtectedDatabase})
-                              .Set("b", ""))
-                  .ok());
+  ASSERT_TRUE(
+      node->Write(Batch().Set("a", "", {.database = kProtectedDatabase}).Set("b", "")).ok());
   EXPECT_EQ(first.get_future().get(), "b");
   EXPECT_EQ(node->status().keys, 2u);
 }

@@ -27,8 +27,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-const QueueOptions kPatient{.lease = absl::Hours(10),
-                            .timeout = absl::Minutes(1)};
+const QueueOptions kPatient{.lease = absl::Hours(10), .timeout = absl::Minutes(1)};
 
 // Ready, running, delayed, dead.
 using Counts = std::array<uint64_t, 4>;
@@ -56,8 +55,7 @@ TEST_F(Queues, PushManyAddsAllJobsInOrderOrNone) {
   for (const char* data : {"c", "d", "a", "b"}) {
     const Job job = queue_.Pop().value();
     EXPECT_EQ(job.data, data);
-    EXPECT_EQ(queue_.Retry(job, {.delay = absl::Hours(1), .error = "later"}),
-              absl::OkStatus());
+    EXPECT_EQ(queue_.Retry(job, {.delay = absl::Hours(1), .error = "later"}), absl::OkStatus());
   }
   EXPECT_EQ(CountsOf(queue_), (Counts{0, 0, 4, 0}));
 }
@@ -72,11 +70,9 @@ TEST_F(Queues, DeliverByPriorityThenInOrderAndDelayedJobsWhenDue) {
   EXPECT_EQ(CountsOf(queue_), (Counts{3, 1, 1, 0}));
   EXPECT_EQ(queue_.Extend(job), absl::OkStatus());
   EXPECT_EQ(queue_.Done(job), absl::OkStatus());
-  for (const char* data : {"a", "", "low"})
-    EXPECT_EQ(queue_.Pop().value().data, data);
+  for (const char* data : {"a", "", "low"}) EXPECT_EQ(queue_.Pop().value().data, data);
 
-  auto waiter =
-      std::async(std::launch::async, [&] { return queue_.Pop(kForever); });
+  auto waiter = std::async(std::launch::async, [&] { return queue_.Pop(kForever); });
   EXPECT_TRUE(absl::IsNotFound(queue_.Pop(kSoon).status()));
   ASSERT_TRUE(queue_.Push("soon", {.delay = kSoon}).ok());
   EXPECT_EQ(waiter.get().value().data, "soon");
@@ -85,40 +81,30 @@ TEST_F(Queues, DeliverByPriorityThenInOrderAndDelayedJobsWhenDue) {
 }
 
 TEST_F(Queues, AllOfManyJobsFallDue) {
-  for (int i = 0; i < 1000; ++i)
-    ASSERT_TRUE(queue_.Push(std::to_string(i), {.delay = kSoon}).ok());
-  for (int i = 0; i < 1000; ++i)
-    ASSERT_EQ(queue_.Pop(kForever).value().data, std::to_string(i));
+  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(queue_.Push(std::to_string(i), {.delay = kSoon}).ok());
+  for (int i = 0; i < 1000; ++i) ASSERT_EQ(queue_.Pop(kForever).value().data, std::to_string(i));
 }
 
 TEST_F(Queues, RefuseWhatIsOutOfRange) {
   for (const absl::Status& refused :
-       {queue_.Push("", {.delay = kForever}),
-        queue_.Push("", {.priority = 101}),
+       {queue_.Push("", {.delay = kForever}), queue_.Push("", {.priority = 101}),
         queue_.Push("", {.id = std::string(257, 'i')}),
-        queue_.Push(std::string(Queue::kMaxJobBytes + 1, 'x')),
-        queue_.Retry({}, kForever),
+        queue_.Push(std::string(Queue::kMaxJobBytes + 1, 'x')), queue_.Retry({}, kForever),
         Queue(*node_, "q", {.max_attempts = 0}).Pop().status(),
         Queue(*node_, "q", {.time_limit = {}}).Pop().status(),
-        Queue(*node_, "q", {.lease = {}})
-            .async()
-            .Push("")
-            .Then(nullptr)
-            .status()})
+        Queue(*node_, "q", {.lease = {}}).async().Push("").Then(nullptr).status()})
     EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
 }
 
 TEST_F(Queues, JobOfASilentWorkerComesBackAndThenIsADeadLetter) {
   ASSERT_TRUE(queue_.Push("a", {.id = "7"}).ok());
   const Job first = Queue(*node_, "q", {.lease = kSoon}).Pop().value();
-  const Queue last_try(*node_, "q",
-                       {.lease = kPatient.lease, .max_attempts = 2});
+  const Queue last_try(*node_, "q", {.lease = kPatient.lease, .max_attempts = 2});
   const Job second = last_try.Pop(kForever).value();
   EXPECT_EQ(second.attempt, 2);
   EXPECT_THAT(second.error, HasSubstr("silent"));
-  for (const absl::Status& over :
-       {queue_.Done(first), queue_.Retry(first), queue_.Release(first),
-        queue_.Extend(first), Queue(*node_, "other").Done(second)})
+  for (const absl::Status& over : {queue_.Done(first), queue_.Retry(first), queue_.Release(first),
+                                   queue_.Extend(first), Queue(*node_, "other").Done(second)})
     EXPECT_TRUE(absl::IsNotFound(over)) << over;
   EXPECT_EQ(queue_.Retry(second, {}, "no space"), absl::OkStatus());
   EXPECT_EQ(CountsOf(queue_), (Counts{0, 0, 0, 1}));
@@ -138,23 +124,18 @@ TEST_F(Queues, AnIdDeduplicatesAndCancels) {
   ASSERT_TRUE(queue_.Push("c", {.id = "7"}).ok());
   const Job job = Queue(*node_, "q", {.max_attempts = 1}).Pop().value();
   ASSERT_TRUE(queue_.Retry(job).ok());
-  EXPECT_EQ(queue_.Push("in place of the dead letter", {.id = "7"}),
-            absl::OkStatus());
+  EXPECT_EQ(queue_.Push("in place of the dead letter", {.id = "7"}), absl::OkStatus());
   EXPECT_EQ(CountsOf(queue_), (Counts{1, 0, 0, 0}));
-  EXPECT_EQ(ReasonOf(node_->Hash(queue_.key()).Remove("7").status()),
-            Reason::kWrongType);
+  EXPECT_EQ(ReasonOf(node_->Hash(queue_.key()).Remove("7").status()), Reason::kWrongType);
 }
 
 TEST_F(Queues, APushOfARunningIdRunsOnceMoreHoweverTheAttemptEnds) {
-  const Queue last_try(*node_, "q",
-                       {.lease = kPatient.lease, .max_attempts = 1});
+  const Queue last_try(*node_, "q", {.lease = kPatient.lease, .max_attempts = 1});
   const std::function<absl::Status(const Job&)> ends[] = {
       [&](const Job& job) { return queue_.Done(job); },
       [&](const Job& job) { return queue_.Retry(job, absl::Hours(1), "no"); },
       [&](const Job& job) { return queue_.Release(job); },
-      [&](const Job& job) {
-        return Queue(*node_, "q", {.lease = kSoon}).Extend(job);
-      }};
+      [&](const Job& job) { return Queue(*node_, "q", {.lease = kSoon}).Extend(job); }};
   for (const Queue& worker : {queue_, last_try}) {
     for (const auto& end : ends) {
       ASSERT_TRUE(queue_.Push("old", {.id = "7"}).ok());
@@ -211,8 +192,7 @@ TEST_F(Queues, WorkRetriesWhatFailsAndGivesItsJobBackAtTheEnd) {
     EXPECT_EQ(stop.stop_requested(), job.attempt == 3);
     return absl::InternalError("second");
   };
-  EXPECT_TRUE(absl::IsCancelled(
-      Queue(*node_, "q", options).Work(handler, cancel.get_token())));
+  EXPECT_TRUE(absl::IsCancelled(Queue(*node_, "q", options).Work(handler, cancel.get_token())));
   EXPECT_EQ(CountsOf(queue_), (Counts{1, 0, 0, 0}));
   EXPECT_EQ(queue_.Pop().value().attempt, 3);
 }
@@ -222,11 +202,9 @@ TEST_F(Queues, WorkExtendsTheLeaseAndReportsItsLoss) {
   ASSERT_TRUE(queue_.Push("a").ok());
   std::stop_source cancel;
   const auto handler = [&](const Job&, const std::stop_token& stop) {
-    const uint64_t version =
-        node_->Inspect(queue_.key().name, {kProtectedDatabase})->version;
+    const uint64_t version = node_->Inspect(queue_.key().name, {kProtectedDatabase})->version;
     while (!stop.stop_requested() &&
-           node_->Inspect(queue_.key().name, {kProtectedDatabase})->version ==
-               version)
+           node_->Inspect(queue_.key().name, {kProtectedDatabase})->version == version)
       std::this_thread::yield();
     EXPECT_TRUE(queue_.Clear().ok());
     AwaitStop(stop);
@@ -249,9 +227,7 @@ TEST_F(Queues, AHandlerThatHangsIsStoppedAtTheTimeLimit) {
     AwaitStop(stop);
     return absl::CancelledError("");
   };
-  const Queue queue(
-      *node_, "q",
-      {.lease = kPatient.lease, .backoff = {}, .time_limit = kSoon});
+  const Queue queue(*node_, "q", {.lease = kPatient.lease, .backoff = {}, .time_limit = kSoon});
   EXPECT_TRUE(absl::IsCancelled(queue.Work(handler, cancel.get_token())));
 }
 
@@ -293,11 +269,10 @@ TEST_F(Queues, WorkAndWaitsEndWithTheNode) {
     AwaitStop(stop);
     return absl::CancelledError("");
   };
-  auto worker =
-      std::async(std::launch::async, [&] { return queue_.Work(handler); });
+  auto worker = std::async(std::launch::async, [&] { return queue_.Work(handler); });
   working.wait();
-  auto waiter = std::async(
-      std::launch::async, [&] { return Queue(*node_, "other").Pop(kForever); });
+  auto waiter =
+      std::async(std::launch::async, [&] { return Queue(*node_, "other").Pop(kForever); });
   EXPECT_EQ(node_->Close(), absl::OkStatus());
   EXPECT_EQ(CountsOf(queue_), (Counts{1, 0, 0, 0}));
   EXPECT_TRUE(absl::IsCancelled(worker.get()));
@@ -305,16 +280,13 @@ TEST_F(Queues, WorkAndWaitsEndWithTheNode) {
 }
 
 TEST_F(Queues, AreInTheStatusAndTheMetrics) {
-  for (int i = 0; i < 150; ++i)
-    ASSERT_TRUE(Queue(*node_, std::to_string(1000 + i)).Push("").ok());
+  for (int i = 0; i < 150; ++i) ASSERT_TRUE(Queue(*node_, std::to_string(1000 + i)).Push("").ok());
   ASSERT_TRUE(Queue(*node_, "1000").Clear().ok());
   const NodeStatus status = node_->status();
   ASSERT_EQ(status.queues.size(), NodeStatus::kMaxRecipes);
   EXPECT_EQ(status.queues.front().name, "1001");
   EXPECT_EQ(status.queues.back().name, "1100");
-  EXPECT_THAT(
-      Metrics(status),
-      HasSubstr("vigil_queue_jobs{state=\"ready\",queue=\"1001\"} 1\n"));
+  EXPECT_THAT(Metrics(status), HasSubstr("vigil_queue_jobs{state=\"ready\",queue=\"1001\"} 1\n"));
 }
 
 TEST(QueuesInAGroup, AJobAndItsDataAreOneWriteThatConflictsWithNoWorker) {
@@ -326,16 +298,13 @@ TEST(QueuesInAGroup, AJobAndItsDataAreOneWriteThatConflictsWithNoWorker) {
     int runs = 0;
     const auto order = [&](Transaction& t) {
       ++runs;
-      const absl::Status pushed =
-          queue.In(t).Push(data, {.id = "7", .priority = 1});
-      if (store != &group[group.master()])
-        std::jthread([&] { EXPECT_TRUE(rival.Push("").ok()); });
+      const absl::Status pushed = queue.In(t).Push(data, {.id = "7", .priority = 1});
+      if (store != &group[group.master()]) std::jthread([&] { EXPECT_TRUE(rival.Push("").ok()); });
       EXPECT_TRUE(absl::IsFailedPrecondition(queue.In(t).Pop().status()));
       return pushed.ok() ? t.Set("order", "open").status() : pushed;
     };
     for (int i = 0; i < 2; ++i)
-      ASSERT_EQ(store->Update({"order", queue.key()}, order).status(),
-                absl::OkStatus());
+      ASSERT_EQ(store->Update({"order", queue.key()}, order).status(), absl::OkStatus());
     EXPECT_EQ(runs, 2);
 
     const Job job = queue.Pop(kForever).value();
@@ -344,10 +313,8 @@ TEST(QueuesInAGroup, AJobAndItsDataAreOneWriteThatConflictsWithNoWorker) {
       queue.In(t).Done(job).IgnoreError();
       return t.Append("order", ", done").status();
     };
-    EXPECT_EQ(store->Update({"order", queue.key()}, finish).status(),
-              absl::OkStatus());
-    EXPECT_TRUE(absl::IsNotFound(
-        store->Update({"order", queue.key()}, finish).status()));
+    EXPECT_EQ(store->Update({"order", queue.key()}, finish).status(), absl::OkStatus());
+    EXPECT_TRUE(absl::IsNotFound(store->Update({"order", queue.key()}, finish).status()));
     EXPECT_EQ(store->Get("order").value().data, "open, done");
     ASSERT_TRUE(queue.Clear().ok());
   }
@@ -375,13 +342,11 @@ TEST(QueuesInAGroup, IdleWorkersWriteNothingAndThoseWhoAreCutOffSaySo) {
   const std::vector<Store*> stores = EachWay(group);
   const uint64_t before = group[group.master()].status().last_index;
   for (Store* const store : stores)
-    EXPECT_TRUE(
-        absl::IsNotFound(Queue(*store, "q", kPatient).Pop(kSoon).status()));
+    EXPECT_TRUE(absl::IsNotFound(Queue(*store, "q", kPatient).Pop(kSoon).status()));
   EXPECT_EQ(group[group.master()].status().last_index, before);
   group.Isolate(group.master());
   for (Store* const store : {stores[1], stores[2]})
-    EXPECT_TRUE(absl::IsUnavailable(
-        Queue(*store, "q", {.timeout = kSoon}).Pop(kSoon).status()));
+    EXPECT_TRUE(absl::IsUnavailable(Queue(*store, "q", {.timeout = kSoon}).Pop(kSoon).status()));
 }
 
 TEST(QueuesInAGroup, OnlyTheMastersClockCounts) {
@@ -404,12 +369,10 @@ TEST(QueuesInAGroup, OnlyTheMastersClockCounts) {
 
 TEST(QueuesInAGroup, NoJobIsLostWithTheMasterAndItsWorker) {
   testing::Group group(3);
-  const QueueOptions options{
-      .lease = kSoon, .max_attempts = 1000, .timeout = kPatient.timeout};
+  const QueueOptions options{.lease = kSoon, .max_attempts = 1000, .timeout = kPatient.timeout};
   const Queue queue(group.Connect(), "q", options);
   std::set<std::string> open = {"a", "b", "c"};
-  for (const std::string& data : open)
-    ASSERT_EQ(queue.Push(data), absl::OkStatus());
+  for (const std::string& data : open) ASSERT_EQ(queue.Push(data), absl::OkStatus());
   ASSERT_TRUE(Queue(group[group.master()], "q", options).Pop(kForever).ok());
   group.Kill(group.master());
   while (!open.empty()) {
@@ -427,20 +390,14 @@ class QueueRules : public ::testing::Test {
 
   QueueRules() { master_->OpenGate({}); }
 
-  absl::Status Run(const Made& command) {
-    return master_->Execute(**command, outcome_).status();
-  }
+  absl::Status Run(const Made& command) { return master_->Execute(**command, outcome_).status(); }
   Made Push(const std::string& id, absl::Duration delay = {}) const {
     return queue_.Push("data", {.id = id, .delay = delay}).command;
   }
   // The token is 7, and the attempt is the job's last.
-  Made Pop() const {
-    return queue_.Make({.rule = "queue.pop"}, 7, absl::Hours(1), 1);
-  }
+  Made Pop() const { return queue_.Make({.rule = "queue.pop"}, 7, absl::Hours(1), 1); }
   Made Status() const { return queue_.Make({.rule = "queue.status"}); }
-  static Job Attempt(const std::string& id) {
-    return {.data = "", .id = id, .token = 7};
-  }
+  static Job Attempt(const std::string& id) { return {.data = "", .id = id, .token = 7}; }
   void ExpectRefused(const Made& command,
                      absl::StatusCode code = absl::StatusCode::kUnimplemented) {
     const uint64_t index = master_->last_index();
@@ -473,8 +430,7 @@ class QueueRules : public ::testing::Test {
   const std::unique_ptr<engine::Stats> stats_ =
       std::make_unique<engine::Stats>(absl::InfiniteDuration(), 0);
   const std::unique_ptr<engine::Engine> master_ =
-      engine::Engine::Open({.background = false}, nullptr, clock_, nullptr)
-          .value();
+      engine::Engine::Open({.background = false}, nullptr, clock_, nullptr).value();
   const recipes::QueueCommands queue_{"q", {.ack = Ack::kQuorum}};
   internal::Outcome outcome_;
 };
@@ -535,8 +491,7 @@ TEST_F(QueueRules, AnUnknownJobDoesNotFailTheRenewalOfOtherLeases) {
   RunLaterRule(AddMemberToJobNew);
   ExpectRefused(queue_.Extend(Attempt("new")).command);
   ExpectRefused(queue_.Done(Attempt("new")).command);
-  ASSERT_TRUE(
-      master_->Execute({.rule = "batch", .value = renewals}, outcome_).ok());
+  ASSERT_TRUE(master_->Execute({.rule = "batch", .value = renewals}, outcome_).ok());
   internal::TupleReader results(outcome_.tuple.view());
   EXPECT_FALSE(internal::TupleReader(results.String()).Bool());
   EXPECT_TRUE(internal::TupleReader(results.String()).Bool());

@@ -19,8 +19,7 @@ TEST(RateLimiter, ACounterOfAnUnknownFormatIsAnErrorAndStaysAsItIs) {
 
 TEST(RateLimiter, AllowsTheLimitInEachWindowAndCountsNoRefusal) {
   const auto node = Node::Open({}).value();
-  const RateLimiter limiter(*node,
-                            "r:", {.limit = 3, .window = absl::Hours(2)});
+  const RateLimiter limiter(*node, "r:", {.limit = 3, .window = absl::Hours(2)});
   EXPECT_EQ(limiter.Take("ann", 2).value().remaining, 1);
   const RateLimiter::Decision refused = limiter.Take("ann", 2).value();
   EXPECT_FALSE(refused.allowed);
@@ -35,15 +34,12 @@ TEST(RateLimiter, AllowsTheLimitInEachWindowAndCountsNoRefusal) {
 TEST(RateLimiterInAGroup, LimitsOfOneNameHoldTogetherAndMayChange) {
   testing::Group group(1);
   const auto take = [&](int64_t limit, absl::Duration window) {
-    return RateLimiter(group[0], "api", {.limit = limit, .window = window})
-        .Take("ann")
-        .value();
+    return RateLimiter(group[0], "api", {.limit = limit, .window = window}).Take("ann").value();
   };
   int allowed = 0;
   for (int i = 0; i < 100; ++i) {
     if (i % 20 == 0) group.MoveClock(0, absl::Hours(1));
-    allowed +=
-        take(10, absl::Hours(1)).allowed && take(25, absl::Hours(24)).allowed;
+    allowed += take(10, absl::Hours(1)).allowed && take(25, absl::Hours(24)).allowed;
   }
   EXPECT_EQ(allowed, 25);
   EXPECT_EQ(take(30, absl::Hours(24)).remaining, 4);

@@ -41,8 +41,8 @@ TEST_F(Tables, ValueThatDoesNotParseIsAnErrorAndHidesNoOther) {
   EXPECT_TRUE(absl::IsDataLoss(table_.Get("b").status()));
   EXPECT_TRUE(absl::IsDataLoss(table_.Modify("b", AddOne, Row()).status()));
   std::string keys;
-  EXPECT_TRUE(absl::IsDataLoss(
-      table_.ForEach([&](std::string_view key, const Row&) { keys += key; })));
+  EXPECT_TRUE(
+      absl::IsDataLoss(table_.ForEach([&](std::string_view key, const Row&) { keys += key; })));
   EXPECT_EQ(keys, "ac");
 }
 
@@ -61,8 +61,7 @@ TEST_F(Tables, NumbersAndStringsNeedNoCodec) {
 }
 
 TEST_F(Tables, SlidingGetRenewsTheTtl) {
-  const Table<Row> sliding(
-      *node_, "t:", {.ttl = absl::Hours(9), .sliding = true, .database = 1});
+  const Table<Row> sliding(*node_, "t:", {.ttl = absl::Hours(9), .sliding = true, .database = 1});
   EXPECT_TRUE(absl::IsNotFound(sliding.Get("a").status()));
   ASSERT_TRUE(table_.Set("a", {}).ok());
   EXPECT_LT(node_->TimeToLive("t:a", {1}).value(), absl::Hours(2));
@@ -71,20 +70,16 @@ TEST_F(Tables, SlidingGetRenewsTheTtl) {
 }
 
 TEST_F(Tables, SlidingGetsOfNewKeysWriteNothing) {
-  const Table<Row> sessions(*node_,
-                            "s:", {.ttl = absl::Hours(9), .sliding = true});
-  for (int i = 0; i < 100; ++i)
-    ASSERT_TRUE(sessions.Set(std::to_string(i), {}).ok());
+  const Table<Row> sessions(*node_, "s:", {.ttl = absl::Hours(9), .sliding = true});
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(sessions.Set(std::to_string(i), {}).ok());
   const uint64_t last = node_->status().last_index;
-  for (int i = 0; i < 2000; ++i)
-    ASSERT_TRUE(sessions.Get(std::to_string(i % 100)).ok());
+  for (int i = 0; i < 2000; ++i) ASSERT_TRUE(sessions.Get(std::to_string(i % 100)).ok());
   EXPECT_EQ(node_->status().last_index, last);
 }
 
 TEST_F(Tables, SlidingGetGivesTheTtlToAKeyThatHasNone) {
   ASSERT_TRUE(node_->Set("s:a", "").ok());
-  const Table<Row> sessions(*node_,
-                            "s:", {.ttl = absl::Hours(9), .sliding = true});
+  const Table<Row> sessions(*node_, "s:", {.ttl = absl::Hours(9), .sliding = true});
   EXPECT_TRUE(sessions.Get("a").ok());
   EXPECT_LE(node_->TimeToLive("s:a").value(), absl::Hours(9));
 }
@@ -101,9 +96,8 @@ TEST_F(Tables, ForEachNamesACollectionAndGoesOn) {
   ASSERT_TRUE(node_->Hash("t:a", {.database = 1}).Set("f", "v").ok());
   ASSERT_TRUE(table_.Set("b", {}).ok());
   std::string keys;
-  EXPECT_EQ(
-      table_.ForEach([&](std::string_view key, const Row&) { keys += key; }),
-      absl::DataLossError("t:a is a collection"));
+  EXPECT_EQ(table_.ForEach([&](std::string_view key, const Row&) { keys += key; }),
+            absl::DataLossError("t:a is a collection"));
   EXPECT_EQ(keys, "b");
 }
 
@@ -122,14 +116,11 @@ TEST_F(Tables, WorkInATransaction) {
 TEST(TablesInAGroup, SlidingGetRenewsOnlyAfterATenthOfTheTtl) {
   testing::Group group(1);
   Node& node = group[0];
-  const Table<int> table(node,
-                         "t:", {.ttl = absl::Hours(100), .sliding = true});
+  const Table<int> table(node, "t:", {.ttl = absl::Hours(100), .sliding = true});
   for (const char* key : {"a", "b"}) ASSERT_TRUE(table.Set(key, 1).ok());
   const auto read_both = [&] {
     EXPECT_TRUE(table.Get("a").ok());
-    const auto body = [&](Transaction& t) {
-      return table.In(t).Get("b").status();
-    };
+    const auto body = [&](Transaction& t) { return table.In(t).Get("b").status(); };
     EXPECT_TRUE(node.Update({table.key("b")}, body).ok());
   };
   group.MoveClock(0, absl::Hours(9));
@@ -146,17 +137,12 @@ TEST(TablesInAGroup, SlidingGetDoesNotWaitForAMaster) {
   testing::Group group(3, {.configure = NoFailover});
   const int replica = group.replicas()[0];
   const Table<google::protobuf::Duration> table(
-      group[replica],
-      "t:", {.ttl = absl::Hours(1), .sliding = true, .timeout = kForever});
+      group[replica], "t:", {.ttl = absl::Hours(1), .sliding = true, .timeout = kForever});
   for (int i = 0; i < 200; ++i) {
-    ASSERT_TRUE(
-        group[replica]
-            .Set("t:" + std::to_string(i), "", {.ttl = absl::Minutes(30)})
-            .ok());
+    ASSERT_TRUE(group[replica].Set("t:" + std::to_string(i), "", {.ttl = absl::Minutes(30)}).ok());
   }
   group.Isolate(replica);
-  for (int i = 0; i < 2000; ++i)
-    ASSERT_TRUE(table.Get(std::to_string(i % 200)).ok());
+  for (int i = 0; i < 2000; ++i) ASSERT_TRUE(table.Get(std::to_string(i % 200)).ok());
   const ForwardingStatus renewals = group[replica].status().forwarding;
   EXPECT_LE(renewals.waiting + renewals.in_flight, 200u) << "one for each key";
 }

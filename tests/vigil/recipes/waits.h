@@ -21,14 +21,12 @@ inline void AwaitStop(const std::stop_token& token) {
 }
 
 inline void NoFailover(Options& options) {
-  options.sentinel.down_after = options.sentinel.failover_timeout =
-      absl::Seconds(20);
+  options.sentinel.down_after = options.sentinel.failover_timeout = absl::Seconds(20);
 }
 
 // The master, a replica and a client.
 inline std::vector<Store*> EachWay(testing::Group& group) {
-  return {&group[group.master()], &group[group.replicas()[0]],
-          &group.Connect()};
+  return {&group[group.master()], &group[group.replicas()[0]], &group.Connect()};
 }
 
 }  // namespace vigil

@@ -45,8 +45,7 @@ class AckBatchTest : public RedisTest {
   }
 
   const Receipt written_ = node_->FlushAll().value();
-  const Receipt unwritten_{
-      {written_.epoch, written_.leader, written_.index + 1000}, Ack::kMemory};
+  const Receipt unwritten_{{written_.epoch, written_.leader, written_.index + 1000}, Ack::kMemory};
   std::string answers_;
   Mutex mutex_;
   CondVar posted_;
@@ -83,8 +82,7 @@ TEST_F(AckBatchTest, TheWaitIsForTheHighestIndexButAPopHasItsOwn) {
 }
 
 TEST_F(AckBatchTest, AWriteSaysNothingAboutAnotherEpoch) {
-  Add('a',
-      {{{written_.epoch + 1, written_.leader, 1}, Ack::kMemory}, Ack::kQuorum});
+  Add('a', {{{written_.epoch + 1, written_.leader, 1}, Ack::kMemory}, Ack::kQuorum});
   Add('b', {written_, Ack::kQuorum});
   EXPECT_EQ(RunTask(), "");
   const std::string first = RunTask();

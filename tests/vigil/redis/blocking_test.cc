@@ -21,9 +21,8 @@ class RedisBlocking : public RedisTest {
     return client;
   }
   auto Woken() {
-    return std::ranges::count_if(waiters_, [](TestClient& each) {
-      return each.session().mailbox().has_mail();
-    });
+    return std::ranges::count_if(
+        waiters_, [](TestClient& each) { return each.session().mailbox().has_mail(); });
   }
 
   const std::string popped_ = EncodeCommand({"k", "v"});
@@ -31,8 +30,7 @@ class RedisBlocking : public RedisTest {
 };
 
 TEST_F(RedisBlocking, APushWakesOnlyTheOldestAndThenTheNext) {
-  for (int i = 0; i < 1000; ++i)
-    Blocked(i % 2 == 0 ? "blpop other k 0" : "brpoplpush k active 0");
+  for (int i = 0; i < 1000; ++i) Blocked(i % 2 == 0 ? "blpop other k 0" : "brpoplpush k active 0");
   EXPECT_THAT(client_("info clients"), HasSubstr("blocked_clients:1000\r"));
   client_("rpush active x");
   EXPECT_EQ(Woken(), 0);
@@ -55,15 +53,13 @@ TEST_F(RedisBlocking, ThePipelineGoesOnAfterTheTimeOut) {
 
 TEST_F(RedisBlocking, WhoLeavesTakesNothingAndPassesTheTurnOn) {
   for (int i = 0; i < 4; ++i) Blocked("blpop k 0");
-  for (const char* line :
-       {"multi", "rpush k v", "client pause 1000000 write", "exec"})
+  for (const char* line : {"multi", "rpush k v", "client pause 1000000 write", "exec"})
     client_(line);
   waiters_.pop_front();
   waiters_[0].session().EndInput();
   EXPECT_EQ(waiters_[0].Next(), "closed");
   EXPECT_EQ(
-      client_("client unblock " +
-              std::to_string(waiters_[1].session().mailbox().id()) + " error"),
+      client_("client unblock " + std::to_string(waiters_[1].session().mailbox().id()) + " error"),
       ":1\r\n");
   EXPECT_THAT(waiters_[1].Arrived(), StartsWith("-UNBLOCKED"));
   client_("client unpause");
@@ -86,8 +82,7 @@ TEST_F(RedisBlocking, WaitersAreServedBeforeTheWritersNextCommand) {
 }
 
 TEST_F(RedisBlocking, AllWhomAWriteReachesAreServedBeforeAnyCommand) {
-  for (const char* line : {"blpop k 0", "blmove k d left left 0", "blpop d 0"})
-    Blocked(line);
+  for (const char* line : {"blpop k 0", "blmove k d left left 0", "blpop d 0"}) Blocked(line);
   ASSERT_TRUE(node_->List("k").PushMany(ListEnd::kBack, {"v", "w"}).ok());
   EXPECT_EQ(client_("exists k d"), ":0\r\n");
   EXPECT_EQ(waiters_[2].Arrived(), EncodeCommand({"d", "w"}));
@@ -114,8 +109,7 @@ TEST_F(RedisBlocking, WhatWasPoppedForAClientOutlastsItsUnblockingAndADrain) {
 
 TEST_F(RedisBlocking, AListMayArriveByARenameOrASwap) {
   TestClient &first = Blocked("blpop k 0"), &second = Blocked("blpop k 0");
-  for (const char* line : {"flushall", "rpush a v", "rename a k"})
-    client_(line);
+  for (const char* line : {"flushall", "rpush a v", "rename a k"}) client_(line);
   EXPECT_EQ(first.Arrived(), popped_);
   for (const char* line : {"select 1", "rpush k v"}) client_(line);
   EXPECT_EQ(second.Arrived(), "");
@@ -124,8 +118,7 @@ TEST_F(RedisBlocking, AListMayArriveByARenameOrASwap) {
 }
 
 TEST_F(RedisBlocking, ADestinationOfAnotherTypeLeavesTheElementToTheNext) {
-  TestClient &first = Blocked("brpoplpush k d 0"),
-             &second = Blocked("blpop k 0");
+  TestClient &first = Blocked("brpoplpush k d 0"), &second = Blocked("blpop k 0");
   for (const char* line : {"set d string", "rpush k v"}) client_(line);
   EXPECT_THAT(first.Arrived(), StartsWith("-WRONGTYPE"));
   EXPECT_EQ(second.Arrived(), popped_);
@@ -146,8 +139,7 @@ TEST_F(RedisBlocking, AnEntryGoesToAllReadersAndToOneConsumerOfEachGroup) {
   for (int i = 0; i < 2; ++i) Blocked("xread block 0 streams k $");
   client_("xadd k 7-7 f v");
   EXPECT_EQ(Woken(), 6);
-  for (const size_t i : {0u, 1u, 4u, 5u})
-    EXPECT_THAT(waiters_[i].Arrived(), HasSubstr("7-7"));
+  for (const size_t i : {0u, 1u, 4u, 5u}) EXPECT_THAT(waiters_[i].Arrived(), HasSubstr("7-7"));
   client_("xgroup destroy k g");
   EXPECT_THAT(waiters_[2].Arrived(), StartsWith("-NOGROUP No such key"));
   EXPECT_EQ(waiters_[3].Arrived(), "");
@@ -155,8 +147,7 @@ TEST_F(RedisBlocking, AnEntryGoesToAllReadersAndToOneConsumerOfEachGroup) {
   EXPECT_THAT(waiters_[3].Arrived(), StartsWith("-NOGROUP No such key"));
 }
 
-TEST_F(RedisBlocking,
-       AConsumerThatWaitsExistsButIsActiveOnlyOnceItGetsAnEntry) {
+TEST_F(RedisBlocking, AConsumerThatWaitsExistsButIsActiveOnlyOnceItGetsAnEntry) {
   client_("xgroup create k g $ mkstream");
   TestClient& consumer = Blocked("xreadgroup block 0 group g c streams k >");
   TestClient& reader = Blocked("xread block 0 streams k +");

@@ -34,10 +34,8 @@ class CApi : public testing::Test {
   std::string Get(const std::string& key, const vigil_options* options = {}) {
     char* value = nullptr;
     size_t size = 0;
-    const int code = vigil_get(node_, options, key.data(), key.size(), &value,
-                               &size, nullptr);
-    const std::string found =
-        code ? std::to_string(code) : std::string(value, size + 1);
+    const int code = vigil_get(node_, options, key.data(), key.size(), &value, &size, nullptr);
+    const std::string found = code ? std::to_string(code) : std::string(value, size + 1);
     vigil_free(value);
     return found;
   }
@@ -56,12 +54,10 @@ class CApi : public testing::Test {
 };
 
 TEST_F(CApi, KeysAndValuesAreAnyBytesAndACopyEndsWithAZero) {
-  EXPECT_EQ(vigil_set(node_, With("ack", "quorum"), "k\0k", 3, "v\0v", 3,
-                      nullptr, nullptr),
+  EXPECT_EQ(vigil_set(node_, With("ack", "quorum"), "k\0k", 3, "v\0v", 3, nullptr, nullptr),
             VIGIL_OK);
   EXPECT_EQ(Get({"k\0k", 3}), std::string("v\0v", 4));
-  EXPECT_EQ(vigil_set(node_, nullptr, nullptr, 0, nullptr, 0, nullptr, nullptr),
-            VIGIL_OK);
+  EXPECT_EQ(vigil_set(node_, nullptr, nullptr, 0, nullptr, 0, nullptr, nullptr), VIGIL_OK);
   EXPECT_EQ(Get(""), std::string("", 1));
   for (const int code : {VIGIL_OK, VIGIL_NOT_FOUND})
     EXPECT_EQ(vigil_delete(node_, nullptr, "k\0k", 3, nullptr, &error_), code);
@@ -91,16 +87,15 @@ TEST_F(CApi, AMistakeIsAnErrorWithACodeAndAText) {
         vigil_get(node_, nullptr, "k", 1, nullptr, &size, &error_),
         vigil_get(node_, nullptr, "k", 1, &value, nullptr, &error_),
         vigil_set(node_, nullptr, "k", 1, nullptr, 1, nullptr, &error_),
-        vigil_connect(node_, nullptr, &error_),
-        vigil_metrics(node_, nullptr, &error_),
+        vigil_connect(node_, nullptr, &error_), vigil_metrics(node_, nullptr, &error_),
         vigil_options_set(nullptr, "ttl", "1s", &error_),
         vigil_options_set(ttl, "tll", "1s", &error_),
         vigil_options_set(ttl, "timeout", "2m", &error_),
         vigil_options_set(ttl, "freshness", "fresh", &error_),
         vigil_get(node_, ttl, "k", 1, &value, &size, &error_),
         vigil_get(node_, With("ack", "1"), "k", 1, &value, &size, &error_),
-        vigil_delete(node_, ttl, "k", 1, nullptr, &error_),
-        Set(With("freshness", "1s")), Set(With("ack", "disk"))})
+        vigil_delete(node_, ttl, "k", 1, nullptr, &error_), Set(With("freshness", "1s")),
+        Set(With("ack", "disk"))})
     EXPECT_EQ(code, VIGIL_INVALID_ARGUMENT);
   EXPECT_EQ(other, nullptr);
   EXPECT_EQ(vigil_error_code(error_), VIGIL_INVALID_ARGUMENT);
@@ -170,22 +165,18 @@ TEST(OptionLines, TheNamesOfVersion04MeanTheSame) {
 
 TEST(OptionLines, GiveClientsTheirSecrets) {
   const auto clients =
-      ParseOptionLines(
-          "read_only_secret a\nread_write_secret b\nadmin_secret c")
-          ->security.clients;
+      ParseOptionLines("read_only_secret a\nread_write_secret b\nadmin_secret c")->security.clients;
   using testing::FieldsAre;
-  EXPECT_THAT(clients,
-              testing::ElementsAre(FieldsAre("a", ClientAccess::kReadOnly),
-                                   FieldsAre("b", ClientAccess::kReadWrite),
-                                   FieldsAre("c", ClientAccess::kAdmin)));
+  EXPECT_THAT(clients, testing::ElementsAre(FieldsAre("a", ClientAccess::kReadOnly),
+                                            FieldsAre("b", ClientAccess::kReadWrite),
+                                            FieldsAre("c", ClientAccess::kAdmin)));
   EXPECT_FALSE(CheckSameOptions("read_only_secret a", "admin_secret a").ok());
 }
 
 TEST(OptionLines, AWrongLineIsNamedButNotShown) {
-  for (const char* line : {"secret=hush", "secrets hush", "max_memory hush",
-                           "members hush", "data_dir"}) {
-    const std::string error =
-        ParseOptionLines(std::string("\n") + line).status().ToString();
+  for (const char* line :
+       {"secret=hush", "secrets hush", "max_memory hush", "members hush", "data_dir"}) {
+    const std::string error = ParseOptionLines(std::string("\n") + line).status().ToString();
     EXPECT_THAT(error, HasSubstr("line 2")) << line;
     EXPECT_THAT(error, Not(HasSubstr("hush")));
   }
@@ -193,18 +184,15 @@ TEST(OptionLines, AWrongLineIsNamedButNotShown) {
 
 TEST(OptionLines, AreTheSameIfTheyMeanTheSame) {
   const auto check = [](const char* other) {
-    return CheckSameOptions("members a=a:1,b=b:1\nsecret hush", other)
-        .ToString();
+    return CheckSameOptions("members a=a:1,b=b:1\nsecret hush", other).ToString();
   };
   EXPECT_EQ(check("secret hush\nmembers b=b:1,a=a:1\ndatabases 16\n"
                   "log_descriptor 2"),
             "OK");
   EXPECT_THAT(check("members a=a:1,b=b:1\nsecret hush\ndatabases 2"),
               HasSubstr("databases '16', not '2'"));
-  EXPECT_THAT(check("members a=a:1,b=b:1\nsecret hush\ntls_key_file k"),
-              HasSubstr("TLS"));
-  EXPECT_THAT(check("members a=a:1,b=b:1"),
-              AllOf(HasSubstr("secrets"), Not(HasSubstr("hush"))));
+  EXPECT_THAT(check("members a=a:1,b=b:1\nsecret hush\ntls_key_file k"), HasSubstr("TLS"));
+  EXPECT_THAT(check("members a=a:1,b=b:1"), AllOf(HasSubstr("secrets"), Not(HasSubstr("hush"))));
 }
 
 TEST(LoadedLibraries, TwoCopiesOfGrpcAreRefused) {

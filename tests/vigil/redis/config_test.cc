@@ -16,9 +16,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::StartsWith;
 
-ConfigLines Lines(const std::string& text) {
-  return SplitLines({"f", text}).value();
-}
+ConfigLines Lines(const std::string& text) { return SplitLines({"f", text}).value(); }
 
 // Of either reader.
 std::string ErrorIn(const std::string& text, bool sentinel = false) {
@@ -30,8 +28,7 @@ std::string ErrorIn(const std::string& text, bool sentinel = false) {
 }
 
 TEST(RedisConf, TheEvictionPolicySieveOfVersion04IsReadAsS3Fifo) {
-  const Config config =
-      Config::Read(Lines("maxmemory-policy sieve"), false).value();
+  const Config config = Config::Read(Lines("maxmemory-policy sieve"), false).value();
   EXPECT_EQ(config.NodeOptions().eviction, Eviction::kS3Fifo);
   EXPECT_EQ(config.Text("maxmemory-policy"), "s3-fifo");
 }
@@ -78,28 +75,23 @@ TEST(RedisConf, EachDirectiveStandsInOneTableAndKeepsItsDefaultAsAnOption) {
 
 TEST(RedisConf, OnlyTheDirectivesThatWereSetChangeTheNode) {
   const OptionChanges changes =
-      Config::Read(Lines("min-replicas-max-lag 3\nreplica-priority 5000"),
-                   false)
-          ->NodeChanges();
+      Config::Read(Lines("min-replicas-max-lag 3\nreplica-priority 5000"), false)->NodeChanges();
   EXPECT_EQ(changes.min_replicas_max_lag, absl::Seconds(3));
   EXPECT_EQ(changes.priority, 1000);
   EXPECT_EQ(changes.max_memory, std::nullopt);
 }
 
 TEST(RedisConf, WhatHasNoEffectIsListedByItsReason) {
-  const auto config = Config::Read(
-      Lines("save 1 2\nhz 5\nrdbchecksum no\nport 1\ncluster-enabled no"),
-      false);
+  const auto config =
+      Config::Read(Lines("save 1 2\nhz 5\nrdbchecksum no\nport 1\ncluster-enabled no"), false);
   EXPECT_THAT(config->WithoutEffect(),
-              ElementsAre(StartsWith("rdbchecksum: Vigil's log has"),
-                          StartsWith("hz: expiry")));
+              ElementsAre(StartsWith("rdbchecksum: Vigil's log has"), StartsWith("hz: expiry")));
 }
 
 TEST(RedisConf, ErrorsNameTheLineButNoValue) {
   EXPECT_EQ(ErrorIn("\nfoo bar"), "f, line 2: foo: unknown directive");
   EXPECT_EQ(ErrorIn("dir \"a"), "f, line 1: unbalanced quotes");
-  EXPECT_EQ(ErrorIn("requirepass my secret"),
-            "f, line 1: requirepass: wrong number of arguments");
+  EXPECT_EQ(ErrorIn("requirepass my secret"), "f, line 1: requirepass: wrong number of arguments");
   EXPECT_THAT(ErrorIn("port 65536"), HasSubstr("between 0 and 65535"));
   EXPECT_THAT(ErrorIn("maxmemory 99999999999gb"), HasSubstr("memory value"));
   EXPECT_THAT(ErrorIn("sentinel myid a"), HasSubstr("add --sentinel"));
@@ -111,56 +103,48 @@ TEST(RedisConf, ErrorsNameTheLineButNoValue) {
 
 TEST(RedisConf, OtherVersionsAreUnderstood) {
   const Config config =
-      Config::Read(
-          Lines(
-              "locale-collate ''\nlookahead 9\nprimaryauth "
-              "p\nmin-slaves-to-write 1\nmin-slaves-max-lag 0\nuser a alldbs"),
-          false)
+      Config::Read(Lines("locale-collate ''\nlookahead 9\nprimaryauth "
+                         "p\nmin-slaves-to-write 1\nmin-slaves-max-lag 0\nuser a alldbs"),
+                   false)
           .value();
   EXPECT_EQ(config.Text("masterauth"), "p");
   EXPECT_EQ(config.NodeOptions().min_replicas_to_write, 0);
-  EXPECT_THAT(config.WithoutEffect(),
-              ElementsAre(StartsWith("locale-collate, lookahead")));
+  EXPECT_THAT(config.WithoutEffect(), ElementsAre(StartsWith("locale-collate, lookahead")));
 }
 
 TEST(RedisConf, ARestrictionIsNeverIgnored) {
-  for (const char* line : {"rename-command FLUSHALL", "aclfile users\nuser bob",
-                           "cluster-enabled yes", "loadmodule a.so",
-                           "user bob db=1", "user bob\nuser bob"})
+  for (const char* line :
+       {"rename-command FLUSHALL", "aclfile users\nuser bob", "cluster-enabled yes",
+        "loadmodule a.so", "user bob db=1", "user bob\nuser bob"})
     EXPECT_NE(ErrorIn(line), "") << line;
-  const auto config = Config::Read(
-      Lines("requirepass p\nuser default on nopass ~* &* +@all"), false);
+  const auto config =
+      Config::Read(Lines("requirepass p\nuser default on nopass ~* &* +@all"), false);
   EXPECT_FALSE(config->users.at("default")->Accepts("q"));
 }
 
 TEST(RedisConf, IncludesAreReadInPlaceAndACircleEnds) {
   const ReadFiles read = [](const std::string& path) {
-    return std::vector<ConfigFile>{
-        {path, path == "inner" ? "\nport 2" : "include circle"}};
+    return std::vector<ConfigFile>{{path, path == "inner" ? "\nport 2" : "include circle"}};
   };
   Faults faults;
-  const auto lines =
-      ExpandIncludes(Lines("port 1\ninclude inner\nhz 3"), read, faults);
+  const auto lines = ExpandIncludes(Lines("port 1\ninclude inner\nhz 3"), read, faults);
   ASSERT_EQ(lines.size(), 3u);
   EXPECT_EQ(lines[1].where, "inner, line 2");
   ExpandIncludes(Lines("include circle"), read, faults);
-  EXPECT_EQ(faults.status().message(),
-            "circle, line 1: include: a file includes itself");
+  EXPECT_EQ(faults.status().message(), "circle, line 1: include: a file includes itself");
 }
 
 TEST(RedisConf, TheCommandLineIsThatOfRedisServer) {
-  auto command = ParseCommandLine(
-      {"a.conf", "--replicaof", "h", "1", "--port 7", "--save", ""});
+  auto command = ParseCommandLine({"a.conf", "--replicaof", "h", "1", "--port 7", "--save", ""});
   EXPECT_EQ(command->file, "a.conf");
   EXPECT_FALSE(command->sentinel);
   const auto config = Config::Read(command->lines, false);
   EXPECT_EQ(config->replicaof(), (Endpoint{"h", 1}));
   EXPECT_EQ(config->Number("port"), 7);
-  for (const auto& words : std::vector<std::vector<std::string>>{
-           {"s.conf", "--sentinel"}, {"--sentinel", "s.conf"}}) {
+  for (const auto& words :
+       std::vector<std::vector<std::string>>{{"s.conf", "--sentinel"}, {"--sentinel", "s.conf"}}) {
     command = ParseCommandLine(words);
-    EXPECT_TRUE(command->sentinel && command->file == "s.conf" &&
-                command->lines.empty());
+    EXPECT_TRUE(command->sentinel && command->file == "s.conf" && command->lines.empty());
   }
   EXPECT_FALSE(ParseCommandLine({"a.conf", "b.conf"}).ok());
 }
@@ -173,12 +157,10 @@ TEST(RedisConf, TheManualHasEachDirectiveUnderItsEffect) {
     return manual.substr(begin, manual.find("\n#", begin + 1) - begin);
   };
   for (const Directive& each : AllDirectives()) {
-    const std::string text =
-        part(each.effect == Directive::kNone      ? "Without effect"
-             : each.effect == Directive::kRefused ? "Refused"
-                                                  : "Honoured");
-    EXPECT_NE(text.find("`" + std::string(each.name) + "`"), std::string::npos)
-        << each.name;
+    const std::string text = part(each.effect == Directive::kNone      ? "Without effect"
+                                  : each.effect == Directive::kRefused ? "Refused"
+                                                                       : "Honoured");
+    EXPECT_NE(text.find("`" + std::string(each.name) + "`"), std::string::npos) << each.name;
   }
 }
 

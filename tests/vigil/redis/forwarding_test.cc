@@ -24,8 +24,7 @@ namespace {
 class RedisForwarding : public testing::Test {
  protected:
   RedisForwarding() {
-    for (size_t i = 0; i < 3; ++i)
-      ports_.push_back(Start(i, {.write_timeout = absl::Minutes(1)}));
+    for (size_t i = 0; i < 3; ++i) ports_.push_back(Start(i, {.write_timeout = absl::Minutes(1)}));
   }
   size_t IndexOf(size_t i) const { return (group_.master_index() + i) % 3; }
   Node& node(size_t i) { return *group_.live(IndexOf(i)); }
@@ -80,8 +79,7 @@ TEST(RedisWaitAof, CountsOnlyTheDisksThatHaveSynced) {
   EXPECT_THAT(client("waitaof 1 0 0"), testing::StartsWith("*2\r\n:1\r\n"));
   EXPECT_GE(master.status().durable_index, written);
   EXPECT_EQ(client("waitaof 1 2 0"), "*2\r\n:1\r\n:2\r\n");
-  for (size_t i = 0; i < 3; ++i)
-    EXPECT_GE(group.live(i)->status().durable_index, written);
+  for (size_t i = 0; i < 3; ++i) EXPECT_GE(group.live(i)->status().durable_index, written);
   EXPECT_EQ(client("waitaof 1 3 1"), "*2\r\n:1\r\n:2\r\n");
 }
 
@@ -91,12 +89,10 @@ TEST_F(RedisForwarding, AScriptHasOnTheMasterTheRightsThatItHasOnTheReplica) {
   SocketClient client(port->port());
   const std::string eval =
       R"(eval "redis.call('set', ARGV[1], 1) return redis.call('dbsize') " 0 )";
-  EXPECT_THAT(client(eval + "other"),
-              testing::HasSubstr("No permissions to access"));
+  EXPECT_THAT(client(eval + "other"), testing::HasSubstr("No permissions to access"));
   EXPECT_EQ(client(eval + "own"), ":1\r\n");
   EXPECT_THAT(client("acl log"), testing::HasSubstr("other"));
-  EXPECT_THAT(client("sort own1 get other* store own2"),
-              testing::HasSubstr("denied"));
+  EXPECT_THAT(client("sort own1 get other* store own2"), testing::HasSubstr("denied"));
 }
 #endif
 
@@ -104,8 +100,8 @@ TEST_F(RedisForwarding, AScriptHasOnTheMasterTheRightsThatItHasOnTheReplica) {
 TEST_F(RedisForwarding, TheMasterRunsTransactionsAndScriptsIfItHasAPort) {
   SocketClient client = Connect(1);
   EXPECT_EQ(client("set k 1"), "+OK\r\n");
-  for (const char* line : {"watch k absent", "multi", "select 2", "incr k",
-                           "client setname x", "dbsize"})
+  for (const char* line :
+       {"watch k absent", "multi", "select 2", "incr k", "client setname x", "dbsize"})
     client(line);
   EXPECT_EQ(client("exec"), "*4\r\n+OK\r\n:1\r\n+OK\r\n:1\r\n");
 
@@ -113,21 +109,17 @@ TEST_F(RedisForwarding, TheMasterRunsTransactionsAndScriptsIfItHasAPort) {
   ASSERT_TRUE(node(0).Set("k", "5", {.database = 2}).ok());
   EXPECT_EQ(client("exec"), "*-1\r\n");
 
-  for (const char* line :
-       {"watch gone", "set gone v", "del gone", "multi", "incr k"})
-    client(line);
+  for (const char* line : {"watch gone", "set gone v", "del gone", "multi", "incr k"}) client(line);
   EXPECT_EQ(client("exec"), "*-1\r\n");
 
 #ifdef VIGIL_HAS_LUA
-  const std::string sha(BulkOf(
-      client.Call({"script", "load", "#!lua\nreturn redis.call('dbsize')"})));
+  const std::string sha(
+      BulkOf(client.Call({"script", "load", "#!lua\nreturn redis.call('dbsize')"})));
   EXPECT_EQ(client.Call({"evalsha", sha, "0"}), ":1\r\n");
   client("script flush");
-  EXPECT_THAT(client.Call({"evalsha", sha, "0"}),
-              testing::StartsWith("-NOSCRIPT"));
+  EXPECT_THAT(client.Call({"evalsha", sha, "0"}), testing::StartsWith("-NOSCRIPT"));
   client("eval 'return 1' 0");
-  EXPECT_EQ(client("evalsha e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0"),
-            ":1\r\n");
+  EXPECT_EQ(client("evalsha e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0"), ":1\r\n");
 #endif
 
   ports_[0].reset();
@@ -137,38 +129,32 @@ TEST_F(RedisForwarding, TheMasterRunsTransactionsAndScriptsIfItHasAPort) {
 TEST_F(RedisForwarding, ABlockingPopWaitsOnTheReplica) {
   SocketClient worker = Connect(1), observer = Connect(1);
   worker.Send("blpop q 0\r\n");
-  ASSERT_TRUE(test::Eventually([&] {
-    return observer("info clients").find("blocked_clients:1") !=
-           std::string::npos;
-  }));
+  ASSERT_TRUE(test::Eventually(
+      [&] { return observer("info clients").find("blocked_clients:1") != std::string::npos; }));
   EXPECT_EQ(Connect(2)("rpush q job"), ":1\r\n");
   EXPECT_EQ(worker.Next(), EncodeCommand({"q", "job"}));
 }
 
 TEST_F(RedisForwarding, ASlowProcedureDoesNotHoldUpTheMastersNetwork) {
   std::promise<void> begun, released;
-  const auto slow = Hooks(node(0)).RegisterProcedure(
-      "slow", [&](Transaction&, auto, std::string_view) {
+  const auto slow =
+      Hooks(node(0)).RegisterProcedure("slow", [&](Transaction&, auto, std::string_view) {
         begun.set_value();
         released.get_future().wait();
         return "";
       });
   const auto written = node(0).Set("k", "v");
-  const std::jthread caller([&] {
-    EXPECT_TRUE(
-        node(1).Call("slow", {}, "", {.timeout = absl::Minutes(1)}).ok());
-  });
+  const std::jthread caller(
+      [&] { EXPECT_TRUE(node(1).Call("slow", {}, "", {.timeout = absl::Minutes(1)}).ok()); });
   begun.get_future().wait();
-  EXPECT_EQ(
-      node(2).Wait(written->receipt, Ack::kMemory, absl::Minutes(1)).status(),
-      absl::OkStatus());
+  EXPECT_EQ(node(2).Wait(written->receipt, Ack::kMemory, absl::Minutes(1)).status(),
+            absl::OkStatus());
   released.set_value();
 }
 
 TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
   ASSERT_EQ(Connect(1)("rpush q j j j"), ":3\r\n");
-  for (const char* line :
-       {"rpush r j", "xadd x 1 f entry", "xgroup create x g 0"})
+  for (const char* line : {"rpush r j", "xadd x 1 f entry", "xgroup create x g 0"})
     Connect(1)(line);
   ports_[2].reset();
   group_.Close(IndexOf(2));
@@ -176,21 +162,18 @@ TEST_F(RedisForwarding, APopThatMissesItsAckIsDeliveredAndAnOkStaysTrue) {
     return Start(i, {.ack = Ack::Replicas(2), .write_timeout = timeout});
   };
   // The master's answer must reach the replica in time.
-  const auto master = start(0, absl::Milliseconds(20)),
-             replica = start(1, absl::Seconds(2));
+  const auto master = start(0, absl::Milliseconds(20)), replica = start(1, absl::Seconds(2));
   SocketClient here(master->port()), there(replica->port());
   EXPECT_EQ(here("lpop q"), "$1\r\nj\r\n");
   // The entry stays pending, so an error loses nothing.
-  EXPECT_THAT(here("xreadgroup group g a streams x >"),
-              testing::StartsWith("-TIMEOUT"));
+  EXPECT_THAT(here("xreadgroup group g a streams x >"), testing::StartsWith("-TIMEOUT"));
   EXPECT_EQ(there("lpop r"), "$1\r\nj\r\n");
   for (SocketClient* client : {&here, &there}) {
     for (const char* line : {"multi", "lpop q", "set k v"}) (*client)(line);
     client->Send("exec\r\nincr answered\r\n");
   }
   ASSERT_TRUE(test::Eventually([&] { return *node(0).List("q").Size() == 0; }));
-  EXPECT_THAT(SocketClient(replica->port())("set later v"),
-              testing::StartsWith("-TIMEOUT"));
+  EXPECT_THAT(SocketClient(replica->port())("set later v"), testing::StartsWith("-TIMEOUT"));
   EXPECT_FALSE(*node(0).Exists("answered"));
   group_.Open(IndexOf(2));
   for (SocketClient* client : {&here, &there})
@@ -201,15 +184,13 @@ TEST_F(RedisForwarding, AHeldPopWaitsForAsLongAsItsClient) {
   ASSERT_TRUE(node(0).List("q").PushBack("j").ok());
   ports_.clear();
   group_.Close(IndexOf(2));
-  Service service(&node(0), {.ack = Ack::Replicas(2),
-                             .write_timeout = absl::Milliseconds(20)});
+  Service service(&node(0), {.ack = Ack::Replicas(2), .write_timeout = absl::Milliseconds(20)});
   AddAllCommands(service.commands());
   TestClient client(service);
   for (const char* line : {"multi", "lpop q", "set k v"}) client(line);
   client.Send("exec\r\n");
   client.Advance(absl::Hours(24));
-  ASSERT_TRUE(
-      test::Eventually([&] { return client.session().mailbox().has_mail(); }));
+  ASSERT_TRUE(test::Eventually([&] { return client.session().mailbox().has_mail(); }));
   EXPECT_EQ(client.Arrived(), "");
   group_.Open(IndexOf(2));
   EXPECT_EQ(client.Next(), "*2\r\n$1\r\nj\r\n+OK\r\n");
@@ -217,10 +198,7 @@ TEST_F(RedisForwarding, AHeldPopWaitsForAsLongAsItsClient) {
 
 TEST(RedisForwardingCutOff, APopThatWaitsForAMasterEndsWithItsClient) {
   testing::Group group(3);
-  ASSERT_TRUE(group[group.master()]
-                  .List("q")
-                  .PushBack("j", {.ack = Ack::kQuorum})
-                  .ok());
+  ASSERT_TRUE(group[group.master()].List("q").PushBack("j", {.ack = Ack::kQuorum}).ok());
   const int number = group.replicas()[0];
   Node& replica = group[number];
   group.Isolate(number);
@@ -228,8 +206,7 @@ TEST(RedisForwardingCutOff, APopThatWaitsForAMasterEndsWithItsClient) {
     const ForwardingStatus status = replica.status().forwarding;
     return status.waiting + status.in_flight;
   };
-  Service service(&replica,
-                  {.write_timeout = absl::Hours(1), .forward_writes = true});
+  Service service(&replica, {.write_timeout = absl::Hours(1), .forward_writes = true});
   AddAllCommands(service.commands());
   {
     TestClient client(service);

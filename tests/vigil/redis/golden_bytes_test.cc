@@ -32,15 +32,13 @@ struct Port {
 
   const std::unique_ptr<Node> node = Node::Open({}).value();
   Service service{node.get(), {}};
-  OwnedRun job{.context = {.service = service, .database = 2},
-               .protocol = 3,
-               .reply_bytes_max = 1000};
+  OwnedRun job{
+      .context = {.service = service, .database = 2}, .protocol = 3, .reply_bytes_max = 1000};
 };
 
 TEST(GoldenBytes, OfAForwardedJob) {
   Port port;
-  ASSERT_TRUE(
-      port.service.commands().Rename({{.values = {"get", "fetch"}}}).ok());
+  ASSERT_TRUE(port.service.commands().Rename({{.values = {"get", "fetch"}}}).ok());
   const auto user = std::make_shared<acl::User>("ann");
   ASSERT_FALSE(user->Apply(SplitAtSpaces("~k* +@all")));
   port.job.context.user = user;
@@ -57,12 +55,10 @@ TEST(GoldenBytes, OfAForwardedJob) {
   };
   const Subscription serving =
       Hooks(*port.node).RegisterProcedure("__vigil__:redis-2", serve).value();
-  const auto answer =
-      std::make_shared<std::promise<absl::StatusOr<CallResult>>>();
-  ASSERT_TRUE(Forward(port.job, Ack::kMemory, absl::Seconds(20),
-                      [answer](absl::StatusOr<CallResult> called) {
-                        answer->set_value(std::move(called));
-                      }));
+  const auto answer = std::make_shared<std::promise<absl::StatusOr<CallResult>>>();
+  ASSERT_TRUE(Forward(
+      port.job, Ack::kMemory, absl::Seconds(20),
+      [answer](absl::StatusOr<CallResult> called) { answer->set_value(std::move(called)); }));
   EXPECT_EQ(TakeAnswer(port.job, answer->get_future().get()).value().error, "");
   EXPECT_EQ(absl::BytesToHexString(request),
             "0402d00f02017706000002020768676574616c6c02016b0000177e6b2a207265"
@@ -75,15 +71,13 @@ TEST(GoldenBytes, OfAForwardedJob) {
 // A real answer has the time that each command took, so this one is written by hand.
 TEST(GoldenBytes, OfTheAnswerToAForwardedJob) {
   const std::vector<std::tuple<int, int64_t, size_t>> commands = {{3, 6, 5}};
-  const std::vector<std::pair<std::string, std::string>> messages = {
-      {"channel", "message"}};
+  const std::vector<std::pair<std::string, std::string>> messages = {{"channel", "message"}};
   const std::vector<std::string> again = {"blpop"};
   const std::vector<std::pair<acl::Denial::Reason, std::string>> denials = {
       {acl::Denial::kChannel, "denied"}};
   CallResult called;
-  called.value = engine::TupleOf(
-      std::tuple(2, std::string("+OK\r\n"), commands), true, messages,
-      std::optional(std::tuple(absl::Milliseconds(7), again)), denials);
+  called.value = engine::TupleOf(std::tuple(2, std::string("+OK\r\n"), commands), true, messages,
+                                 std::optional(std::tuple(absl::Milliseconds(7), again)), denials);
   EXPECT_EQ(absl::BytesToHexString(called.value),
             "04052b4f4b0d0a02060c0a000202076368616e6e656c076d6573736167650002"
             "0e0205626c706f700002040664656e69656400");

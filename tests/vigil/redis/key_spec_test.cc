@@ -22,8 +22,7 @@ std::string LockedBy(KeySpec spec, std::string_view line) {
            *Node::Open({.databases = 4}).value());
   if ((plan.flags & kAllKeys) != 0) return "all";
   std::string locked;
-  for (const KeyName& key : plan.keys)
-    locked += Concat({key.name, std::to_string(key.database)});
+  for (const KeyName& key : plan.keys) locked += Concat({key.name, std::to_string(key.database)});
   return locked;
 }
 
@@ -40,11 +39,9 @@ TEST(KeySpec, ACommandLocksOnlyItsKeysWhateverItsArguments) {
       {KeySpec::Counted(2), "blmpop 0", ""},
       {KeySpec::StoreCounted(), "zunionstore d 2 a b", "d0a0b0"},
       {KeySpec::Streams(), "xread count 1 STREAMS a streams 0 0", "a0streams0"},
-      {KeySpec::Streams(), "xreadgroup noack group streams streams streams a >",
-       "a0"},
+      {KeySpec::Streams(), "xreadgroup noack group streams streams streams a >", "a0"},
       {KeySpec::Streams(), "xread count 1 streams", ""},
-      {KeySpec::StoreOption(5),
-       "georadiusbymember a store 1 m store b storedist c", "a0c0"},
+      {KeySpec::StoreOption(5), "georadiusbymember a store 1 m store b storedist c", "a0c0"},
       {KeySpec::Sort(), "sort a by store get # store b", "a0b0"},
       {KeySpec::Sort(), "sort a limit 0 1 get w*", "all"},
       {KeySpec::Sort(), "sort a store", "a0"},

@@ -35,20 +35,16 @@ class RedisPort : public testing::Test {
 
 TEST_F(RedisPort, ServesTcpAndAUnixSocketUntilItIsDestroyed) {
   const std::string path = folder_.path() + "/socket";
-  auto server = Start(
-      {.bind = {"-192.0.2.1", "127.0.0.1"}, .port = 0, .unix_socket = path});
+  auto server = Start({.bind = {"-192.0.2.1", "127.0.0.1"}, .port = 0, .unix_socket = path});
   SocketClient tcp(server->port()), local(path);
   const std::string value(5 << 20, 'v');
   EXPECT_EQ(tcp.Call({"set", "k", value}), "+OK\r\n");
   EXPECT_TRUE(BulkOf(local("get k")) == value);
-  EXPECT_EQ(std::filesystem::status(path).permissions(),
-            std::filesystem::perms::owner_all);
-  for (const RedisServerOptions& taken :
-       {RedisServerOptions{.port = server->port()},
-        {.port = 0, .unix_socket = path},
-        {.bind = {"192.0.2.1"}, .port = 0}})
-    EXPECT_TRUE(
-        absl::IsUnavailable(RedisServer::Start(*node_, taken).status()));
+  EXPECT_EQ(std::filesystem::status(path).permissions(), std::filesystem::perms::owner_all);
+  for (const RedisServerOptions& taken : {RedisServerOptions{.port = server->port()},
+                                          {.port = 0, .unix_socket = path},
+                                          {.bind = {"192.0.2.1"}, .port = 0}})
+    EXPECT_TRUE(absl::IsUnavailable(RedisServer::Start(*node_, taken).status()));
   EXPECT_EQ(SocketClient(path)("subscribe c")[0], '*');
   tcp("subscribe c");
   server.reset();
@@ -65,34 +61,27 @@ TEST_F(RedisPort, AForkedChildThatDestroysItLeavesItAlone) {
 }
 
 TEST_F(RedisPort, AnOptionOutOfRangeIsNamed) {
-  EXPECT_EQ(
-      RedisServer::Start(*node_, {.port = 70000}).status(),
-      absl::InvalidArgumentError("port is 70000, but must be 0 to 65535"));
-  EXPECT_THAT(RedisServer::Start(*node_, {.port = 0, .tls_port = 0})
-                  .status()
-                  .ToString(),
+  EXPECT_EQ(RedisServer::Start(*node_, {.port = 70000}).status(),
+            absl::InvalidArgumentError("port is 70000, but must be 0 to 65535"));
+  EXPECT_THAT(RedisServer::Start(*node_, {.port = 0, .tls_port = 0}).status().ToString(),
               StartsWith("INVALID_ARGUMENT: tls: the certificate"));
 }
 
 TEST_F(RedisPort, RedisCliGetsInByTlsOnlyWithACertificate) {
   const test::TestAuthority authority;
   const auto issued = authority.Issue("a");
-  const std::string pem = folder_.path() + "/all.pem",
-                    trusted = folder_.path() + "/ca.pem";
+  const std::string pem = folder_.path() + "/all.pem", trusted = folder_.path() + "/ca.pem";
   std::ofstream(pem) << issued.certificate << issued.key;
   std::ofstream(trusted) << authority.certificate();
-  const auto server = Start({.port = std::nullopt,
-                             .tls_port = 0,
-                             .tls = {.certificate_file = pem,
-                                     .key_file = pem,
-                                     .ca_pem = authority.certificate()}});
+  const auto server =
+      Start({.port = std::nullopt,
+             .tls_port = 0,
+             .tls = {.certificate_file = pem, .key_file = pem, .ca_pem = authority.certificate()}});
   const auto cli = [&](std::vector<std::string> words) {
-    words.insert(words.begin(), {"-p", std::to_string(server->tls_port()),
-                                 "--tls", "--cacert", trusted});
-    const auto child =
-        process::Child::Spawn("redis-cli", words, "/dev/null").value();
-    return std::string(
-        child->AwaitLine(absl::Now() + absl::Seconds(20)).value_or(""));
+    words.insert(words.begin(),
+                 {"-p", std::to_string(server->tls_port()), "--tls", "--cacert", trusted});
+    const auto child = process::Child::Spawn("redis-cli", words, "/dev/null").value();
+    return std::string(child->AwaitLine(absl::Now() + absl::Seconds(20)).value_or(""));
   };
   const std::string value(100'000, 'v');
   EXPECT_TRUE(cli({"--cert", pem, "--key", pem, "echo", value}) == value);
@@ -111,8 +100,7 @@ TEST_F(RedisPort, AHandshakeThatNeverBeginsIsEvictedOrTimesOut) {
                              .auth_timeout = absl::Hours(1),
                              .max_clients = 2};
   const auto full = Start(options);
-  SocketClient oldest(full->tls_port()), second(full->tls_port()),
-      third(full->tls_port());
+  SocketClient oldest(full->tls_port()), second(full->tls_port()), third(full->tls_port());
   EXPECT_EQ(oldest.Next(), "closed");
   EXPECT_EQ(SocketClient(full->port())("ping"), "+PONG\r\n");
 
@@ -122,10 +110,8 @@ TEST_F(RedisPort, AHandshakeThatNeverBeginsIsEvictedOrTimesOut) {
 }
 
 TEST_F(RedisPort, BadClientsHurtNobodyElse) {
-  const auto server =
-      Start({.port = 0, .threads = 1, .max_output_bytes = 1 << 20});
-  SocketClient good(server->port()), silent(server->port()),
-      deaf(server->port());
+  const auto server = Start({.port = 0, .threads = 1, .max_output_bytes = 1 << 20});
+  SocketClient good(server->port()), silent(server->port()), deaf(server->port());
   silent.Send("*2\r\n$3\r\nGET\r\n$500000000\r\nx");
   good("setrange k 100000 x");
   deaf("client setname deaf");
@@ -144,8 +130,7 @@ TEST_F(RedisPort, TheTimerEndsAPauseAndAnIdleConnection) {
   SocketClient client(server->port());
   client("client pause 50");
   EXPECT_EQ(client("ping"), "+PONG\r\n");
-  const auto impatient =
-      Start({.port = 0, .idle_timeout = absl::Milliseconds(50)});
+  const auto impatient = Start({.port = 0, .idle_timeout = absl::Milliseconds(50)});
   EXPECT_EQ(SocketClient(impatient->port()).Next(), "closed");
 }
 
@@ -156,8 +141,7 @@ void CountByWatch(int port, int times) {
     client("watch n");
     const std::string seen = client("get n");
     client("multi");
-    client("set n " +
-           std::to_string(seen[1] == '-' ? 1 : std::stoi(BulkOf(seen)) + 1));
+    client("set n " + std::to_string(seen[1] == '-' ? 1 : std::stoi(BulkOf(seen)) + 1));
     const std::string reply = client("exec");
     ASSERT_THAT(reply, testing::AnyOf("*-1\r\n", "*1\r\n+OK\r\n"));
     times -= reply[1] == '1';
@@ -168,8 +152,7 @@ TEST_F(RedisPort, ClientsOnSeveralThreadsLoseNoUpdate) {
   const auto server = Start({.port = 0, .threads = 3});
   {
     std::vector<std::jthread> clients;
-    for (int i = 0; i < 3; ++i)
-      clients.emplace_back(CountByWatch, server->port(), 100);
+    for (int i = 0; i < 3; ++i) clients.emplace_back(CountByWatch, server->port(), 100);
   }
   EXPECT_EQ(node_->Get("n")->data, "300");
 }
@@ -183,10 +166,8 @@ TEST_F(RedisPort, TenThousandIdleConnections) {
   const size_t count = std::min<size_t>(10'000, files.rlim_max / 2 - 200);
   const auto server = Start({.port = 0, .max_clients = count});
   std::list<SocketClient> idle;
-  while (idle.size() < count)
-    ASSERT_EQ(idle.emplace_back(server->port())("ping"), "+PONG\r\n");
-  EXPECT_THAT(SocketClient(server->port()).Next(),
-              HasSubstr("max number of clients"));
+  while (idle.size() < count) ASSERT_EQ(idle.emplace_back(server->port())("ping"), "+PONG\r\n");
+  EXPECT_THAT(SocketClient(server->port()).Next(), HasSubstr("max number of clients"));
   EXPECT_EQ(idle.front()("ping"), "+PONG\r\n");
 }
 
@@ -197,22 +178,20 @@ TEST(RedisGroup, AMemberThatRestartedEmptyAnswersLoading) {
   group.Restart(0);
   const auto server = RedisServer::Start(group[0], {.port = 0}).value();
   SocketClient client(server->port());
-  for (const char* read : {"get k", "mget k l", "exists k", "ttl k", "type k",
-                           "dbsize", "keys *", "scan 0", "randomkey"})
+  for (const char* read : {"get k", "mget k l", "exists k", "ttl k", "type k", "dbsize", "keys *",
+                           "scan 0", "randomkey"})
     EXPECT_THAT(client(read), StartsWith("-LOADING")) << read;
   EXPECT_THAT(client("info persistence"), HasSubstr("\nloading:1"));
 }
 
 TEST(RedisGroup, AWaitOutlastsAFailoverOnlyWhereWritesAreForwarded) {
   constexpr absl::Duration kPatience = absl::Seconds(60);
-  test::Group group(3, test::InMemory([](Options& options) {
-                      options.sentinel.down_after = absl::Seconds(10);
-                    }));
+  test::Group group(
+      3, test::InMemory([](Options& options) { options.sentinel.down_after = absl::Seconds(10); }));
   RedisServerOptions options{.port = 0, .write_timeout = kPatience};
   const auto master = RedisServer::Start(test::Master(group), options).value();
   options.forward_writes = true;
-  const auto replica =
-      RedisServer::Start(test::Replica(group), options).value();
+  const auto replica = RedisServer::Start(test::Replica(group), options).value();
   SocketClient deposed(master->port()), forwarded(replica->port());
 
   // As from a pool of connections.
@@ -220,17 +199,14 @@ TEST(RedisGroup, AWaitOutlastsAFailoverOnlyWhereWritesAreForwarded) {
   EXPECT_EQ(deposed("wait 2 0"), ":2\r\n");
   EXPECT_EQ(forwarded("exists a"), ":1\r\n");
 
-  for (SocketClient* client : {&deposed, &forwarded})
-    client->Send("blpop k 0\r\n");
+  for (SocketClient* client : {&deposed, &forwarded}) client->Send("blpop k 0\r\n");
   for (const int port : {master->port(), replica->port()}) {
     ASSERT_TRUE(test::Eventually([&] {
-      return SocketClient(port)("info clients").find("blocked_clients:1") !=
-             std::string::npos;
+      return SocketClient(port)("info clients").find("blocked_clients:1") != std::string::npos;
     }));
   }
   const std::string heir = test::Replica(group, 1).status().server.node_id;
-  ASSERT_EQ(test::Master(group).admin().Failover(heir, kPatience),
-            absl::OkStatus());
+  ASSERT_EQ(test::Master(group).admin().Failover(heir, kPatience), absl::OkStatus());
   EXPECT_THAT(deposed.Next(), StartsWith("-UNBLOCKED"));
   EXPECT_EQ(SocketClient(replica->port())("rpush k v"), ":1\r\n");
   EXPECT_EQ(forwarded.Next(), EncodeCommand({"k", "v"}));
@@ -243,21 +219,16 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
                       options.close_timeout = absl::Seconds(1);
                     }));
   const auto master =
-      RedisServer::Start(test::Master(group), {.port = 0, .ack = Ack::kQuorum})
-          .value();
+      RedisServer::Start(test::Master(group), {.port = 0, .ack = Ack::kQuorum}).value();
   auto plain = RedisServer::Start(test::Replica(group), {.port = 0}).value();
-  auto forwarding = RedisServer::Start(test::Replica(group, 1),
-                                       {.port = 0, .forward_writes = true})
-                        .value();
-  SocketClient writer(master->port()), reader(plain->port()),
-      anywhere(forwarding->port());
+  auto forwarding =
+      RedisServer::Start(test::Replica(group, 1), {.port = 0, .forward_writes = true}).value();
+  SocketClient writer(master->port()), reader(plain->port()), anywhere(forwarding->port());
   EXPECT_EQ(writer("set k 1"), "+OK\r\n");
   for (SocketClient* replica : {&reader, &anywhere})
-    ASSERT_TRUE(
-        test::Eventually([&] { return (*replica)("get k") == "$1\r\n1\r\n"; }));
+    ASSERT_TRUE(test::Eventually([&] { return (*replica)("get k") == "$1\r\n1\r\n"; }));
 
-  const std::string refusal =
-      "-READONLY You can't write against a read only replica.\r\n";
+  const std::string refusal = "-READONLY You can't write against a read only replica.\r\n";
   EXPECT_EQ(reader("set k 2"), refusal);
   reader("multi");
   EXPECT_EQ(reader("del k"), refusal);
@@ -282,9 +253,7 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
     return client.Call({"eval", script, "0"});
   };
   const std::string incr = "return redis.call('incr', 'k')";
-  EXPECT_EQ(
-      eval(SocketClient(plain->port()), "return redis.call('exists', 'k')"),
-      ":1\r\n");
+  EXPECT_EQ(eval(SocketClient(plain->port()), "return redis.call('exists', 'k')"), ":1\r\n");
   EXPECT_THAT(eval(SocketClient(plain->port()), incr), StartsWith("-READONLY"));
   EXPECT_EQ(eval(SocketClient(plain->port()), "#!lua\nreturn 1"), refusal);
   EXPECT_EQ(eval(SocketClient(master->port()), incr), ":3\r\n");
@@ -295,33 +264,25 @@ TEST(RedisGroup, ReplicasRefuseOrForwardAndAnOkMeansItsAck) {
   forwarding.reset();
   for (const int each : group.replicas()) group.Stop(each);
   const auto hasty =
-      RedisServer::Start(test::Master(group),
-                         {.port = 0, .write_timeout = absl::Milliseconds(50)})
+      RedisServer::Start(test::Master(group), {.port = 0, .write_timeout = absl::Milliseconds(50)})
           .value();
   SocketClient alone(hasty->port());
   alone("client ack quorum");
-  EXPECT_THAT(
-      alone("set k 3\r\necho x"),
-      testing::AnyOf(StartsWith("-TIMEOUT"), StartsWith("-NOREPLICAS")));
+  EXPECT_THAT(alone("set k 3\r\necho x"),
+              testing::AnyOf(StartsWith("-TIMEOUT"), StartsWith("-NOREPLICAS")));
   EXPECT_EQ(alone.Next(), "$1\r\nx\r\n");
 
   alone("client ack memory");
   EXPECT_EQ(alone("set k 4"), "+OK\r\n");
-  ASSERT_TRUE(test::Master(group)
-                  .admin()
-                  .SetOptions({.max_unreplicated_bytes = 1})
-                  .ok());
+  ASSERT_TRUE(test::Master(group).admin().SetOptions({.max_unreplicated_bytes = 1}).ok());
   EXPECT_THAT(alone("set k 5"), StartsWith("-TRYAGAIN"));
   EXPECT_EQ(alone("get k"), "$1\r\n4\r\n");
-  ASSERT_TRUE(
-      test::Master(group)
-          .admin()
-          .SetOptions({.min_replicas_to_write = 1, .max_unreplicated_bytes = 0})
-          .ok());
-  EXPECT_TRUE(test::Eventually([&] {
-    return alone("set k 6") ==
-           "-NOREPLICAS Not enough good replicas to write.\r\n";
-  }));
+  ASSERT_TRUE(test::Master(group)
+                  .admin()
+                  .SetOptions({.min_replicas_to_write = 1, .max_unreplicated_bytes = 0})
+                  .ok());
+  EXPECT_TRUE(test::Eventually(
+      [&] { return alone("set k 6") == "-NOREPLICAS Not enough good replicas to write.\r\n"; }));
 }
 
 TEST(RedisPortAndNode, APortThatOutlivesItsNodeAnswersWithErrors) {
@@ -336,8 +297,7 @@ TEST(RedisPortAndNode, APortThatOutlivesItsNodeAnswersWithErrors) {
       node->Close().IgnoreError();
     }
     EXPECT_EQ(subscriber.Next(), "closed");
-    EXPECT_EQ(SocketClient(server->port())("get k"),
-              "-ERR the node of this port is closed\r\n");
+    EXPECT_EQ(SocketClient(server->port())("get k"), "-ERR the node of this port is closed\r\n");
   }
 }
 

@@ -30,8 +30,7 @@ class Rdb : public ::testing::Test {
   static std::string FileOf(const std::string& server) {
     return VIGIL_SOURCE_DIR "/tests/vigil/redis/testdata/" + server + ".rdb";
   }
-  absl::StatusOr<RdbProgress> Import(const std::string& bytes,
-                                     const ImportOptions& options = {}) {
+  absl::StatusOr<RdbProgress> Import(const std::string& bytes, const ImportOptions& options = {}) {
     std::ofstream(path_, std::ios::binary) << bytes;
     return ImportRdb(*node_, path_, options);
   }
@@ -53,8 +52,7 @@ TEST_F(Rdb, AnImportWaitsForTheDefaultAck) {
   options.fsync = Fsync::kNever;
   options.default_ack = Ack::kQuorumDurable;
   const auto node = Node::Open(options).value();
-  ASSERT_EQ(ImportRdb(*node, FileOf("redis-7.4"), {.skip_unsupported = true})
-                .status(),
+  ASSERT_EQ(ImportRdb(*node, FileOf("redis-7.4"), {.skip_unsupported = true}).status(),
             absl::OkStatus());
   const NodeStatus status = node->status();
   EXPECT_EQ(status.durable_index, status.last_index);
@@ -63,24 +61,20 @@ TEST_F(Rdb, AnImportWaitsForTheDefaultAck) {
 TEST_F(Rdb, ExpiriesOfFieldsComeInAndGoOut) {
   const auto expect_expiries_in = [&](const std::string& file) {
     ASSERT_TRUE(node_->FlushAll().ok());
-    ASSERT_EQ(ImportRdb(*node_, file, {.skip_unsupported = true}).status(),
-              absl::OkStatus());
+    ASSERT_EQ(ImportRdb(*node_, file, {.skip_unsupported = true}).status(), absl::OkStatus());
     const absl::Time at = absl::FromUnixSeconds(8'000'000'000);
     for (const char* key : {"small_fields", "fields"}) {
-      EXPECT_THAT(
-          node_->Hash(key, {.database = 2}).ExpiresAt({"a", "b", "c"}).value(),
-          ElementsAre(at, at + absl::Milliseconds(1), absl::InfiniteFuture()));
+      EXPECT_THAT(node_->Hash(key, {.database = 2}).ExpiresAt({"a", "b", "c"}).value(),
+                  ElementsAre(at, at + absl::Milliseconds(1), absl::InfiniteFuture()));
     }
   };
   for (const char* server : {"redis-7.4", "redis-8.8", "valkey-9"})
     expect_expiries_in(FileOf(server));
-  for (const ExportOptions& options :
-       {ExportOptions{}, ExportOptions{RdbVersion::kValkey9}}) {
+  for (const ExportOptions& options : {ExportOptions{}, ExportOptions{RdbVersion::kValkey9}}) {
     ASSERT_TRUE(ExportRdb(*node_, path_, options).ok());
     expect_expiries_in(path_);
   }
-  EXPECT_TRUE(absl::IsUnimplemented(
-      ExportRdb(*node_, path_, {RdbVersion::kRedis70}).status()));
+  EXPECT_TRUE(absl::IsUnimplemented(ExportRdb(*node_, path_, {RdbVersion::kRedis70}).status()));
   expect_expiries_in(path_);
 }
 
@@ -93,8 +87,7 @@ TEST_F(Rdb, OldEncodingsAreReadAndExpiredKeysLeftOut) {
       "\xFD\1\0\0\0\0\1k\1v\xFF"s);                   // an expiry in seconds
   EXPECT_EQ(imported.value().expired_keys, 1u);
   EXPECT_EQ(node_->Hash("h").Get("f").value(), "v");
-  EXPECT_THAT(node_->SortedSet("z").Scores({"x", "y"}).value(),
-              ElementsAre(1.5, HUGE_VAL));
+  EXPECT_THAT(node_->SortedSet("z").Scores({"x", "y"}).value(), ElementsAre(1.5, HUGE_VAL));
   EXPECT_THAT(node_->List("l").Range().value(), ElementsAre("x"));
 }
 
@@ -104,8 +97,7 @@ TEST_F(Rdb, ADamagedFileWritesNothing) {
               HasSubstr("offset " + std::to_string(bytes.size() - 8)));
   ++bytes.back();
   EXPECT_THAT(Import(bytes).status().ToString(), HasSubstr("checksum"));
-  EXPECT_TRUE(
-      absl::IsDataLoss(Import("REDIS0009\0\1k\x81\x7F-------"s).status()));
+  EXPECT_TRUE(absl::IsDataLoss(Import("REDIS0009\0\1k\x81\x7F-------"s).status()));
   EXPECT_TRUE(absl::IsUnimplemented(Import("REDIS0079").status()));
   EXPECT_EQ(node_->status().keys, 0u);
 }
@@ -113,48 +105,34 @@ TEST_F(Rdb, ADamagedFileWritesNothing) {
 TEST_F(Rdb, AllThatIsUnsupportedIsListedAndSkippedOnlyOnRequest) {
   OpenWithValuesUpTo(16'000);
   std::vector<std::string> listed;
-  const auto list = [&](const RdbUnsupported& part) {
-    listed.push_back(part.key.value());
-  };
+  const auto list = [&](const RdbUnsupported& part) { listed.push_back(part.key.value()); };
   EXPECT_TRUE(absl::IsFailedPrecondition(
-      ImportRdb(*node_, FileOf("redis-8.8"), {.on_unsupported = list})
-          .status()));
-  EXPECT_THAT(listed, ::testing::UnorderedElementsAre("array", "vectors",
-                                                      "string12", "list", "set",
+      ImportRdb(*node_, FileOf("redis-8.8"), {.on_unsupported = list}).status()));
+  EXPECT_THAT(listed, ::testing::UnorderedElementsAre("array", "vectors", "string12", "list", "set",
                                                       "hash", "wide_stream"));
   EXPECT_EQ(node_->status().keys, 0u);
-  EXPECT_EQ(ImportRdb(*node_, FileOf("redis-8.8"), {.skip_unsupported = true})
-                .value()
-                .unsupported_keys,
-            7u);
+  EXPECT_EQ(
+      ImportRdb(*node_, FileOf("redis-8.8"), {.skip_unsupported = true}).value().unsupported_keys,
+      7u);
   EXPECT_FALSE(node_->Exists("list").value());
-  EXPECT_EQ(node_->Stream("released", {.database = 2})
-                .Group("g")
-                .Pending()
-                .value()
-                .size(),
-            1u);
+  EXPECT_EQ(node_->Stream("released", {.database = 2}).Group("g").Pending().value().size(), 1u);
 }
 
 TEST_F(Rdb, LibrariesJoinThoseOfTheStoreAndGoOutAgain) {
   namespace rdb = redis::rdb;
   const auto [key, database] = rdb::kLibrariesKey;
   const std::string mine = "#!lua NAME='mine'\n" + std::string(2000, ' ');
-  ASSERT_TRUE(node_
-                  ->Set(key, rdb::LibrariesPayload({{"mine", mine}}),
-                        {.database = database})
-                  .ok());
+  ASSERT_TRUE(
+      node_->Set(key, rdb::LibrariesPayload({{"mine", mine}}), {.database = database}).ok());
   EXPECT_EQ(ExportRdb(*node_, path_).value().keys, 0u);
-  EXPECT_TRUE(absl::IsUnimplemented(
-      ExportRdb(*node_, path_, {RdbVersion::kRedis62}).status()));
+  EXPECT_TRUE(absl::IsUnimplemented(ExportRdb(*node_, path_, {RdbVersion::kRedis62}).status()));
 
   testing::Group group(1);
   Client& client = group.Connect();
   for (const std::string& file : {path_, FileOf("redis-7.0"), path_})
     ASSERT_EQ(ImportRdb(client, file).status(), absl::OkStatus());
-  EXPECT_THAT(
-      rdb::ReadLibraries(client.Get(key, ReadOptions{database})->data).value(),
-      ElementsAre(HasSubstr("name=library"), mine));
+  EXPECT_THAT(rdb::ReadLibraries(client.Get(key, ReadOptions{database})->data).value(),
+              ElementsAre(HasSubstr("name=library"), mine));
 
   OpenWithValuesUpTo(1024);
   EXPECT_TRUE(absl::IsFailedPrecondition(ImportRdb(*node_, path_).status()));
@@ -168,8 +146,7 @@ TEST_F(Rdb, AClientDumpsAndRestoresAKey) {
   EXPECT_TRUE(absl::IsNotFound(DumpKey(client, "copy").status()));
   ASSERT_EQ(RestoreKey(client, "copy", payload).status(), absl::OkStatus());
   EXPECT_EQ(DumpKey(client, "copy").value(), payload);
-  EXPECT_TRUE(
-      absl::IsAlreadyExists(RestoreKey(client, "copy", payload).status()));
+  EXPECT_TRUE(absl::IsAlreadyExists(RestoreKey(client, "copy", payload).status()));
 }
 
 TEST_F(Rdb, ANameThatComesTwiceOrAWrongCountIsDamage) {
@@ -181,21 +158,19 @@ TEST_F(Rdb, ANameThatComesTwiceOrAWrongCountIsDamage) {
   };
   const std::string stream = "\x0F\0\0\1\1"s, idle(9, '\0');
   for (const std::string& value :
-       {"\2\2\1\2\1?"s,                         // a set
-        "\3\2\1\2\xFE\1?\xFF"s,                 // a sorted set
-        "\4\2\1\2\1v\1?\1w"s,                   // a hash
-        "\x14\x09\x09\0\0\0?\0\7\1\xFF"s,       // the count of a listpack
-        stream + "\2\1\2\0\0\0\0\1?\0\0\0\0"s,  // groups
+       {"\2\2\1\2\1?"s,                                          // a set
+        "\3\2\1\2\xFE\1?\xFF"s,                                  // a sorted set
+        "\4\2\1\2\1v\1?\1w"s,                                    // a hash
+        "\x14\x09\x09\0\0\0?\0\7\1\xFF"s,                        // the count of a listpack
+        stream + "\2\1\2\0\0\0\0\1?\0\0\0\0"s,                   // groups
         stream + "\1\1g\0\0\0\2\1\2"s + idle + "\1?" + idle}) {  // consumers
     EXPECT_EQ(restore(value, 1), absl::OkStatus());
     EXPECT_TRUE(absl::IsDataLoss(restore(value, 2)));
   }
 }
 
-TEST_F(Rdb,
-       AStreamThatVersionsEncodeDifferentlyGetsAVersionThatTheOlderRefuse) {
-  for (const auto& [size, version] :
-       {std::pair(16'377, 10), {16'378, 14}, {2'097'146, 14}}) {
+TEST_F(Rdb, AStreamThatVersionsEncodeDifferentlyGetsAVersionThatTheOlderRefuse) {
+  for (const auto& [size, version] : {std::pair(16'377, 10), {16'378, 14}, {2'097'146, 14}}) {
     ASSERT_TRUE(node_->FlushAll().ok());
     ASSERT_TRUE(node_->Stream("x").Add({{"f", std::string(size, 'v')}}).ok());
     const std::string payload = DumpKey(*node_, "x").value();
@@ -208,8 +183,7 @@ TEST_F(Rdb,
 }
 
 TEST_F(Rdb, AnImportThatIsCutOffAtAnyWriteCanBeRunAgain) {
-  ASSERT_TRUE(node_->Set("s", "v").ok() &&
-              node_->List("l").PushBack("v").ok() &&
+  ASSERT_TRUE(node_->Set("s", "v").ok() && node_->List("l").PushBack("v").ok() &&
               node_->Stream("x").Add({{"f", "v"}}).ok() &&
               node_->Stream("x").Group("g").Create().ok() &&
               node_->Stream("x").Group("g").Read("c").ok());
@@ -224,8 +198,7 @@ TEST_F(Rdb, AnImportThatIsCutOffAtAnyWriteCanBeRunAgain) {
     left = writes;
     redis::rdb::LoadPlan plan{};
     plan.transact = [&](Items<KeyName> keys, Transaction::Body body) {
-      return --left < 0 ? absl::UnavailableError("cut off")
-                        : node_->Update(keys, body).status();
+      return --left < 0 ? absl::UnavailableError("cut off") : node_->Update(keys, body).status();
     };
     redis::rdb::Input source(bytes);
     const bool loaded = redis::rdb::Load(source, *node_, plan).ok();
@@ -257,8 +230,7 @@ TEST_F(Rdb, CollectionsMayBeLargerThanARecord) {
     const std::string text = std::to_string(i) + std::string(100, '.');
     ASSERT_TRUE(node_->List("l").PushBack(text).ok() &&
                 node_->SortedSet("z").Add(text, i % 7).ok() &&
-                node_->Hash("h").Set(text, "").ok() &&
-                node_->Stream("x").Add({{"f", text}}).ok());
+                node_->Hash("h").Set(text, "").ok() && node_->Stream("x").Add({{"f", text}}).ok());
   }
   ASSERT_TRUE(node_->Stream("x").Group("g").Create().ok());
   ASSERT_TRUE(node_->Stream("x").Group("g").Read("c").ok());
@@ -268,15 +240,12 @@ TEST_F(Rdb, CollectionsMayBeLargerThanARecord) {
   ASSERT_TRUE(node_->List("l").PushBack("replaced").ok());
   ASSERT_EQ(ImportRdb(*node_, path_).status(), absl::OkStatus());
   for (const char* key : {"l", "z", "x"})
-    EXPECT_TRUE(DumpKey(*node_, key).value() == DumpKey(*source, key).value())
-        << key;
+    EXPECT_TRUE(DumpKey(*node_, key).value() == DumpKey(*source, key).value()) << key;
   EXPECT_EQ(node_->Hash("h").Size().value(), 1100u);
 
   // A restore is one transaction.
-  EXPECT_EQ(
-      ReasonOf(RestoreKey(*node_, "h", *DumpKey(*node_, "l"), {.replace = true})
-                   .status()),
-      Reason::kTooLarge);
+  EXPECT_EQ(ReasonOf(RestoreKey(*node_, "h", *DumpKey(*node_, "l"), {.replace = true}).status()),
+            Reason::kTooLarge);
   EXPECT_EQ(node_->Hash("h").Size().value(), 1100u);
 }
 
@@ -284,14 +253,10 @@ TEST_F(Rdb, AWriteInTheMiddleLeavesNeitherAFuzzyFileNorAPartOfACollection) {
   const std::vector<std::string> elements(4, std::string(400'000, 'x'));
   ASSERT_TRUE(node_->List("l").PushMany(ListEnd::kBack, elements).ok());
   ASSERT_TRUE(ExportRdb(*node_, path_).ok());
-  const auto evict = [&](const RdbProgress&) {
-    return node_->Delete("l").status();
-  };
-  EXPECT_TRUE(absl::IsAborted(
-      ExportRdb(*node_, path_ + "2", {.on_progress = evict}).status()));
+  const auto evict = [&](const RdbProgress&) { return node_->Delete("l").status(); };
+  EXPECT_TRUE(absl::IsAborted(ExportRdb(*node_, path_ + "2", {.on_progress = evict}).status()));
   EXPECT_FALSE(std::filesystem::exists(path_ + "2"));
-  EXPECT_TRUE(absl::IsAborted(
-      ImportRdb(*node_, path_, {.on_progress = evict}).status()));
+  EXPECT_TRUE(absl::IsAborted(ImportRdb(*node_, path_, {.on_progress = evict}).status()));
   EXPECT_FALSE(node_->Exists("l").value());
 }
 

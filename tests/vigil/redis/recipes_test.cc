@@ -24,8 +24,8 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-constexpr char kDone[] = "+OK\r\n", kNothing[] = "*-1\r\n", kNil[] = "$-1\r\n",
-               kYes[] = ":1\r\n", kNo[] = ":0\r\n";
+constexpr char kDone[] = "+OK\r\n", kNothing[] = "*-1\r\n", kNil[] = "$-1\r\n", kYes[] = ":1\r\n",
+               kNo[] = ":0\r\n";
 
 // Of a map in RESP2. Numbers become text.
 std::map<std::string, std::string> FieldsOf(const std::string& reply) {
@@ -34,8 +34,7 @@ std::map<std::string, std::string> FieldsOf(const std::string& reply) {
   const std::vector<std::string> parts = ElementsOf(reply);
   for (size_t i = 0; i + 1 < parts.size(); i += 2) {
     const std::string& value = parts[i + 1];
-    fields[BulkOf(parts[i])] =
-        value[0] == ':' ? value.substr(1, value.size() - 3) : BulkOf(value);
+    fields[BulkOf(parts[i])] = value[0] == ':' ? value.substr(1, value.size() - 3) : BulkOf(value);
   }
   return fields;
 }
@@ -65,10 +64,8 @@ TEST_F(RedisQueue, SharesItsJobsWithTheApplication) {
   EXPECT_EQ(client_("queue.pop q"), kNothing);
   EXPECT_EQ(client_("queue.extend q " + AttemptOf(popped) + " 60000"), kDone);
   EXPECT_EQ(client_("queue.done q " + AttemptOf(popped)), kDone);
-  EXPECT_THAT(client_("queue.done q " + AttemptOf(popped)),
-              StartsWith("-NOJOB"));
-  EXPECT_THAT(client_("queue.extend q " + AttemptOf(popped) + " 60000"),
-              StartsWith("-NOJOB"));
+  EXPECT_THAT(client_("queue.done q " + AttemptOf(popped)), StartsWith("-NOJOB"));
+  EXPECT_THAT(client_("queue.extend q " + AttemptOf(popped) + " 60000"), StartsWith("-NOJOB"));
   EXPECT_EQ(FieldsOf(client_("queue.status q"))["running"], "1");
   EXPECT_EQ(client_("dbsize"), kNo);
 }
@@ -79,8 +76,7 @@ TEST_F(RedisQueue, AJobThatFailsTooOftenIsADeadLetter) {
   EXPECT_EQ(client_("queue.release q " + pop()), kDone);
   EXPECT_EQ(client_("queue.giveback q " + pop()), kDone);
   EXPECT_EQ(client_("queue.retry q " + pop() + " error why"), kDone);
-  EXPECT_EQ(FieldsOf(ElementsOf(client_("queue.dead q")).at(0))["error"],
-            "why");
+  EXPECT_EQ(FieldsOf(ElementsOf(client_("queue.dead q")).at(0))["error"], "why");
   EXPECT_EQ(client_("queue.dead q skip 1"), "*0\r\n");
   EXPECT_EQ(client_("queue.redrive q id other"), kNo);
   EXPECT_EQ(client_("queue.redrive q"), kYes);
@@ -98,12 +94,9 @@ TEST_F(RedisQueue, ADelayedJobCanBeCancelled) {
 TEST_F(RedisQueue, APopThatWaitsTakesNothingOnceItsClientHasLeft) {
   std::optional<TestClient> gone(service_);
   TestClient unblocked(service_), waiter(service_);
-  for (TestClient* each : {&*gone, &unblocked, &waiter})
-    each->Send("queue.pop q wait 60000\r\n");
+  for (TestClient* each : {&*gone, &unblocked, &waiter}) each->Send("queue.pop q wait 60000\r\n");
   gone.reset();
-  EXPECT_EQ(client_("client unblock " +
-                    std::to_string(unblocked.session().mailbox().id())),
-            kYes);
+  EXPECT_EQ(client_("client unblock " + std::to_string(unblocked.session().mailbox().id())), kYes);
   EXPECT_EQ(unblocked.Next(), kNothing);
   client_("queue.push q data");
   EXPECT_EQ(FieldsOf(waiter.Next())["attempt"], "1");
@@ -122,14 +115,13 @@ TEST_F(RedisQueue, APopThatWaitsGetsNothingOnceItsUserHasLostTheQueue) {
 
 TEST_F(RedisQueue, InExecItsWritesCountWithTheOthersOrNotAtAll) {
   Configure([](auto& options) { options.notify_keyspace_events = "KEAn"; });
-  EXPECT_EQ(Exec(client_, {"set doc 1", "queue.push q doc id a"}),
-            "*2\r\n+OK\r\n$1\r\na\r\n");
+  EXPECT_EQ(Exec(client_, {"set doc 1", "queue.push q doc id a"}), "*2\r\n+OK\r\n$1\r\na\r\n");
   const std::string done = "queue.done q " + AttemptOf(client_("queue.pop q"));
   EXPECT_EQ(Exec(client_, {"incr doc", done}), "*2\r\n:2\r\n+OK\r\n");
   EXPECT_THAT(Exec(client_, {"incr doc", done}),
               AllOf(StartsWith("-EXECABORT"), HasSubstr("NOJOB")));
-  for (const char* bad : {"queue.push q doc priority 101",
-                          "queue.push q doc nonsense", "queue.pop q"})
+  for (const char* bad :
+       {"queue.push q doc priority 101", "queue.push q doc nonsense", "queue.pop q"})
     EXPECT_THAT(Exec(client_, {"incr doc", bad}), StartsWith("-EXECABORT"));
   EXPECT_EQ(node_->Get("doc")->data, "2");
 }
@@ -138,8 +130,7 @@ constexpr char kV[] = "$1\r\nv\r\n";
 
 // Of a reply that tells the client to load.
 std::string TokenOf(const std::string& reply) {
-  if (reply.starts_with("*4\r\n$5\r\ntoken"))
-    return BulkOf(ElementsOf(reply)[1]);
+  if (reply.starts_with("*4\r\n$5\r\ntoken")) return BulkOf(ElementsOf(reply)[1]);
   ADD_FAILURE() << "no load: " << reply;
   return "none";
 }
@@ -202,9 +193,8 @@ TEST_F(RedisCache, AnUpdateDiscardsALoad) {
 }
 
 TEST_F(RedisCache, AClientThatTracksIsToldOfEachKindOfInvalidation) {
-  for (const char* write :
-       {"cache.set c k w", "cache.invalidate c k", "cache.invalidatetag c t",
-        "cache.clear c", "flushall"}) {
+  for (const char* write : {"cache.set c k w", "cache.invalidate c k", "cache.invalidatetag c t",
+                            "cache.clear c", "flushall"}) {
     TestClient tracker(service_);
     tracker("hello 3"), tracker("client tracking on");
     client_("cache.set c k v tag t");
@@ -220,11 +210,9 @@ TEST_F(RedisCache, OneLoadHasAllMissingKeys) {
   const std::string load = client_(read);
   EXPECT_THAT(load, EndsWith("keys\r\n*2\r\n$1\r\nb\r\n$1\r\nc\r\n"));
   const std::string fill = "cache.fill c " + TokenOf(load);
-  for (const char* bad :
-       {" notfound", " ttl 1 notfound notfound", " notfound value"})
+  for (const char* bad : {" notfound", " ttl 1 notfound notfound", " notfound value"})
     EXPECT_THAT(client_(fill + bad), StartsWith("-ERR")) << bad;
-  const std::string values =
-      "*2\r\n$6\r\nvalues\r\n*3\r\n$1\r\nv\r\n$-1\r\n$1\r\nw\r\n";
+  const std::string values = "*2\r\n$6\r\nvalues\r\n*3\r\n$1\r\nv\r\n$-1\r\n$1\r\nw\r\n";
   EXPECT_EQ(client_(fill + " notfound value w"), values);
   EXPECT_EQ(client_(read), values);
   EXPECT_EQ(client_("cache.get c b notfoundttl 3600000"), kNil);
@@ -238,32 +226,27 @@ TEST_F(RedisCache, AnInvalidationDuringALoadKeepsItsValueOut) {
 }
 
 TEST_F(RedisCache, AclRulesForTheFormerLoadCommandsAreStillAccepted) {
-  EXPECT_EQ(client_("acl setuser app +load.claim +load.fill +load.release"),
-            kDone);
+  EXPECT_EQ(client_("acl setuser app +load.claim +load.fill +load.release"), kDone);
 }
 
 TEST_F(RedisCache, ALoadBelongsToItsConnection) {
   std::optional<TestClient> first(service_);
-  const std::string fill =
-      "cache.fill c " + TokenOf((*first)("cache.get c k")) + " value v";
+  const std::string fill = "cache.fill c " + TokenOf((*first)("cache.get c k")) + " value v";
   EXPECT_THAT((*first)("cache.get c k"), HasSubstr("is loading the key"));
   EXPECT_THAT(client_(fill), StartsWith("-NOLOAD"));
   EXPECT_THAT(client_("cache.get c k timeout 1"), StartsWith("-TIMEOUT"));
   client_.Send("cache.get c k timeout 60000\r\n");
   first.reset();
-  EXPECT_EQ(client_("cache.fill c " + TokenOf(client_.Next()) + " value v"),
-            kV);
+  EXPECT_EQ(client_("cache.fill c " + TokenOf(client_.Next()) + " value v"), kV);
 }
 
 TEST_F(RedisCache, AFailedLoadReturnsItsErrorOrAStaleValue) {
   const auto fail = [&] {
-    return client_("cache.fail c " +
-                   TokenOf(client_("cache.get c k sie 3600000")) + " why");
+    return client_("cache.fail c " + TokenOf(client_("cache.get c k sie 3600000")) + " why");
   };
   EXPECT_THAT(fail(), AllOf(StartsWith("-LOADFAILED"), HasSubstr("why")));
   client_("cache.set c k v ttl 1 sie 3600000");
-  ASSERT_TRUE(test::Eventually(
-      [&] { return client_("cache.getifpresent c k") == kNil; }));
+  ASSERT_TRUE(test::Eventually([&] { return client_("cache.getifpresent c k") == kNil; }));
   EXPECT_EQ(fail(), kV);
 }
 
@@ -271,20 +254,16 @@ TEST_F(RedisCache, AClientThatLoadsForLongerThanItsTimeOutGetsItsResult) {
   client_("cache.set c a v");
   const std::string fill = FillOf("cache.mget c 2 a b timeout 200");
   // This wait begins later, so its end shows that the first time-out has passed.
-  EXPECT_THAT(TestClient(service_)("cache.get c b timeout 200"),
-              StartsWith("-TIMEOUT"));
-  EXPECT_THAT(client_(fill + "value w"),
-              EndsWith("*2\r\n$1\r\nv\r\n$1\r\nw\r\n"));
+  EXPECT_THAT(TestClient(service_)("cache.get c b timeout 200"), StartsWith("-TIMEOUT"));
+  EXPECT_THAT(client_(fill + "value w"), EndsWith("*2\r\n$1\r\nv\r\n$1\r\nw\r\n"));
   EXPECT_EQ(client_("cache.get c b"), "$1\r\nw\r\n");
 }
 
 TEST_F(RedisCache, TooManyOpenLoadsEndTheOldest) {
   const std::string oldest = FillOf("cache.get c a");
   const std::string kept = FillOf("cache.get c b");
-  std::vector<std::string> read = {"cache.mget", "c",
-                                   std::to_string(CacheRead::kMaxKeys - 1)};
-  for (size_t i = 1; i < CacheRead::kMaxKeys; ++i)
-    read.push_back(std::to_string(i));
+  std::vector<std::string> read = {"cache.mget", "c", std::to_string(CacheRead::kMaxKeys - 1)};
+  for (size_t i = 1; i < CacheRead::kMaxKeys; ++i) read.push_back(std::to_string(i));
   TokenOf(client_.Call(read));
   EXPECT_THAT(client_(oldest + "value v"), StartsWith("-NOLOAD"));
   EXPECT_EQ(client_(kept + "value v"), kV);
@@ -299,11 +278,9 @@ TEST_F(RedisCache, TooManyBytesOfKeysEndTheOldestLoads) {
 }
 
 TEST_F(RedisCache, InExecAnInvalidationCountsWithTheOthersOrNotAtAll) {
-  for (const char* line :
-       {"cache.invalidate c k", "cache.invalidatetag c t", "cache.clear c"}) {
+  for (const char* line : {"cache.invalidate c k", "cache.invalidatetag c t", "cache.clear c"}) {
     client_("cache.set c k v tag t");
-    EXPECT_THAT(Exec(client_, {line, "cache.clear ''"}),
-                StartsWith("-EXECABORT"));
+    EXPECT_THAT(Exec(client_, {line, "cache.clear ''"}), StartsWith("-EXECABORT"));
     EXPECT_EQ(client_("cache.getifpresent c k"), kV) << line;
     EXPECT_THAT(Exec(client_, {"incr n", line}), EndsWith(kDone));
     EXPECT_EQ(client_("cache.getifpresent c k"), kNil) << line;
@@ -337,8 +314,7 @@ TEST_F(RedisLock, IsHeldByItsTicketOnAnyConnection) {
   EXPECT_EQ(other("lock.renew l " + grant["ticket"]), kYes);
   client_.Send("lock.acquire l wait 60000\r\n");
   EXPECT_EQ(other("lock.release l " + grant["ticket"]), kYes);
-  EXPECT_GT(std::stoi(FieldsOf(client_.Next())["token"]),
-            std::stoi(grant["token"]));
+  EXPECT_GT(std::stoi(FieldsOf(client_.Next())["token"]), std::stoi(grant["token"]));
   EXPECT_EQ(other("lock.renew l " + grant["ticket"]), kNo);
 }
 
@@ -354,8 +330,7 @@ TEST_F(RedisLock, ThePortDoesNotRenewIt) {
 using RedisRecipes = RedisTest;
 
 TEST_F(RedisRecipes, ALimiterSharesItsCountersWithTheApplication) {
-  const RateLimiter limiter(*node_, "r",
-                            {.limit = 4, .window = absl::Hours(1)});
+  const RateLimiter limiter(*node_, "r", {.limit = 4, .window = absl::Hours(1)});
   ASSERT_TRUE(limiter.Take("ann").ok());
   const char* const take = "rate.take r ann 4 3600000 cost 2";
   EXPECT_EQ(FieldsOf(client_(take))["remaining"], "1");
@@ -403,20 +378,17 @@ TEST_F(RedisRecipes, TheirNamesAreKeysToTheAcl) {
   EXPECT_EQ(client_("cache.invalidate out k"), kDone);
   EXPECT_EQ(client_("cache.getifpresent seen k"), kNil);
   for (const char* line :
-       {"queue.pop out", "queue.dead out", "queue.push seen data",
-        "queue.cancel seen a", "lock.acquire seen", "lock.status other",
-        "rate.take other k 1 1", "cache.get seen k", "cache.get out k",
-        "cache.fill seen token notfound", "cache.clear seen"})
+       {"queue.pop out", "queue.dead out", "queue.push seen data", "queue.cancel seen a",
+        "lock.acquire seen", "lock.status other", "rate.take other k 1 1", "cache.get seen k",
+        "cache.get out k", "cache.fill seen token notfound", "cache.clear seen"})
     EXPECT_THAT(client_(line), StartsWith("-NOPERM")) << line;
   client_("acl setuser default allkeys -@write");
   EXPECT_THAT(client_("cache.get seen k"), StartsWith("-NOPERM"));
 }
 
 TEST_F(RedisRecipes, ARightThatIsLostBeforeExecLeavesNoOrderWithoutItsJob) {
-  for (const char* line : {"multi", "set order 1", "queue.push q d"})
-    client_(line);
-  TestClient(client_.session().service())(
-      "acl setuser default resetkeys ~order");
+  for (const char* line : {"multi", "set order 1", "queue.push q d"}) client_(line);
+  TestClient(client_.session().service())("acl setuser default resetkeys ~order");
   EXPECT_THAT(client_("exec"), StartsWith("-EXECABORT"));
   EXPECT_EQ(client_("exists order"), kNo);
 }
@@ -427,15 +399,13 @@ TEST_F(RedisQueue, AJobWhoseReplyWasNotWrittenIsGivenBack) {
     TestClient leaving(client_.session().service());
     leaving.Send("queue.pop q wait 3600000\r\n");
     ASSERT_TRUE(queue.Push("d").ok());
-    ASSERT_TRUE(test::Eventually(
-        [&] { return leaving.session().mailbox().has_mail(); }));
+    ASSERT_TRUE(test::Eventually([&] { return leaving.session().mailbox().has_mail(); }));
   }
   EXPECT_EQ(queue.Pop(absl::Seconds(20)).value().attempt, 1);
 }
 
 struct NodePort {
-  NodePort(Node& node, const RedisServerOptions& options)
-      : service(&node, options) {
+  NodePort(Node& node, const RedisServerOptions& options) : service(&node, options) {
     AddAllCommands(service.commands());
     serving = ServeReplicas(service);
   }
@@ -460,14 +430,10 @@ TEST_F(RedisRecipesInAGroup, AReplicaThatIsCutOffStillCaches) {
   NodePort port(test::Replica(group_), options);
   TestClient& client = port.client;
   group_.Isolate(group_.replicas()[0]);
-  ASSERT_TRUE(test::Eventually(
-      [&] { return client("get k").starts_with("-MASTERDOWN"); }));
-  EXPECT_EQ(
-      client("cache.fill c " + TokenOf(client("cache.get c k")) + " value v"),
-      kV);
+  ASSERT_TRUE(test::Eventually([&] { return client("get k").starts_with("-MASTERDOWN"); }));
+  EXPECT_EQ(client("cache.fill c " + TokenOf(client("cache.get c k")) + " value v"), kV);
   EXPECT_EQ(client("cache.get c k"), kV);
-  EXPECT_THAT(client("cache.invalidate c k"),
-              ::testing::ContainsRegex("^-(TIMEOUT|TRYAGAIN)"));
+  EXPECT_THAT(client("cache.invalidate c k"), ::testing::ContainsRegex("^-(TIMEOUT|TRYAGAIN)"));
   EXPECT_EQ(client("cache.getifpresent c k"), kNil);
 }
 
@@ -487,21 +453,18 @@ TEST_F(RedisRecipesInAGroup, AnInvalidationInExecIsForwarded) {
 
 TEST_F(RedisRecipesInAGroup, AReplicaTakesThemOnlyIfItForwards) {
   NodePort plain(test::Replica(group_), {});
-  for (const char* line : {"queue.push q d", "queue.pop q", "queue.cancel q a",
-                           "lock.acquire l", "rate.take r k 1 1"})
+  for (const char* line :
+       {"queue.push q d", "queue.pop q", "queue.cancel q a", "lock.acquire l", "rate.take r k 1 1"})
     EXPECT_THAT(plain.client(line), StartsWith("-READONLY")) << line;
 
   // Without a port on the master, the replica proposes the transaction.
   NodePort replica(test::Replica(group_, 1), Forwarding());
   std::optional<NodePort> master;
   for (const char* count : {"1", "2"}) {
-    EXPECT_THAT(Exec(replica.client, {"set k 1", "queue.push q d id a"}),
-                EndsWith("$1\r\na\r\n"));
-    const std::string done =
-        "queue.done q " + AttemptOf(replica.client("queue.pop q"));
+    EXPECT_THAT(Exec(replica.client, {"set k 1", "queue.push q d id a"}), EndsWith("$1\r\na\r\n"));
+    const std::string done = "queue.done q " + AttemptOf(replica.client("queue.pop q"));
     EXPECT_THAT(Exec(replica.client, {"incr n", done}), EndsWith(kDone));
-    EXPECT_THAT(Exec(replica.client, {"incr n", done}),
-                StartsWith("-EXECABORT"));
+    EXPECT_THAT(Exec(replica.client, {"incr n", done}), StartsWith("-EXECABORT"));
     EXPECT_EQ(test::Master(group_).Get("n")->data, count);
     master.emplace(test::Master(group_), Forwarding());
   }
@@ -510,8 +473,7 @@ TEST_F(RedisRecipesInAGroup, AReplicaTakesThemOnlyIfItForwards) {
 TEST_F(RedisRecipesInAGroup, WaitsAndLocksOutlastAFailover) {
   NodePort port(test::Replica(group_), Forwarding());
   TestClient worker(port.service), contender(port.service);
-  const std::string ticket =
-      FieldsOf(port.client("lock.acquire l ttl 60000"))["ticket"];
+  const std::string ticket = FieldsOf(port.client("lock.acquire l ttl 60000"))["ticket"];
   worker.Send("queue.pop q wait 60000\r\n");
   contender.Send("lock.acquire l wait 60000\r\n");
   group_.Kill(group_.master());
@@ -534,15 +496,15 @@ TEST_F(RedisRecipesInAGroup, AMasterThatIsCutOffConfirmsNothing) {
                   })
                   .ok());
   group_.Isolate(group_.master());
-  const auto unconfirmed = ::testing::ContainsRegex(
-      "^-(TIMEOUT|(EXECABORT.*)?(NOREPLICAS|TRYAGAIN))");
+  const auto unconfirmed =
+      ::testing::ContainsRegex("^-(TIMEOUT|(EXECABORT.*)?(NOREPLICAS|TRYAGAIN))");
   // In one pipeline with a write of another Ack.
   client.Send("set k 1\r\nmulti\r\nqueue.push q d\r\nexec\r\n");
   for (int i = 0; i < 3; ++i) client.Next();
   EXPECT_THAT(client.Next(), unconfirmed);
   EXPECT_THAT(client("lock.renew l " + ticket), unconfirmed);
-  for (const char* line : {"queue.push q d", "queue.pop q", "lock.acquire m",
-                           "rate.take r k 1 1000"})
+  for (const char* line :
+       {"queue.push q d", "queue.pop q", "lock.acquire m", "rate.take r k 1 1000"})
     EXPECT_THAT(client(line), unconfirmed) << line;
   client("client freshness linearizable");
   EXPECT_THAT(client("get k"), StartsWith("-STALE"));
@@ -550,16 +512,14 @@ TEST_F(RedisRecipesInAGroup, AMasterThatIsCutOffConfirmsNothing) {
 
 TEST_F(RedisRecipesInAGroup, AReadWithAReceiptSeesThatWriteOrFails) {
   NodePort master(test::Master(group_), Forwarding());
-  NodePort replica(test::Replica(group_),
-                   {.write_timeout = absl::Milliseconds(20)});
+  NodePort replica(test::Replica(group_), {.write_timeout = absl::Milliseconds(20)});
   TestClient& reader = replica.client;
   group_.Isolate(group_.replicas()[0]);
   EXPECT_EQ(master.client("client receipt"), kNil);
   master.client("set k 1");
   master.client("queue.push q d");
   const std::string receipt = BulkOf(master.client("client receipt"));
-  for (const std::string& freshness :
-       std::vector<std::string>{"linearizable", "0s", receipt}) {
+  for (const std::string& freshness : std::vector<std::string>{"linearizable", "0s", receipt}) {
     EXPECT_EQ(reader("client freshness local"), kDone);
     EXPECT_EQ(reader("get k"), kNil);
     EXPECT_EQ(reader("client freshness " + freshness), kDone);

@@ -24,10 +24,8 @@ inline size_t ReplySize(std::string_view bytes) {
     const size_t end = bytes.find("\r\n", at);
     if (end == std::string_view::npos) return 0;
     const char type = bytes[at];
-    const bool sized =
-        std::string_view("$=*~>%").find(type) != std::string_view::npos;
-    const long size =
-        sized ? std::stol(std::string(bytes.substr(at + 1, end - at))) : -1;
+    const bool sized = std::string_view("$=*~>%").find(type) != std::string_view::npos;
+    const long size = sized ? std::stol(std::string(bytes.substr(at + 1, end - at))) : -1;
     at = end + 2;
     if (size < 0) continue;
     if (type == '$' || type == '=') {

@@ -17,8 +17,7 @@ std::string Parsed(std::string_view input, const RequestLimits& limits = {}) {
   RequestParser parser;
   std::string text;
   while (parser.Parse(input, limits) == RequestParser::Result::kComplete) {
-    for (const std::string_view word : parser.arguments())
-      text.append(word) += '|';
+    for (const std::string_view word : parser.arguments()) text.append(word) += '|';
     text += ';';
     input.remove_prefix(parser.consumed());
   }
@@ -26,11 +25,9 @@ std::string Parsed(std::string_view input, const RequestLimits& limits = {}) {
 }
 
 TEST(RequestParser, FindsArraysAndInlineCommands) {
-  EXPECT_EQ(Parsed("*2\r\n$3\r\nGET\r\n$2\r\n\r\n\r\n*1\r\n$0\r\n\r\n*1\r\n$1"),
-            "GET|\r\n|;|;");
+  EXPECT_EQ(Parsed("*2\r\n$3\r\nGET\r\n$2\r\n\r\n\r\n*1\r\n$0\r\n\r\n*1\r\n$1"), "GET|\r\n|;|;");
   EXPECT_EQ(Parsed("*0\r\n*-1\r\n\r\nPING\n"), ";;;PING|;");
-  EXPECT_EQ(Parsed(" set  \"a\\x41\\n\\\"\" 'b\\' \\n' \"\"\r\n"),
-            "set|aA\n\"|b' \\n||;");
+  EXPECT_EQ(Parsed(" set  \"a\\x41\\n\\\"\" 'b\\' \\n' \"\"\r\n"), "set|aA\n\"|b' \\n||;");
 }
 
 TEST(RequestParser, ARunEndsBeforeWhatIsNoCompleteArrayAndAtItsLimit) {
@@ -42,8 +39,7 @@ TEST(RequestParser, ARunEndsBeforeWhatIsNoCompleteArrayAndAtItsLimit) {
                                              {"*1\r\n$1\r\nc\r\n", 2u}}) {
     const std::string input = two + behind;
     RequestParser parser;
-    ASSERT_EQ(parser.Parse(input, {}, commands_max),
-              RequestParser::Result::kComplete);
+    ASSERT_EQ(parser.Parse(input, {}, commands_max), RequestParser::Result::kComplete);
     EXPECT_THAT(parser.arguments(), testing::ElementsAre("a"));
     const size_t first = parser.consumed();
     ASSERT_TRUE(parser.Next());
@@ -55,8 +51,7 @@ TEST(RequestParser, ARunEndsBeforeWhatIsNoCompleteArrayAndAtItsLimit) {
 
 TEST(RequestParser, RefusesWhatRedisRefusesInItsWords) {
   const std::string endless(70'000, '1');
-  for (const auto& [input, error] :
-       std::vector<std::pair<std::string, std::string>>{
+  for (const auto& [input, error] : std::vector<std::pair<std::string, std::string>>{
            {"*x\r\n", "invalid multibulk length"},
            {"*2147483648\r\n", "invalid multibulk length"},
            {"*1\r\n+a\r\n", "expected '$', got '+'"},
@@ -95,9 +90,7 @@ TEST(Reply, HasTheFormOfItsProtocol) {
   EXPECT_EQ(written(2),
             "*2\r\n*2\r\n$-1\r\n:1\r\n$3\r\n1.5\r\n$1\r\n7\r\n$1\r\na\r\n-ERR "
             "a  b\r\n");
-  EXPECT_EQ(
-      written(3),
-      "%1\r\n~2\r\n_\r\n#t\r\n,1.5\r\n(7\r\n=5\r\ntxt:a\r\n-ERR a  b\r\n");
+  EXPECT_EQ(written(3), "%1\r\n~2\r\n_\r\n#t\r\n,1.5\r\n(7\r\n=5\r\ntxt:a\r\n-ERR a  b\r\n");
 }
 
 }  // namespace

@@ -6,9 +6,7 @@
 namespace vigil::redis::rewrite_test {
 namespace {
 
-ConfigLines Lines(const std::string& text) {
-  return SplitLines({"f", text}).value();
-}
+ConfigLines Lines(const std::string& text) { return SplitLines({"f", text}).value(); }
 
 ConfigSource Source(const std::string& text, const std::string& included = "",
                     const std::string& command_line = "") {
@@ -29,41 +27,35 @@ std::string AfterConfig(const ConfigSource& source, const std::string& said) {
 }
 
 std::string AfterMonitors(const ConfigSource& source, const std::string& said) {
-  return RewriteMonitors(SentinelConfig::Read(Lines(said)).value(), source)
-      .value_or("refused");
+  return RewriteMonitors(SentinelConfig::Read(Lines(said)).value(), source).value_or("refused");
 }
 
 TEST(Rewrite, OnlyLinesThatChangeAreTouched) {
-  EXPECT_EQ(
-      AfterConfig(Source("# it's\nreplica-priority 1\n\nSlave-Priority 2\n  "
-                         "maxmemory '1kb'\nslaveof a 1"),
-                  "replica-priority 3\nmaxmemory 1024\nmasterauth \"a\\nb\""),
-      "# it's\n\nreplica-priority 3\n  maxmemory '1kb'\nslaveof a "
-      "1\nmasterauth \"a\\nb\"\n");
-  EXPECT_EQ(AfterConfig(Source("hz 1\r\nport 1\r\n"), "hz 2"),
-            "hz 2\r\nport 1\r\n");
+  EXPECT_EQ(AfterConfig(Source("# it's\nreplica-priority 1\n\nSlave-Priority 2\n  "
+                               "maxmemory '1kb'\nslaveof a 1"),
+                        "replica-priority 3\nmaxmemory 1024\nmasterauth \"a\\nb\""),
+            "# it's\n\nreplica-priority 3\n  maxmemory '1kb'\nslaveof a "
+            "1\nmasterauth \"a\\nb\"\n");
+  EXPECT_EQ(AfterConfig(Source("hz 1\r\nport 1\r\n"), "hz 2"), "hz 2\r\nport 1\r\n");
 }
 
 TEST(Rewrite, NoIncludeOverridesAChange) {
-  EXPECT_EQ(AfterConfig(Source("hz 1\ninclude x\n", "hz 2"), "hz 3"),
-            "include x\nhz 3\n");
+  EXPECT_EQ(AfterConfig(Source("hz 1\ninclude x\n", "hz 2"), "hz 3"), "include x\nhz 3\n");
 }
 
 TEST(Rewrite, UsersAreKeptAddedAndRemoved) {
-  EXPECT_THAT(AfterConfig(Source("user a on >p\nuser b\n"),
-                          "user a on >p\nuser c \"~it's\" (+get ~x)"),
-              testing::StartsWith("user a on >p\nuser c off"));
+  EXPECT_THAT(
+      AfterConfig(Source("user a on >p\nuser b\n"), "user a on >p\nuser c \"~it's\" (+get ~x)"),
+      testing::StartsWith("user a on >p\nuser c off"));
 }
 
 TEST(Rewrite, WhatTheNextStartWouldRefuseOrUndoIsRefused) {
   EXPECT_EQ(AfterConfig(Source("include x", "user a"), "user a on"), "refused");
   EXPECT_EQ(AfterConfig(Source("include x", "user a"), ""), "refused");
-  EXPECT_EQ(AfterConfig(Source("", "", "requirepass a"), "requirepass b"),
-            "refused");
-  EXPECT_EQ(AfterMonitors(Source("sentinel monitor m ::1 1 2\ninclude x",
-                                 "sentinel auth-pass m p"),
-                          ""),
-            "refused");
+  EXPECT_EQ(AfterConfig(Source("", "", "requirepass a"), "requirepass b"), "refused");
+  EXPECT_EQ(
+      AfterMonitors(Source("sentinel monitor m ::1 1 2\ninclude x", "sentinel auth-pass m p"), ""),
+      "refused");
 }
 
 TEST(Rewrite, TheServersAndSentinelsThatAreKnownAreListed) {
@@ -79,17 +71,13 @@ TEST(Rewrite, TheServersAndSentinelsThatAreKnownAreListed) {
 
 TEST(Rewrite, AReplicaNamesItsMasterAndAMasterTheVoters) {
   const KnownServers voters = {{"b:1", "[::1]:2"}, {"Pod-c-2"}};
-  const std::string promoted =
-      RewriteRole({}, voters, Source("slaveof a 1\nhz 5\n")).value();
+  const std::string promoted = RewriteRole({}, voters, Source("slaveof a 1\nhz 5\n")).value();
   EXPECT_EQ(promoted, "hz 5\n#known-servers b:1 [::1]:2 Pod-c-2\n");
   EXPECT_EQ(NotedServers(promoted), voters);
-  EXPECT_EQ(RewriteRole(Endpoint{"c", 1}, {}, Source(promoted)).value(),
-            "hz 5\nreplicaof c 1\n");
+  EXPECT_EQ(RewriteRole(Endpoint{"c", 1}, {}, Source(promoted)).value(), "hz 5\nreplicaof c 1\n");
   const KnownServers generated = {.last_master = "c:1"};
-  EXPECT_EQ(
-      NotedServers(
-          RewriteRole(Endpoint{"c", 1}, generated, Source(promoted)).value()),
-      generated);
+  EXPECT_EQ(NotedServers(RewriteRole(Endpoint{"c", 1}, generated, Source(promoted)).value()),
+            generated);
   EXPECT_FALSE(RewriteRole({}, {}, Source("", "", "replicaof a 1")).ok());
 }
 

@@ -23,8 +23,7 @@ constexpr char kOk[] = "+OK\r\n";
 
 void SendAtOnce(TestClient& client, const Lines& commands) {
   std::string bytes;
-  for (const std::string& command : commands)
-    bytes += EncodeCommand(absl::StrSplit(command, ' '));
+  for (const std::string& command : commands) bytes += EncodeCommand(absl::StrSplit(command, ' '));
   client.Send(bytes);
 }
 
@@ -44,20 +43,14 @@ struct Port {
 };
 
 // $0 and $1 are keys, $2 is a number, $3 a value of any size.
-constexpr const char* kForms[] = {"set $0 $3",      "set $0 $2 nx",
-                                  "get $0",         "incr $0",
-                                  "append $0 $3",   "del $0 $1",
-                                  "rename $0 $1",   "copy $0 $1 replace",
-                                  "mset $0 1 $1 2", "mget $0 $1",
-                                  "expire $0 1000", "persist $0",
-                                  "hset $0 f$2 $3", "hget $0 f$2",
-                                  "hdel $0 f$2",    "hlen $0",
-                                  "rpush $0 $3",    "lpop $0",
-                                  "llen $0",        "lmove $0 $1 left right",
-                                  "zadd $0 $2 m$3", "zpopmin $0",
-                                  "type $0",        "get $0 too many",
-                                  "select $2",      "move $0 $2",
-                                  "swapdb 0 $2",    "dbsize"};
+constexpr const char* kForms[] = {
+    "set $0 $3",      "set $0 $2 nx", "get $0",         "incr $0",
+    "append $0 $3",   "del $0 $1",    "rename $0 $1",   "copy $0 $1 replace",
+    "mset $0 1 $1 2", "mget $0 $1",   "expire $0 1000", "persist $0",
+    "hset $0 f$2 $3", "hget $0 f$2",  "hdel $0 f$2",    "hlen $0",
+    "rpush $0 $3",    "lpop $0",      "llen $0",        "lmove $0 $1 left right",
+    "zadd $0 $2 m$3", "zpopmin $0",   "type $0",        "get $0 too many",
+    "select $2",      "move $0 $2",   "swapdb 0 $2",    "dbsize"};
 
 TEST(RedisRun, APipelineHasTheRepliesOfItsCommandsOneByOne) {
   const auto one = Node::Open({}).value(), other = Node::Open({}).value();
@@ -68,9 +61,9 @@ TEST(RedisRun, APipelineHasTheRepliesOfItsCommandsOneByOne) {
     while (commands.size() < 100) {
       // The last forms end a run, so some rounds do without them.
       const size_t forms = std::size(kForms) - (round % 2) * 5;
-      commands.push_back(absl::Substitute(
-          kForms[random() % forms], random() % 5, random() % 5, random() % 2,
-          std::string(1 + random() % 2 * (random() % 900), 'v')));
+      commands.push_back(absl::Substitute(kForms[random() % forms], random() % 5, random() % 5,
+                                          random() % 2,
+                                          std::string(1 + random() % 2 * (random() % 900), 'v')));
     }
     const Lines replies = Pipeline(pipelined.client, commands);
     for (size_t i = 0; i < commands.size(); ++i)
@@ -92,8 +85,7 @@ TEST(RedisRun, ACommandThatMustEvictFirstIsAppliedAndAnsweredOnce) {
   const auto node = Node::Open(options).value();
   Lines commands;
   for (int i = 0; i < 600; ++i) {
-    commands.push_back(
-        absl::StrCat("setex k", i, " 1000 ", std::string(5000, 'v')));
+    commands.push_back(absl::StrCat("setex k", i, " 1000 ", std::string(5000, 'v')));
     commands.push_back("incr n");
   }
   const Lines replies = Pipeline(Port(*node).client, commands);
@@ -109,32 +101,25 @@ TEST(RedisRun, AKeyThatALaterCommandNamesCanBeEvicted) {
   options.max_memory = 1 << 20;
   options.eviction = Eviction::kVolatileLru;
   const auto node = Node::Open(options).value();
-  ASSERT_TRUE(
-      node->Set("old", std::string(900'000, 'v'), {.ttl = absl::Hours(1)})
-          .ok());
-  EXPECT_THAT(
-      Pipeline(Port(*node).client, {"setrange new 300000 v", "persist old"}),
-      ElementsAre(":300001\r\n", ":0\r\n"));
+  ASSERT_TRUE(node->Set("old", std::string(900'000, 'v'), {.ttl = absl::Hours(1)}).ok());
+  EXPECT_THAT(Pipeline(Port(*node).client, {"setrange new 300000 v", "persist old"}),
+              ElementsAre(":300001\r\n", ":0\r\n"));
 }
 
 TEST(RedisRun, AReadIsAnsweredBetweenWritesThatAreRefused) {
   test::Group group(3);
-  ASSERT_TRUE(
-      test::Master(group).Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
-  EXPECT_THAT(Pipeline(Port(test::Replica(group)).client,
-                       {"get k", "set k w", "get k", "del k"}),
-              ElementsAre("$1\r\nv\r\n", StartsWith("-READONLY"), "$1\r\nv\r\n",
-                          StartsWith("-READONLY")));
+  ASSERT_TRUE(test::Master(group).Set("k", "v", {.ack = Ack::Replicas(2)}).ok());
+  EXPECT_THAT(
+      Pipeline(Port(test::Replica(group)).client, {"get k", "set k w", "get k", "del k"}),
+      ElementsAre("$1\r\nv\r\n", StartsWith("-READONLY"), "$1\r\nv\r\n", StartsWith("-READONLY")));
 }
 
 TEST(RedisRun, WithAQuorumEachWriteIsConfirmedAlsoIfItChangesNothing) {
   test::Group group(3);
   Port port(test::Master(group));
   ASSERT_EQ(port.client("client ack quorum"), kOk);
-  EXPECT_THAT(
-      Pipeline(port.client,
-               {"incr n", "setnx n 5", "get n", "incr n", "del x"}),
-      ElementsAre(":1\r\n", ":0\r\n", "$1\r\n1\r\n", ":2\r\n", ":0\r\n"));
+  EXPECT_THAT(Pipeline(port.client, {"incr n", "setnx n 5", "get n", "incr n", "del x"}),
+              ElementsAre(":1\r\n", ":0\r\n", "$1\r\n1\r\n", ":2\r\n", ":0\r\n"));
   const NodeStatus status = test::Master(group).status();
   EXPECT_EQ(status.commit_index, status.last_index);
 }

@@ -26,9 +26,8 @@ TEST_F(RedisSession, SharesKeysAndMessagesWithTheApplication) {
   EXPECT_EQ(client_("getset k 1"), "$8\r\nfrom C++\r\n");
   EXPECT_EQ(node_->Get("k", {2})->data, "1");
   std::promise<std::string> heard;
-  const auto subscription = node_->Subscribe(
-      "news",
-      [&](std::string_view text) { heard.set_value(std::string(text)); });
+  const auto subscription =
+      node_->Subscribe("news", [&](std::string_view text) { heard.set_value(std::string(text)); });
   client_("publish news hello");
   EXPECT_EQ(heard.get_future().get(), "hello");
   client_("subscribe news2");
@@ -40,20 +39,16 @@ TEST_F(RedisSession, ALongPipelineInPiecesIsAnsweredInOrder) {
   std::string bytes;
   for (int i = 0; i < 3000; ++i) bytes += EncodeCommand({"append", "k", "x"});
   bytes += EncodeCommand({"append", "k", std::string(300'000, 'y')});
-  for (size_t at = 0; at < bytes.size(); at += 4099)
-    client_.Send(bytes.substr(at, 4099));
-  for (int i = 1; i <= 3000; ++i)
-    ASSERT_EQ(client_.Next(), ":" + std::to_string(i) + "\r\n");
+  for (size_t at = 0; at < bytes.size(); at += 4099) client_.Send(bytes.substr(at, 4099));
+  for (int i = 1; i <= 3000; ++i) ASSERT_EQ(client_.Next(), ":" + std::to_string(i) + "\r\n");
   EXPECT_EQ(client_.Next(), ":303000\r\n");
 }
 
 TEST_F(RedisSession, LookingAheadInAPipelineCountsAsNoRead) {
   ASSERT_TRUE(node_->Set("k", "v").ok());
   client_.Send(EncodeCommand({"get", "k"}) + EncodeCommand({"echo", "k"}) +
-               EncodeCommand({"ping"}) + EncodeCommand({"get", "other"}) +
-               "*2\r\n$3\r\nget");
-  for (const char* reply :
-       {"$1\r\nv\r\n", "$1\r\nk\r\n", "+PONG\r\n", "$-1\r\n"})
+               EncodeCommand({"ping"}) + EncodeCommand({"get", "other"}) + "*2\r\n$3\r\nget");
+  for (const char* reply : {"$1\r\nv\r\n", "$1\r\nk\r\n", "+PONG\r\n", "$-1\r\n"})
     EXPECT_EQ(client_.Next(), reply);
   EXPECT_EQ(node_->status().hits, 1u);
   EXPECT_EQ(node_->status().misses, 1u);
@@ -65,8 +60,7 @@ TEST_F(RedisSession, AReadThatFindsNothingCanBeNotified) {
   subscriber("subscribe __keyevent@0__:keymiss");
   client_("incr there");
   client_("mget there missing");
-  EXPECT_EQ(subscriber.Arrived(),
-            EncodeCommand({"message", "__keyevent@0__:keymiss", "missing"}));
+  EXPECT_EQ(subscriber.Arrived(), EncodeCommand({"message", "__keyevent@0__:keymiss", "missing"}));
 }
 
 TEST_F(RedisSession, ScanOfASmallDatabaseEndsInOneCallBesideALargeOne) {
@@ -80,8 +74,7 @@ TEST_F(RedisSession, ScanOfASmallDatabaseEndsInOneCallBesideALargeOne) {
 
 TEST_F(RedisSession, AboveMaxMemoryWhatMayGrowIsRefusedBeforeItRuns) {
   client_("mset a 1 b 1");
-  EXPECT_EQ(client_("config set maxmemory 1 maxmemory-policy noeviction"),
-            "+OK\r\n");
+  EXPECT_EQ(client_("config set maxmemory 1 maxmemory-policy noeviction"), "+OK\r\n");
   for (const char* line : {"set a 2", "setnx a 2", "incrby a x"})
     EXPECT_THAT(client_(line), StartsWith("-OOM ")) << line;
   for (const char* line : {"multi", "del b", "incr a"}) client_(line);
@@ -92,8 +85,7 @@ TEST_F(RedisSession, AboveMaxMemoryWhatMayGrowIsRefusedBeforeItRuns) {
 }
 
 TEST_F(RedisSession, ScanFindsEveryKey) {
-  for (int i = 0; i < 2000; ++i)
-    ASSERT_TRUE(node_->Set("k" + std::to_string(i), "").ok());
+  for (int i = 0; i < 2000; ++i) ASSERT_TRUE(node_->Set("k" + std::to_string(i), "").ok());
   std::set<std::string> found;
   std::string cursor = "0";
   do {
@@ -110,8 +102,7 @@ TEST_F(RedisSession, NothingButAuthWorksWithoutThePassword) {
   TestClient late(service_);
   EXPECT_EQ(late("get k"), "-NOAUTH Authentication required.\r\n");
   EXPECT_THAT(late("hello 3"), StartsWith("-NOAUTH HELLO must"));
-  for (const char* wrong :
-       {"auth secre", "auth secretsecret", "auth \"\"", "auth x secret"})
+  for (const char* wrong : {"auth secre", "auth secretsecret", "auth \"\"", "auth x secret"})
     EXPECT_THAT(late(wrong), StartsWith("-WRONGPASS"));
   EXPECT_THAT(late("hello 3 auth default secret"), StartsWith("%7\r\n"));
   EXPECT_EQ(late("get k"), "_\r\n");
@@ -123,8 +114,7 @@ TEST_F(RedisSession, NothingButAuthWorksWithoutThePassword) {
 TEST_F(RedisSession, ProtectedModeRefusesOtherMachinesUnlessThereIsAPassword) {
   const Peer remote{.address = "192.0.2.1:1", .is_local = false};
   TestClient refused(service_, remote);
-  EXPECT_THAT(refused("set k v"),
-              StartsWith("-DENIED Redis is running in protected mode"));
+  EXPECT_THAT(refused("set k v"), StartsWith("-DENIED Redis is running in protected mode"));
   EXPECT_EQ(refused.Next(), "closed");
   EXPECT_FALSE(node_->Exists("k").value());
   client_("config set requirepass secret");
@@ -144,17 +134,12 @@ TEST_F(RedisSession, AClientOverALimitIsCut) {
     options.max_output_bytes = options.max_subscriber_output_bytes = 4000;
   });
   const std::string half(1500, 'x');
-  EXPECT_THAT(TestClient(service_)("*1\r\n$2001"),
-              HasSubstr("invalid bulk length"));
-  EXPECT_EQ(
-      TestClient(service_)("*3\r\n$1500\r\n" + half + "\r\n$1999\r\n" + half),
-      "closed");
-  EXPECT_EQ(TestClient(service_)("multi\r\necho " + half + "\r\necho " + half),
-            "closed");
+  EXPECT_THAT(TestClient(service_)("*1\r\n$2001"), HasSubstr("invalid bulk length"));
+  EXPECT_EQ(TestClient(service_)("*3\r\n$1500\r\n" + half + "\r\n$1999\r\n" + half), "closed");
+  EXPECT_EQ(TestClient(service_)("multi\r\necho " + half + "\r\necho " + half), "closed");
   EXPECT_EQ(TestClient(service_)("mget big big big"), "closed");
   TestClient subscriber(service_);
-  EXPECT_EQ(TestClient(service_)("ping"),
-            "-ERR max number of clients reached\r\n");
+  EXPECT_EQ(TestClient(service_)("ping"), "-ERR max number of clients reached\r\n");
   subscriber("subscribe c");
   for (int i = 0; i < 3; ++i) service_.channels().PublishLocally("c", half);
   EXPECT_EQ(subscriber.Next(), "closed");
@@ -199,8 +184,7 @@ TEST_F(RedisSession, AFullPortEvictsAStrangerOfTheHostThatHasTheMost) {
   TestClient slow(service_, {"192.0.2.1:1"}), first(service_, {"192.0.2.2:1"}),
       second(service_, {"192.0.2.2:2"}), real(service_, {"192.0.2.3:1"});
   EXPECT_EQ(first("auth secret"), "closed");
-  for (TestClient* each : {&slow, &second, &real})
-    EXPECT_EQ((*each)("auth secret"), "+OK\r\n");
+  for (TestClient* each : {&slow, &second, &real}) EXPECT_EQ((*each)("auth secret"), "+OK\r\n");
   TestClient refused(service_), next(service_);
   for (TestClient* each : {&refused, &next})
     EXPECT_THAT((*each)("auth secret"), HasSubstr("max number"));
@@ -224,10 +208,8 @@ TEST_F(RedisSession, HalfACommandAndSilenceEndsAtTheIdleTimeout) {
 TEST(RedisRunner, APopThatTheMasterHasNotConfirmedIsNotDelivered) {
   Plan one_pop;
   one_pop.writes = 1;
-  EXPECT_EQ(
-      RunResult::PoppedBefore(absl::DeadlineExceededError("no answer"), one_pop)
-          .error,
-      "TIMEOUT no answer");
+  EXPECT_EQ(RunResult::PoppedBefore(absl::DeadlineExceededError("no answer"), one_pop).error,
+            "TIMEOUT no answer");
 }
 
 TEST_F(RedisSession, ASubscriberGetsWhatIsPublishedFromThenOnInItsProtocol) {
@@ -239,16 +221,13 @@ TEST_F(RedisSession, ASubscriberGetsWhatIsPublishedFromThenOnInItsProtocol) {
   late("ssubscribe c");
   EXPECT_EQ(client_("spublish c shard"), ":1\r\n");
   EXPECT_EQ(client_("publish c new"), ":2\r\n");
-  EXPECT_EQ(late.Next(),
-            ">" + EncodeCommand({"smessage", "c", "shard"}).substr(1));
-  EXPECT_EQ(late.Next(),
-            ">" + EncodeCommand({"message", "c", "new"}).substr(1));
+  EXPECT_EQ(late.Next(), ">" + EncodeCommand({"smessage", "c", "shard"}).substr(1));
+  EXPECT_EQ(late.Next(), ">" + EncodeCommand({"message", "c", "new"}).substr(1));
   EXPECT_EQ(early.Next(), EncodeCommand({"pmessage", "*", "c", "old"}));
   EXPECT_EQ(early.Next(), EncodeCommand({"pmessage", "*", "c", "new"}));
 }
 
-TEST_F(RedisSession,
-       ExpiryAndTheApplicationsWritesAreNotifiedButNoUnwantedClass) {
+TEST_F(RedisSession, ExpiryAndTheApplicationsWritesAreNotifiedButNoUnwantedClass) {
   Configure([](auto& options) { options.notify_keyspace_events = "K$x"; });
   TestClient subscriber(service_);
   subscriber("subscribe __keyspace@0__:k");
@@ -256,8 +235,7 @@ TEST_F(RedisSession,
   client_("incr k");
   client_("pexpire k 1");
   for (const char* event : {"set", "incrby", "expired"})
-    EXPECT_EQ(subscriber.Next(),
-              EncodeCommand({"message", "__keyspace@0__:k", event}));
+    EXPECT_EQ(subscriber.Next(), EncodeCommand({"message", "__keyspace@0__:k", event}));
 }
 
 TEST_F(RedisSession, AMessageThatWasCountedComesBeforeTheUnsubscription) {
@@ -265,8 +243,7 @@ TEST_F(RedisSession, AMessageThatWasCountedComesBeforeTheUnsubscription) {
   for (int i = 0; i < 200; ++i) {
     subscriber("subscribe c");
     ASSERT_EQ(client_("publish c x"), ":1\r\n");
-    ASSERT_EQ(subscriber("unsubscribe c"),
-              EncodeCommand({"message", "c", "x"}));
+    ASSERT_EQ(subscriber("unsubscribe c"), EncodeCommand({"message", "c", "x"}));
     ASSERT_THAT(subscriber.Next(), HasSubstr("unsubscribe"));
   }
 }
@@ -301,8 +278,7 @@ TEST_F(RedisSession, TheInvalidationOfAnOwnWriteIsSentWithItsReply) {
   client_("client tracking on");
   client_("get k");
   client_.Send("set k v\r\n");
-  EXPECT_THAT(std::string(client_.session().output().Sendable()),
-              HasSubstr("invalidate"));
+  EXPECT_THAT(std::string(client_.session().output().Sendable()), HasSubstr("invalidate"));
 }
 
 TEST_F(RedisSession, TrackingAndCachingWithinMultiCoverItsReads) {
@@ -325,8 +301,7 @@ TEST_F(RedisSession, AnElementAboveAWaitersLimitHarmsNoOtherWaiter) {
 }
 
 TEST_F(RedisSession, AStringThatWouldGrowTooLongNamesTheTrueLimit) {
-  EXPECT_THAT(client_("setbit k 200000000 1"),
-              HasSubstr("max-value-size is 16777216 bytes"));
+  EXPECT_THAT(client_("setbit k 200000000 1"), HasSubstr("max-value-size is 16777216 bytes"));
   for (const std::string name : {"max-value-size", "proto-max-bulk-len"})
     EXPECT_EQ(client_("config get " + name), EncodeCommand({name, "16777216"}));
   client_("config set proto-max-bulk-len 1mb");
@@ -365,8 +340,7 @@ TEST_F(RedisSession, EachFlushAllInvalidatesOnce) {
 }
 
 TEST_F(RedisSession, AnInvalidationComesBeforeTheNextReply) {
-  const std::string invalidated =
-      ">2\r\n$10\r\ninvalidate\r\n" + EncodeCommand({"k"});
+  const std::string invalidated = ">2\r\n$10\r\ninvalidate\r\n" + EncodeCommand({"k"});
   for (const std::string mode : {"", "bcast"}) {
     TestClient reader(service_);
     reader("hello 3");
@@ -387,8 +361,7 @@ TEST_F(RedisSession, WithNoLoopAClientIsToldOnlyOfTheWritesOfOthers) {
     TestClient tracker(service_);
     tracker("hello 3");
     tracker("client tracking on noloop " + mode);
-    for (const char* line :
-         {"get k", "set k 1", "multi", "incr k", "get k", "exec"})
+    for (const char* line : {"get k", "set k 1", "multi", "incr k", "get k", "exec"})
       EXPECT_THAT(tracker(line), testing::Not(StartsWith(">")));
     EXPECT_EQ(tracker.Arrived(), "");
     client_("del k");
@@ -399,12 +372,10 @@ TEST_F(RedisSession, WithNoLoopAClientIsToldOnlyOfTheWritesOfOthers) {
 TEST_F(RedisSession, InResp2ASubscriberIsToldInsteadAndPrefixesNeedNoRead) {
   TestClient subscriber(service_);
   subscriber("subscribe __redis__:invalidate");
-  EXPECT_EQ(client_("client tracking on bcast prefix user: redirect 2"),
-            "+OK\r\n");
+  EXPECT_EQ(client_("client tracking on bcast prefix user: redirect 2"), "+OK\r\n");
   client_("mset user:8 1 other 1 user:7 1");
-  EXPECT_EQ(subscriber.Next(),
-            "*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n" +
-                EncodeCommand({"user:7", "user:8"}));
+  EXPECT_EQ(subscriber.Next(), "*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n" +
+                                   EncodeCommand({"user:7", "user:8"}));
 }
 
 TEST_F(RedisSession, APausedWriterCountsAsBlockedButCannotBeUnblocked) {
@@ -426,29 +397,24 @@ TEST_F(RedisSession, ALoneServerThatAsksForAReplicaRefusesWrites) {
 }
 
 TEST_F(RedisSession, MonitorAndTheSlowLogShowCommandsButNoPassword) {
-  Configure(
-      [](auto& options) { options.slow_log_threshold = absl::ZeroDuration(); });
+  Configure([](auto& options) { options.slow_log_threshold = absl::ZeroDuration(); });
   TestClient monitor(service_);
   EXPECT_EQ(monitor("monitor"), "+OK\r\n");
   client_("client list");
   client_("set k \"a\\n\"");
   client_("auth secret");
-  EXPECT_THAT(monitor.Next(),
-              testing::EndsWith(" [0 127.0.0.1:1] \"set\" \"k\" \"a\\n\"\r\n"));
-  EXPECT_THAT(monitor.Next(),
-              testing::EndsWith("] \"auth\" \"(redacted)\"\r\n"));
+  EXPECT_THAT(monitor.Next(), testing::EndsWith(" [0 127.0.0.1:1] \"set\" \"k\" \"a\\n\"\r\n"));
+  EXPECT_THAT(monitor.Next(), testing::EndsWith("] \"auth\" \"(redacted)\"\r\n"));
   EXPECT_THAT(service_.statistics().slow_log().entries().at(0).arguments,
               testing::ElementsAre("auth", "(redacted)"));
-  EXPECT_EQ(service_.statistics().Get(*service_.commands().Find("auth")).failed,
-            1u);
+  EXPECT_EQ(service_.statistics().Get(*service_.commands().Find("auth")).failed, 1u);
 }
 
 TEST_F(RedisSession, ClientsAreListedPausedAndKilled) {
   TestClient other(service_, {"127.0.0.1:2"});
   other("client setname worker");
   EXPECT_THAT(client_("client list id 2"),
-              testing::ContainsRegex(
-                  "addr=127.0.0.1:2 .* name=worker .* cmd=client.setname"));
+              testing::ContainsRegex("addr=127.0.0.1:2 .* name=worker .* cmd=client.setname"));
   client_("client pause 3600000 write");
   EXPECT_EQ(other("exists k"), ":0\r\n");
   other.Send("incr k\r\n");
@@ -478,10 +444,8 @@ TEST_F(SmallRedis, AtMaxMemoryWritesGetOomAndDeletesWork) {
   std::string reply;
   for (int i = 0; i < 100 && !reply.starts_with('-'); ++i)
     reply = client_("setrange " + std::to_string(i) + " 90000 x");
-  EXPECT_EQ(reply,
-            "-OOM command not allowed when used memory > 'maxmemory'.\r\n");
-  EXPECT_THAT(client_("client ack disk"),
-              HasSubstr("needs a node with a data_dir"));
+  EXPECT_EQ(reply, "-OOM command not allowed when used memory > 'maxmemory'.\r\n");
+  EXPECT_THAT(client_("client ack disk"), HasSubstr("needs a node with a data_dir"));
   EXPECT_EQ(client_("del 0"), ":1\r\n");
 }
 
@@ -512,8 +476,7 @@ TEST_F(SmallRedis, AnExecWhoseRepliesExceedMaxMemoryIsUndone) {
 
 TEST(RedisOnDisk, AReplyWaitsForTheAckOfItsConnection) {
   const TempDir folder;
-  const auto node =
-      Node::Open({.data_dir = folder.path(), .fsync = Fsync::kNever}).value();
+  const auto node = Node::Open({.data_dir = folder.path(), .fsync = Fsync::kNever}).value();
   Service service(node.get(), {});
   AddAllCommands(service.commands());
   TestClient client(service);
@@ -547,19 +510,16 @@ TEST(OutputBuffer, OnlyTheRepliesOfWritesThatMissedTheirAckBecomeErrors) {
       output.Hold(begin, {{{epoch, 1, 7}, Ack::kMemory}, Ack::kQuorum});
     }
     output.Release(reached);
-    EXPECT_THAT(
-        ElementsOf("\n" + std::string(output.Sendable())),
-        testing::ElementsAre("+read\r\n", StartsWith("-TIMEOUT "), "+read\r\n",
-                             StartsWith(reached ? "+write" : "-TIMEOUT ")));
+    EXPECT_THAT(ElementsOf("\n" + std::string(output.Sendable())),
+                testing::ElementsAre("+read\r\n", StartsWith("-TIMEOUT "), "+read\r\n",
+                                     StartsWith(reached ? "+write" : "-TIMEOUT ")));
   }
 }
 
 TEST(OutputBuffer, TheErrorOfATransactionThatHasPoppedQuotesItsReply) {
   OutputBuffer output;
   output.tail() += "+job\r\n";
-  output.Hold(0, {{{1, 1, 7}, Ack::kMemory},
-                  Ack::kQuorum,
-                  OutputBuffer::IfMissed::kWaitOn});
+  output.Hold(0, {{{1, 1, 7}, Ack::kMemory}, Ack::kQuorum, OutputBuffer::IfMissed::kWaitOn});
   output.Release(/*reached=*/false);
   EXPECT_TRUE(output.Sendable().ends_with("Its reply was: +job\\r\\n\r\n"));
 }
@@ -568,18 +528,14 @@ TEST(RedisWithoutANode, RunsItsOwnTableAndCommandsThatWait) {
   Service service(nullptr, {});
   AddConnectionCommands(service.commands());
   std::function<void(WriteReply)> answer;
-  const auto say = [](int number) {
-    return [number](Reply& reply) { reply.Integer(number); };
-  };
+  const auto say = [](int number) { return [number](Reply& reply) { reply.Integer(number); }; };
   const auto defer = [&](Call& call) {
-    answer =
-        call.session().Defer(call.session().now() + absl::Hours(1), say(0));
+    answer = call.session().Defer(call.session().now() + absl::Hours(1), say(0));
   };
   const auto offload = [&](Call& call) {
     call.session().Offload(call.reply, [&] { return say(7); });
   };
-  service.commands().Add(
-      "", {{"my|defer", 2, 0, defer}, {"my|offload", 2, 0, offload}});
+  service.commands().Add("", {{"my|defer", 2, 0, defer}, {"my|offload", 2, 0, offload}});
   TestClient client(service), other(service);
   EXPECT_THAT(client("hello"), HasSubstr("sentinel"));
   EXPECT_THAT(client("get k"), StartsWith("-ERR unknown command"));

@@ -32,8 +32,7 @@ class SharedDirectory : public testing::Test {
   }
 
   NodeHandle& New(const std::string& lines) {
-    return nodes_.emplace_back(
-        NodeConfig::Of(lines + "\nsocket_dir " + dir_).value());
+    return nodes_.emplace_back(NodeConfig::Of(lines + "\nsocket_dir " + dir_).value());
   }
   NodeHandle& Opened(const std::string& lines = "") {
     NodeHandle& node = New(lines);
@@ -42,18 +41,14 @@ class SharedDirectory : public testing::Test {
   }
   NodeHandle& Attached() { return Opened("shared yes"); }
   // The result, or the error.
-  static std::string Call(NodeHandle& node, Verb verb,
-                          std::string_view value = {},
-                          const RequestOptions& options = {
-                              .timeout = absl::Minutes(1)}) {
+  static std::string Call(NodeHandle& node, Verb verb, std::string_view value = {},
+                          const RequestOptions& options = {.timeout = absl::Minutes(1)}) {
     std::string result;
-    const absl::Status status = node.Run({verb, options, "k", value},
-                                         [&](auto bytes) { result = bytes; });
+    const absl::Status status =
+        node.Run({verb, options, "k", value}, [&](auto bytes) { result = bytes; });
     return status.ok() ? result : status.ToString();
   }
-  static bool IsReceipt(const std::string& text) {
-    return LogPosition::Parse(text).has_value();
-  }
+  static bool IsReceipt(const std::string& text) { return LogPosition::Parse(text).has_value(); }
 
   const TempDir temp_;
   std::string dir_ = temp_.path();
@@ -71,8 +66,7 @@ TEST_F(SharedDirectory, AnAttachedOpenerGetsTheOwnersAnswers) {
   RequestOptions on_disk;
   ASSERT_TRUE(on_disk.Set("ack", "disk").ok());
   EXPECT_THAT(Call(owner, Verb::kSet, "v", on_disk), HasSubstr("INVALID"));
-  EXPECT_EQ(Call(attached, Verb::kSet, "v", on_disk),
-            Call(owner, Verb::kSet, "v", on_disk));
+  EXPECT_EQ(Call(attached, Verb::kSet, "v", on_disk), Call(owner, Verb::kSet, "v", on_disk));
   EXPECT_THAT(Call(attached, Verb::kMetrics), HasSubstr("vigil_keys"));
 }
 
@@ -88,8 +82,7 @@ TEST_F(SharedDirectory, ASecondEmbeddedNodeIsToldToShare) {
 }
 
 TEST_F(SharedDirectory, AMissingProgramIsNamed) {
-  EXPECT_THAT(New("shared yes").Open().ToString(),
-              HasSubstr("vigil-host: No such file"));
+  EXPECT_THAT(New("shared yes").Open().ToString(), HasSubstr("vigil-host: No such file"));
 }
 
 TEST_F(SharedDirectory, AnOwnerThatClosesLeavesNoWriteUnknown) {
@@ -102,8 +95,7 @@ TEST_F(SharedDirectory, AnOwnerThatClosesLeavesNoWriteUnknown) {
   };
   const std::jthread one(write), two(write);
   for (int change = 0; change < 10; ++change) {
-    for (const int before = writes; writes < before + 10;)
-      std::this_thread::yield();
+    for (const int before = writes; writes < before + 10;) std::this_thread::yield();
     EXPECT_TRUE(owner->Close().ok());
     owner = &Opened();
   }
@@ -119,8 +111,7 @@ TEST_F(SharedDirectory, ALongPathAndAStaleSocketFileDoNoHarm) {
 
 TEST_F(SharedDirectory, AWriteWhoseAnswerIsLostIsUnknownAndAReadIsRepeated) {
   const auto lock = OwnerLock::TryAcquire(dir_).value();
-  const Descriptor listener =
-      ListenOnUnixSocket(dir_ + "/redis.sock", std::nullopt).value();
+  const Descriptor listener = ListenOnUnixSocket(dir_ + "/redis.sock", std::nullopt).value();
   fcntl(listener.get(), F_SETFL, 0);
   // For each connection, the answers to its commands. It ends in place of an empty one.
   const std::string ok = "*2\r\n:0\r\n$0\r\n\r\n";

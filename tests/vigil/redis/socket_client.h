@@ -20,10 +20,7 @@ namespace vigil::redis {
 class SocketClient {
  public:
   explicit SocketClient(int port) {
-    Connect(sockaddr_in{AF_INET,
-                        htons(static_cast<uint16_t>(port)),
-                        {htonl(INADDR_LOOPBACK)},
-                        {}},
+    Connect(sockaddr_in{AF_INET, htons(static_cast<uint16_t>(port)), {htonl(INADDR_LOOPBACK)}, {}},
             AF_INET);
   }
   explicit SocketClient(const std::string& path) {
@@ -45,8 +42,7 @@ class SocketClient {
 
   void Send(std::string_view bytes) {
     while (!bytes.empty()) {
-      const ssize_t sent =
-          send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+      const ssize_t sent = send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
       if (sent <= 0) return;
       bytes.remove_prefix(static_cast<size_t>(sent));
     }
@@ -75,10 +71,8 @@ class SocketClient {
   void Connect(const Address& address, int family) {
     socket_ = process::UniqueFd(socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0));
     const timeval timeout{20, 0};
-    setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout,
-               sizeof timeout);
-    if (connect(socket_.get(), reinterpret_cast<const sockaddr*>(&address),
-                sizeof address) != 0)
+    setsockopt(socket_.get(), SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+    if (connect(socket_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
       socket_.Reset();
   }
 

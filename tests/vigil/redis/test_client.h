@@ -56,15 +56,12 @@ class TestClient {
   }
   // Waits for the next reply or message. "closed": the connection has ended.
   std::string Next() {
-    for (const absl::Time end = absl::Now() + absl::Seconds(20);
-         absl::Now() < end;) {
+    for (const absl::Time end = absl::Now() + absl::Seconds(20); absl::Now() < end;) {
       if (ReplySize(Arrived()) > 0) return TakeReply(received_);
       if (session_.done()) return "closed";
       std::unique_lock lock(mutex_);
       woken_.wait_for(
-          lock,
-          absl::ToChronoNanoseconds(std::min(session_.deadline() - skew_, end) -
-                                    absl::Now()),
+          lock, absl::ToChronoNanoseconds(std::min(session_.deadline() - skew_, end) - absl::Now()),
           [this] { return session_.mailbox().has_mail(); });
     }
     return "no reply";
@@ -108,9 +105,7 @@ class TestClient {
 class RedisTest : public testing::Test {
  protected:
   explicit RedisTest(const Options& options = {})
-      : node_(Node::Open(options).value()),
-        service_(node_.get(), {}),
-        client_(service_) {
+      : node_(Node::Open(options).value()), service_(node_.get(), {}), client_(service_) {
     AddAllCommands(service_.commands());
   }
 

@@ -47,8 +47,7 @@ class RedisThreads : public testing::Test {
     for (const Actor& actor : actors) {
       threads.emplace_back([this, &actor] {
         SocketClient client(path_);
-        for (int round = 0; round < kRounds && !HasFailure(); ++round)
-          actor(client, round);
+        for (int round = 0; round < kRounds && !HasFailure(); ++round) actor(client, round);
       });
     }
   }
@@ -90,9 +89,7 @@ TEST_F(RedisThreads, ACertificateIsRenewedWhileClientsConnect) {
          .tls = {.certificate_pem = issued.certificate,
                  .key_pem = issued.key,
                  .client_certificates = false}});
-  Play({[](SocketClient& client, int) {
-          EXPECT_EQ(client("config set tls-cert-file ''"), kOk);
-        },
+  Play({[](SocketClient& client, int) { EXPECT_EQ(client("config set tls-cert-file ''"), kOk); },
         [&](SocketClient&, int) {
           SocketClient client(server_->tls_port());
           client.EndInput();
@@ -122,23 +119,20 @@ TEST_F(RedisThreads, SubscribersGetAllMessagesInOneOrderWhileOthersComeAndGo) {
   by_pattern("psubscribe n?w*");
   const auto publisher = [](std::string name) {
     return [name](SocketClient& client, int round) {
-      EXPECT_THAT(client("publish news " + name + std::to_string(round)),
-                  StartsWith(":"));
+      EXPECT_THAT(client("publish news " + name + std::to_string(round)), StartsWith(":"));
       EXPECT_EQ(client("set k v"), kOk);
     };
   };
   const auto visitor = [this](SocketClient&, int round) {
-    EXPECT_THAT(
-        SocketClient(path_)(round % 2 ? "psubscribe *" : "subscribe news"),
-        HasSubstr("subscribe"));
+    EXPECT_THAT(SocketClient(path_)(round % 2 ? "psubscribe *" : "subscribe news"),
+                HasSubstr("subscribe"));
   };
   Play({publisher("a"), publisher("b"), visitor, visitor});
   std::set<std::string> seen;
   for (int i = 0; i < 2 * kRounds; ++i) {
     const std::string message = by_name.Next();
     ASSERT_THAT(message, HasSubstr("news"));
-    ASSERT_THAT(by_pattern.Next(),
-                testing::EndsWith(message.substr(message.find("news"))));
+    ASSERT_THAT(by_pattern.Next(), testing::EndsWith(message.substr(message.find("news"))));
     EXPECT_TRUE(seen.insert(message).second);
   }
 }
@@ -157,8 +151,7 @@ TEST_F(RedisThreads, EachTrackedReadIsInvalidated) {
       } else {
         EXPECT_TRUE(node_->Set(name, "v").ok());
       }
-      EXPECT_THAT(reader.Next(),
-                  testing::AllOf(HasSubstr("invalidate"), HasSubstr(name)));
+      EXPECT_THAT(reader.Next(), testing::AllOf(HasSubstr("invalidate"), HasSubstr(name)));
     };
   };
   Play({tracker("a"), tracker("b"), tracker("c")});
@@ -174,8 +167,8 @@ TEST_F(RedisThreads, AMonitorSeesEachCommandWhileOthersAreKilled) {
   const auto killer = [this](SocketClient& client, int round) {
     SocketClient victim(path_);
     const int id = std::stoi(victim("client id").substr(1));
-    const char* const busy[] = {"monitor", "psubscribe *", "wait 1 0",
-                                "client tracking on bcast", "config get *"};
+    const char* const busy[] = {"monitor", "psubscribe *", "wait 1 0", "client tracking on bcast",
+                                "config get *"};
     victim.Send(std::string(busy[round % std::size(busy)]) + "\r\n");
     EXPECT_EQ(client("client kill id " + std::to_string(id)), ":1\r\n");
     EXPECT_EQ(victim.Rest().back(), "closed");
@@ -207,11 +200,11 @@ TEST_F(RedisThreads, AScriptCountsUnlessItIsKilled) {
   Start();
   std::atomic<int> counted = 0;
   const auto counter = [&](SocketClient& client, int round) {
-    const std::string reply = client.Call(
-        {"eval",
-         "local n = redis.call('incr', 'n') for i = 1, 1e4 do end return " +
-             std::to_string(round % 7),
-         "0"});
+    const std::string reply =
+        client.Call({"eval",
+                     "local n = redis.call('incr', 'n') for i = 1, 1e4 do end return " +
+                         std::to_string(round % 7),
+                     "0"});
     EXPECT_THAT(reply, AnyOf(StartsWith(":"), HasSubstr("killed by user")));
     counted += reply[0] == ':';
   };
@@ -228,8 +221,8 @@ TEST_F(RedisThreads, AScriptCountsUnlessItIsKilled) {
 TEST_F(RedisThreads, ThePortClosesUnderBusyClients) {
   Start();
   std::list<SocketClient> clients;
-  for (const char* command : {"monitor", "psubscribe *", "wait 1 0", "info",
-                              "config get *", "publish c m", "incr n"}) {
+  for (const char* command :
+       {"monitor", "psubscribe *", "wait 1 0", "info", "config get *", "publish c m", "incr n"}) {
     for (int i = 0; i < 4; ++i) {
       SocketClient& client = clients.emplace_back(path_);
       ASSERT_EQ(client("ping"), "+PONG\r\n");
@@ -237,8 +230,7 @@ TEST_F(RedisThreads, ThePortClosesUnderBusyClients) {
     }
   }
   server_.reset();
-  for (SocketClient& client : clients)
-    EXPECT_EQ(client.Rest().back(), "closed");
+  for (SocketClient& client : clients) EXPECT_EQ(client.Rest().back(), "closed");
 }
 
 // A process that may have kLimit descriptors, and more strangers than that.
@@ -263,9 +255,7 @@ class RedisFewDescriptors : public RedisThreads {
     sockaddr_un address{AF_UNIX, {}};
     path_.copy(address.sun_path, sizeof address.sun_path - 1);
     for (const process::UniqueFd& each : strangers_) {
-      ASSERT_EQ(connect(each.get(), reinterpret_cast<sockaddr*>(&address),
-                        sizeof address),
-                0);
+      ASSERT_EQ(connect(each.get(), reinterpret_cast<sockaddr*>(&address), sizeof address), 0);
     }
   }
 

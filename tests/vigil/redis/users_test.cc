@@ -68,18 +68,15 @@ TEST_F(RedisUsers, AFileIsLoadedWhollyOrNotAtAll) {
   client_("acl setuser eve");
   EXPECT_EQ(bob_("acl load"), "+OK\r\n");
   std::ofstream(path) << "user a -flushal\nuser b +psync\nuser c hush\n";
-  EXPECT_THAT(
-      bob_("acl load"),
-      testing::ContainsRegex("line 1: user: -flushal.*line 3: user: Syntax"));
+  EXPECT_THAT(bob_("acl load"),
+              testing::ContainsRegex("line 1: user: -flushal.*line 3: user: Syntax"));
   EXPECT_EQ(client_("acl list"), saved);
 }
 
 TEST_F(RedisUsers, ARenamedCommandKeepsItsRights) {
-  const auto lines =
-      SplitLines({"f", "r FLUSHALL ''\nr config Hush\nr debug ''"});
+  const auto lines = SplitLines({"f", "r FLUSHALL ''\nr config Hush\nr debug ''"});
   ASSERT_EQ(service_.commands().Rename(*lines), absl::OkStatus());
-  for (const char* gone :
-       {"flushall", "''", "config resetstat", "config|resetstat"})
+  for (const char* gone : {"flushall", "''", "config resetstat", "config|resetstat"})
     EXPECT_THAT(bob_(gone), StartsWith("-ERR unknown command"));
   EXPECT_EQ(bob_("hush resetstat"), "+OK\r\n");
   client_("acl setuser bob -config");

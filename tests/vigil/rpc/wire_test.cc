@@ -23,8 +23,7 @@ using testing::HasSubstr;
 // Describes every field, a line each. With `fill` it first gives each a value that
 // is not its default.
 struct EveryField {
-  void operator()(const char* name, auto& value, const auto& /*column*/,
-                  const auto&... /*more*/) {
+  void operator()(const char* name, auto& value, const auto& /*column*/, const auto&... /*more*/) {
     (*this)(name, value);
   }
   template <typename T>
@@ -48,8 +47,7 @@ struct EveryField {
   }
   void operator()(const char* name, SharedCommand& value) {
     if (fill)
-      value = std::make_shared<internal::Command>(
-          internal::Command{.key = {"", {++number}}});
+      value = std::make_shared<internal::Command>(internal::Command{.key = {"", {++number}}});
     if (value) text << name << " " << value->key.database << "\n";
   }
 
@@ -124,8 +122,7 @@ TEST(StatusTable, HasARowForEachMember) {
   ExpectARowForEachMember<BackPressureStatus>();
   ExpectARowForEachMember<UnreplicatedStatus>();
   ExpectARowForEachMember<ForwardingStatus>();
-  ExpectARowForEachMember<NodeStatus, StoreStatus, ReplicaCounters,
-                          DroppedCounters>();
+  ExpectARowForEachMember<NodeStatus, StoreStatus, ReplicaCounters, DroppedCounters>();
 }
 
 TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
@@ -134,8 +131,7 @@ TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
                         .tasks = {{}},
                         .big_keys = {{.key = "\xff"}}};
   const Request like = StatusRequest{};
-  const auto got =
-      std::get<NodeStatus>(DecodeReply(like, EncodeReply(like, sent)).value());
+  const auto got = std::get<NodeStatus>(DecodeReply(like, EncodeReply(like, sent)).value());
   EXPECT_EQ(got.unavailable_reason, "\xc3\xa4");
   EXPECT_EQ(got.lineage, "\\xff");
   EXPECT_EQ(got.big_keys.at(0).key, "\xff");
@@ -144,23 +140,20 @@ TEST(AdminWire, KeysAreBytesTextsAreEscapedAndNeverStaysNever) {
 }
 
 TEST(AdminWire, AnUnknownEnumeratorIsRefused) {
-  const Request request =
-      GetRequest{.freshness = {.level = Freshness::kAtLeast}};
+  const Request request = GetRequest{.freshness = {.level = Freshness::kAtLeast}};
   std::string bytes = EncodeRequest(request);
   bytes.at(bytes.find("\x08\x02") + 1) = 9;
   EXPECT_TRUE(absl::IsInvalidArgument(DecodeRequest(request, bytes).status()));
 }
 
 TEST(InfoJson, HasPlainNumbersNamesAndSeconds) {
-  const std::string json = InfoJson(
-      {.role = {.role = NodeRole::kMaster, .epoch = 3, .reason = "\"a\"\n"},
-       .unreplicated = {.age = absl::Milliseconds(1500)},
-       .big_keys = {{.key = "\xff"}, {}}});
-  EXPECT_THAT(json, testing::StartsWith(
-                        R"({"role":{"role":"master","epoch":3,"master":"",)"));
-  for (const char* part :
-       {R"("reason":"\"a\"\u000a")", R"("age":1.5})", R"("health":null)",
-        R"("replicas":[])", R"([{"database":0,"key":"\\xff","bytes":0},{)"}) {
+  const std::string json =
+      InfoJson({.role = {.role = NodeRole::kMaster, .epoch = 3, .reason = "\"a\"\n"},
+                .unreplicated = {.age = absl::Milliseconds(1500)},
+                .big_keys = {{.key = "\xff"}, {}}});
+  EXPECT_THAT(json, testing::StartsWith(R"({"role":{"role":"master","epoch":3,"master":"",)"));
+  for (const char* part : {R"("reason":"\"a\"\u000a")", R"("age":1.5})", R"("health":null)",
+                           R"("replicas":[])", R"([{"database":0,"key":"\\xff","bytes":0},{)"}) {
     EXPECT_THAT(json, HasSubstr(part));
   }
 }

@@ -28,29 +28,24 @@ TEST(GroupAccess, OnlyThePasswordsOfAdministratorsAndServersOpenIt) {
   const struct {
     std::string file;
     std::vector<std::string> opens;
-  } cases[] = {
-      {"requirepass a\nmasterauth b", {SecretOf("a"), SecretOf("b")}},
-      {"requirepass a\nmasterauth b\nuser app on >b +@read", {SecretOf("a")}},
-      {"requirepass a\nmasterauth b\ngroup-secret sixteen-bytes-long", {}},
-      {"user default on >a +@all -@admin\nmasterauth a", {}},
-      {"user default off\nuser copy on >b +psync\nmasteruser copy\nmasterauth "
-       "b",
-       {SecretOf("b")}},
-      {"requirepass a\nuser backup on >b +psync", {SecretOf("a")}},
-      {tls, {kPublicSecret}},  // as Redis' PSYNC is open then
-      {tls + "requirepass a", {SecretOf("a")}},
-      {tls + "user default on nopass +@read", {}},
-      {tls + "user default off", {}}};
+  } cases[] = {{"requirepass a\nmasterauth b", {SecretOf("a"), SecretOf("b")}},
+               {"requirepass a\nmasterauth b\nuser app on >b +@read", {SecretOf("a")}},
+               {"requirepass a\nmasterauth b\ngroup-secret sixteen-bytes-long", {}},
+               {"user default on >a +@all -@admin\nmasterauth a", {}},
+               {"user default off\nuser copy on >b +psync\nmasteruser copy\nmasterauth "
+                "b",
+                {SecretOf("b")}},
+               {"requirepass a\nuser backup on >b +psync", {SecretOf("a")}},
+               {tls, {kPublicSecret}},  // as Redis' PSYNC is open then
+               {tls + "requirepass a", {SecretOf("a")}},
+               {tls + "user default on nopass +@read", {}},
+               {tls + "user default off", {}}};
   for (const auto& [file, opens] : cases) {
-    const Config config =
-        Config::Read(SplitLines({"f", file}).value(), false).value();
+    const Config config = Config::Read(SplitLines({"f", file}).value(), false).value();
     for (const bool as_replica : {false, true}) {
-      std::vector<std::string> secrets =
-          GroupSecurityOf(config, as_replica).secrets;
+      std::vector<std::string> secrets = GroupSecurityOf(config, as_replica).secrets;
       EXPECT_FALSE(secrets.empty()) << file;
-      std::erase_if(secrets, [](const auto& each) {
-        return !each.starts_with("redis-");
-      });
+      std::erase_if(secrets, [](const auto& each) { return !each.starts_with("redis-"); });
       EXPECT_THAT(secrets, ::testing::IsSubsetOf(opens)) << file;
       EXPECT_TRUE(as_replica || secrets == opens) << file;
     }
@@ -72,12 +67,10 @@ TEST(GroupAccess, AServerWithOnlyHashesTakesTheLoginOfNoRestrictedUser) {
                {"masterauth other", "", "a", false},
                {"group-secret sixteen-bytes-long", "", "a", false}};
   for (const auto& [more, user, password, taken] : cases) {
-    const Config config =
-        Config::Read(SplitLines({"f", users + more}).value(), false).value();
-    EXPECT_EQ(
-        GroupSecurityOf(WithLogin(config, {user, password}), false).secrets ==
-            std::vector{SecretOf(password)},
-        taken)
+    const Config config = Config::Read(SplitLines({"f", users + more}).value(), false).value();
+    EXPECT_EQ(GroupSecurityOf(WithLogin(config, {user, password}), false).secrets ==
+                  std::vector{SecretOf(password)},
+              taken)
         << more << " " << user << " " << password;
   }
 }
@@ -85,8 +78,7 @@ TEST(GroupAccess, AServerWithOnlyHashesTakesTheLoginOfNoRestrictedUser) {
 TEST(SecretChange, OnlyAMajorityShutsANodeOut) {
   NodeStatus status;
   const auto add = [&](const char* name, MemberKind kind, Reason reason) {
-    status.members.emplace_back().name = status.peers.emplace_back().name =
-        name;
+    status.members.emplace_back().name = status.peers.emplace_back().name = name;
     status.members.back().kind = kind;
     status.peers.back().refusal_reason = reason;
     return IsShutOut(status);
@@ -102,39 +94,31 @@ TEST(SecretChange, TheFormerPasswordStaysUntilEveryVoterHasANewOne) {
   const auto with = [](const char* password) {
     return SecurityOptions{.secrets = {SecretOf(password)}};
   };
-  const auto former = [](const char* password) {
-    return StorableSecret(SecretOf(password));
-  };
+  const auto former = [](const char* password) { return StorableSecret(SecretOf(password)); };
   const TempDir folder;
   const std::string file = folder.path() + "/secret";
   vigil::testing::Group group(2, {.configure = [](Options& options) {
-                                options.sentinel.down_after =
-                                    options.sentinel.failover_timeout =
-                                        absl::Hours(1);
+                                options.sentinel.down_after = options.sentinel.failover_timeout =
+                                    absl::Hours(1);
                               }});
   Node& node = group[group.master()];
   std::atomic<bool> other_has_it = false;
-  SecretChange change(
-      [&](const ClientOptions&) { return other_has_it.load(); });
+  SecretChange change([&](const ClientOptions&) { return other_has_it.load(); });
   change.Load(file, with("first"));
   {
     const std::jthread ticks([&] {
-      for (int i = 0; i < 20; ++i)
-        change.Finish(node, node.status()).IgnoreError();
+      for (int i = 0; i < 20; ++i) change.Finish(node, node.status()).IgnoreError();
     });
     for (const char* next : {"second", "third", "fourth", "fifth"})
       EXPECT_EQ(change.Set(node, with(next)), absl::OkStatus());
   }
   EXPECT_TRUE(absl::IsUnavailable(change.Finish(node, node.status())));
-  EXPECT_THAT(ReadWholeFile(file).value(),
-              ::testing::Not(::testing::ContainsRegex("first|fifth")));
+  EXPECT_THAT(ReadWholeFile(file).value(), ::testing::Not(::testing::ContainsRegex("first|fifth")));
   EXPECT_THAT(SecretChange().Load(file, with("fifth")).secrets,
-              ElementsAre(SecretOf("fifth"), former("fourth"), former("third"),
-                          former("first")));
+              ElementsAre(SecretOf("fifth"), former("fourth"), former("third"), former("first")));
   other_has_it = true;
   EXPECT_EQ(change.Finish(node, node.status()), absl::OkStatus());
-  EXPECT_THAT(SecretChange().Load(file, with("fifth")).secrets,
-              ElementsAre(SecretOf("fifth")));
+  EXPECT_THAT(SecretChange().Load(file, with("fifth")).secrets, ElementsAre(SecretOf("fifth")));
 }
 
 }  // namespace

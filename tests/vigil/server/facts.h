@@ -15,8 +15,7 @@ using Trait = std::function<void(ServerFacts&)>;
 inline Trait Is(bool ServerFacts::*flag, bool value = true) {
   return [=](ServerFacts& server) { server.*flag = value; };
 }
-inline const Trait kStrict = Is(&ServerFacts::strict),
-                   kWitnessed = Is(&ServerFacts::witnessed),
+inline const Trait kStrict = Is(&ServerFacts::strict), kWitnessed = Is(&ServerFacts::witnessed),
                    kPending = Is(&ServerFacts::pending),
                    kNoWrites = Is(&ServerFacts::has_writes, false),
                    kFounder = Is(&ServerFacts::is_founder);
@@ -32,22 +31,18 @@ inline Trait Follows(const std::string& master) {
 }
 inline const Trait kOrphan = Follows("");
 // Each letter names a member.
-inline Trait Members(const std::string& voters,
-                     const std::string& readers = "") {
+inline Trait Members(const std::string& voters, const std::string& readers = "") {
   return [=](ServerFacts& server) {
     server.members.clear();
     for (const char letter : voters + readers) {
       const std::string name(1, letter);
-      server.members.push_back(
-          {name, name + ":1", voters.find(letter) != voters.npos});
+      server.members.push_back({name, name + ":1", voters.find(letter) != voters.npos});
     }
     server.listed = server.Find(server.name) != nullptr;
     server.votes = server.listed && server.Find(server.name)->votes;
   };
 }
-inline const Trait kDetached = [](ServerFacts& server) {
-  server.lineage += 100;
-};
+inline const Trait kDetached = [](ServerFacts& server) { server.lineage += 100; };
 
 // Without traits, the only server of the group that was founded at the time `group`, with writes.
 // The group 0 is none.

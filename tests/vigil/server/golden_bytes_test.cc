@@ -37,17 +37,14 @@ TEST(GoldenBytes, APlacementStateOfVersion04IsRead) {
         {"follows-redis yes\nestablished yes\n", false}}) {
     PlacementState state = State();
     state.requested = requested;
-    const std::string text =
-        kHead + std::string("peer \"d-4\"\n") + lines + "down-after 7.5s\n";
-    EXPECT_EQ(PlacementState::Decode({"placement", text}).value(), state)
-        << lines;
+    const std::string text = kHead + std::string("peer \"d-4\"\n") + lines + "down-after 7.5s\n";
+    EXPECT_EQ(PlacementState::Decode({"placement", text}).value(), state) << lines;
   }
 }
 
 TEST(GoldenBytes, TheMasterOfAVoterOfVersion04GetsNoPasswordWithoutAProof) {
   EXPECT_EQ(
-      PlacementState::Decode({"placement", kHead + std::string("voted yes\n")})
-          ->operators_master,
+      PlacementState::Decode({"placement", kHead + std::string("voted yes\n")})->operators_master,
       "");
 }
 
@@ -58,13 +55,12 @@ TEST(GoldenBytes, TheNewLinesOfAPlacementStateAreCommentsToVersion04) {
   state.peers["d-4"] = "d:4";
   state.backup_ms = 5;
   state.left = {7};
-  const std::string text =
-      kHead + std::string(
-                  "#+ operators-master \"c:3\"\n"
-                  "#+ backup-ms 5\n"
-                  "#+ left 7\n"
-                  "#+ peer \"d-4\" \"d:4\"\n"
-                  "ordered yes\nreplicated yes\ndown-after 7.5s\n");
+  const std::string text = kHead + std::string(
+                                       "#+ operators-master \"c:3\"\n"
+                                       "#+ backup-ms 5\n"
+                                       "#+ left 7\n"
+                                       "#+ peer \"d-4\" \"d:4\"\n"
+                                       "ordered yes\nreplicated yes\ndown-after 7.5s\n");
   EXPECT_EQ(state.Encode(), text);
   EXPECT_EQ(PlacementState::Decode({"placement", text}).value(), state);
 }

@@ -19,14 +19,11 @@ class MasterViewTest : public ::testing::Test {
             const std::string& down = "", const std::string& wiped = "") {
     WitnessReport report{master, epoch};
     for (const char letter : nodes) {
-      const auto is_in = [&](const std::string& set) {
-        return set.find(letter) != set.npos;
-      };
+      const auto is_in = [&](const std::string& set) { return set.find(letter) != set.npos; };
       const std::string name(1, letter);
-      report.nodes.push_back(
-          {name, name + ":1",
-           is_in(wiped) ? MemberKind::kReadReplica : MemberKind::kMember,
-           is_in(down), !is_in(down + wiped + "c")});
+      report.nodes.push_back({name, name + ":1",
+                              is_in(wiped) ? MemberKind::kReadReplica : MemberKind::kMember,
+                              is_in(down), !is_in(down + wiped + "c")});
     }
     view_.OnReport(report, {});
   }
@@ -40,9 +37,7 @@ class MasterViewTest : public ::testing::Test {
     ASSERT_EQ(Master(), "a");
     view_.TakeEvents();
   }
-  std::string Master() const {
-    return view_.master().value_or(Endpoint{}).host;
-  }
+  std::string Master() const { return view_.master().value_or(Endpoint{}).host; }
   std::string AddressReply() const {
     std::string reply;
     Reply out(reply, 2);
@@ -57,8 +52,7 @@ class MasterViewTest : public ::testing::Test {
   }
   std::vector<std::string> Events() {
     std::vector<std::string> lines;
-    for (const auto& [name, text] : view_.TakeEvents())
-      lines.push_back(name + " " + text);
+    for (const auto& [name, text] : view_.TakeEvents()) lines.push_back(name + " " + text);
     return lines;
   }
 
@@ -69,20 +63,16 @@ TEST_F(MasterViewTest, AFailoverIsToldInRedisWords) {
   Form();
   Hear("", 1, "abc", "a");
   view_.OnServerEvent({"+odown", "master a ..."});
-  EXPECT_EQ(view_.Summary(),
-            "name=m,status=odown,address=a:1,slaves=2,sentinels=1");
+  EXPECT_EQ(view_.Summary(), "name=m,status=odown,address=a:1,slaves=2,sentinels=1");
   view_.OnServerEvent({"+vote-for-leader", "b 2"});
-  view_.OnServerEvent(
-      {"+selected-replica", "replica b b 10001 @ a a 10001 ..."});
+  view_.OnServerEvent({"+selected-replica", "replica b b 10001 @ a a 10001 ..."});
   EXPECT_EQ(Master(), "");
   Hear("b", 2, "abc", "a");
   EXPECT_EQ(Master(), "b");
   Hear("b", 2, "abc");
-  EXPECT_THAT(
-      Events(),
-      ElementsAre("+sdown master m a 1", "+odown master m a 1 #quorum 2/2",
-                  "+selected-slave slave b:1 b 1 @ m a 1", "+new-epoch 2",
-                  "+switch-master m a 1 b 1", "-sdown slave a:1 a 1 @ m b 1"));
+  EXPECT_THAT(Events(), ElementsAre("+sdown master m a 1", "+odown master m a 1 #quorum 2/2",
+                                    "+selected-slave slave b:1 b 1 @ m a 1", "+new-epoch 2",
+                                    "+switch-master m a 1 b 1", "-sdown slave a:1 a 1 @ m b 1"));
 }
 
 TEST_F(MasterViewTest, AReplicaThatIsNotAnnouncedIsNotListed) {
@@ -138,9 +128,7 @@ TEST_F(MasterViewTest, ClientsGetTheSpellingOfTheFile) {
 TEST_F(MasterViewTest, TheLabelOfAFormerAddressIsIgnored) {
   Form();
   view_.OnTopology(
-      {.nodes = {
-           {{.name = "b", .address = "b:1", .labels = {{"redis", "old:1"}}},
-            {}}}});
+      {.nodes = {{{.name = "b", .address = "b:1", .labels = {{"redis", "old:1"}}}, {}}}});
   Hear("b", 2, "abc");
   EXPECT_EQ(Master(), "b");
 }
@@ -163,8 +151,7 @@ TEST_F(MasterViewTest, TheQuorumCheckIsOkOnlyIfAFailoverWouldSucceed) {
     Hear("a", 1, nodes, down, wiped);
     std::string members;
     for (const char letter : nodes)
-      absl::StrAppend(&members, "group_member", letter - 'a',
-                      ":name=,address=,kind=member\r\n");
+      absl::StrAppend(&members, "group_member", letter - 'a', ":name=,address=,kind=member\r\n");
     Answer("b", members);
     EXPECT_THAT(QuorumCheck(), StartsWith(strict ? "+OK 2" : "-NOQUORUM"));
     Answer("b", members + "failover_mode:available");
@@ -192,12 +179,10 @@ class MasterViewOfRedis : public MasterViewTest {
     Survey(kRedis, kFollower);
   }
   // Empty: no answer.
-  void Survey(const std::string& a, const std::string& b,
-              const std::string& hello = "") {
+  void Survey(const std::string& a, const std::string& b, const std::string& hello = "") {
     RedisSurvey survey{.hellos = {hello}};
     if (!a.empty()) survey.answers.emplace_back(a_, ServerInfo(a));
-    if (!b.empty())
-      survey.answers.emplace_back(Endpoint{"b", 1}, ServerInfo(b));
+    if (!b.empty()) survey.answers.emplace_back(Endpoint{"b", 1}, ServerInfo(b));
     view_.OnSurvey(survey, now_ += absl::Minutes(1));
   }
 
@@ -231,8 +216,7 @@ TEST_F(MasterViewOfRedis, APromotionCountsWhenASentinelOfRedisAnnouncesIt) {
 
 TEST_F(MasterViewOfRedis, WithoutAnAnnouncementItCountsOnceRedisHasGone) {
   const MasterView before = view_;
-  for (const char* a : {"", "run_id:1\r\nrole:slave",
-                        "run_id:2\r\nrole:master\r\naddress:a:1"}) {
+  for (const char* a : {"", "run_id:1\r\nrole:slave", "run_id:2\r\nrole:master\r\naddress:a:1"}) {
     view_ = before;
     Survey(a, kPromoted);
     EXPECT_EQ(view_.last_master().host, "b") << a;

@@ -34,9 +34,7 @@ class Modes : public ::testing::Test {
   void Configure(const std::string& text, bool sentinel) {
     const ConfigLines lines =
         SplitLines(
-            {"f", text +
-                      "\nunixsocket socket\nio-threads 2\nlogfile log\ndir " +
-                      folder_.path()})
+            {"f", text + "\nunixsocket socket\nio-threads 2\nlogfile log\ndir " + folder_.path()})
             .value();
     host_.config = Config::Read(lines, sentinel).value();
     host_.config_file = "f";
@@ -50,14 +48,12 @@ class Modes : public ::testing::Test {
 
   // Each of three clients repeats `round`, while `mode` runs.
   void Run(const std::function<absl::Status()>& mode,
-           const std::function<void(SocketClient&, const std::string& name)>&
-               round) {
+           const std::function<void(SocketClient&, const std::string& name)>& round) {
     const std::jthread program([&] {
       EXPECT_EQ(mode(), absl::OkStatus());
       process_->Stop();
     });
-    ASSERT_TRUE(
-        test::Eventually([] { return SocketClient("socket").connected(); }));
+    ASSERT_TRUE(test::Eventually([] { return SocketClient("socket").connected(); }));
     std::vector<std::jthread> clients;
     for (const char* name : {"a", "b", "c"}) {
       clients.emplace_back([&, name] {
@@ -94,8 +90,7 @@ TEST_F(Modes, AServerTakesOrdersClaimsAndPasswordsAtOnce) {
   };
   Run([&] { return RunServer(host_, {}, *process_, open); },
       [&](SocketClient& client, const std::string& name) {
-        options.get().on_event(
-            {sentinel::event_names::kClaimed, "127.0.0.1:1", {}});
+        options.get().on_event({sentinel::event_names::kClaimed, "127.0.0.1:1", {}});
         // Any reply will do: a private store has no place in a group.
         EXPECT_THAT(client("replicaof no one"), HasSubstr("\r\n"));
         EXPECT_EQ(client("config set masterauth " + name), kOk);

@@ -19,9 +19,7 @@ class ServerFolder : public testing::Test {
  protected:
   ServerFolder() { fs::create_directory(folder_); }
 
-  std::unique_ptr<Node> Open() {
-    return Node::Open({.data_dir = data_dir_}).value();
-  }
+  std::unique_ptr<Node> Open() { return Node::Open({.data_dir = data_dir_}).value(); }
   bool IsRemoved(const Node* successor = nullptr) {
     RemoveReplaced(own_, successor);
     return !fs::exists(folder_);
@@ -78,8 +76,7 @@ TEST_F(ServerFolder, WithLostWritesIsRemovedOnlyAfterTwoRequestsOfAnOperator) {
   for (const fs::path& folder : {newer, folder_}) {
     EXPECT_TRUE(IsKept(successor.get()));
     std::ofstream(folder / "placement")
-        << PlacementState{.name = "a", .address = "a:1", .requested = true}
-               .Encode();
+        << PlacementState{.name = "a", .address = "a:1", .requested = true}.Encode();
   }
   EXPECT_TRUE(IsRemoved(successor.get()));
   EXPECT_TRUE(fs::exists(newer / "data"));

@@ -16,44 +16,35 @@ using namespace facts;
 using enum Placement::Step::Kind;
 using Others = std::vector<ServerFacts>;
 
-const Trait kRedis = Is(&ServerFacts::is_redis),
-            kFollowsRedis = Is(&ServerFacts::follows_redis),
+const Trait kRedis = Is(&ServerFacts::is_redis), kFollowsRedis = Is(&ServerFacts::follows_redis),
             kMayFound = Is(&ServerFacts::may_found);
 
 struct ServerB {
   // `saved`: the `replicaof` of the last run; by default that of the settings.
   explicit ServerB(const PlacementSettings& settings = {},
                    const std::optional<std::string>& saved = {})
-      : placement(
-            {.name = "b",
-             .address = "b:1",
-             .master = saved.value_or(settings.replicaof),
-             .file_master = saved.value_or(settings.replicaof),
-             .operators_master = settings.replicaof_is_generated
-                                     ? ""
-                                     : saved.value_or(settings.replicaof)},
-            settings, /*is_new=*/false) {}
+      : placement({.name = "b",
+                   .address = "b:1",
+                   .master = saved.value_or(settings.replicaof),
+                   .file_master = saved.value_or(settings.replicaof),
+                   .operators_master =
+                       settings.replicaof_is_generated ? "" : saved.value_or(settings.replicaof)},
+                  settings, /*is_new=*/false) {}
 
   // Returns the first step other than kStay.
-  Placement::Step::Kind Run(const ServerFacts& node, const Others& others = {},
-                            int seconds = 1) {
+  Placement::Step::Kind Run(const ServerFacts& node, const Others& others = {}, int seconds = 1) {
     for (int i = 0; i < seconds; ++i, now = now + absl::Seconds(1)) {
       own = placement.Observe(node, now);
       Probes probes;
       for (const std::string& address : placement.ToProbe(own)) {
-        const auto other =
-            std::ranges::find(others, address, &ServerFacts::address);
-        probes[address] =
-            other == others.end() ? std::nullopt : std::optional(*other);
+        const auto other = std::ranges::find(others, address, &ServerFacts::address);
+        probes[address] = other == others.end() ? std::nullopt : std::optional(*other);
       }
-      if (const auto kind = placement.Decide(own, probes, now).kind;
-          kind != kStay)
-        return kind;
+      if (const auto kind = placement.Decide(own, probes, now).kind; kind != kStay) return kind;
     }
     return kStay;
   }
-  Placement::Step::Kind Request(const std::string& master,
-                                const ServerFacts& node,
+  Placement::Step::Kind Request(const std::string& master, const ServerFacts& node,
                                 const Others& others = {}, int seconds = 1) {
     placement.Observe(node, now);
     placement.OnRequest(master, now);
@@ -66,37 +57,28 @@ struct ServerB {
 };
 
 // What an empty server has done after so many seconds.
-std::string Bootstrap(const PlacementSettings& settings, const Others& others,
-                      int seconds = 60) {
+std::string Bootstrap(const PlacementSettings& settings, const Others& others, int seconds = 60) {
   ServerB b(settings);
   b.Run(Server("b", 0), others, seconds);
   const std::vector<std::string> seeds = b.placement.route().seeds;
-  return seeds.empty()       ? "founds"
-         : seeds[0] == "b:1" ? "waits"
-                             : "joins " + seeds[0];
+  return seeds.empty() ? "founds" : seeds[0] == "b:1" ? "waits" : "joins " + seeds[0];
 }
 
 const ServerFacts kVoter = Server("b", 1, {Follows("a"), Members("abc")});
-const ServerFacts kStrictVoter =
-    Server("b", 1, {Follows("a"), Members("abc"), kStrict});
+const ServerFacts kStrictVoter = Server("b", 1, {Follows("a"), Members("abc"), kStrict});
 
 TEST(Placement, ReplicaOfNoOneDetachesAnyReplicaButAStrictVoter) {
   EXPECT_EQ(ServerB().Request("", kVoter), kDetach);
   EXPECT_EQ(ServerB().Request("", kStrictVoter), kRefuse);
-  EXPECT_EQ(
-      ServerB().Request("", Server("b", 1, {kOrphan, Members("ac"), kStrict})),
-      kDetach);
+  EXPECT_EQ(ServerB().Request("", Server("b", 1, {kOrphan, Members("ac"), kStrict})), kDetach);
   EXPECT_EQ(ServerB().Request("", Server("b", 1)), kStay);
-  EXPECT_EQ(ServerB().Request("", Server("b", 1, {kFollowsRedis})),
-            kLeaveRedis);
+  EXPECT_EQ(ServerB().Request("", Server("b", 1, {kFollowsRedis})), kLeaveRedis);
   EXPECT_EQ(ServerB().Request("", Server("b", 0)), kReplace);
   EXPECT_EQ(ServerB({.strict = true}).Request("", Server("b", 0)), kRefuse);
 }
 
 TEST(Placement, ReplicaOfNoOneMakesNoEmptyMasterInTheMiddleOfAMove) {
-  EXPECT_EQ(
-      ServerB().Request("", Server("b", 0, {Is(&ServerFacts::is_moving)})),
-      kRefuse);
+  EXPECT_EQ(ServerB().Request("", Server("b", 0, {Is(&ServerFacts::is_moving)})), kRefuse);
 }
 
 TEST(Placement, AnOutdatedDirectoryIsOpenedOnceMore) {
@@ -108,8 +90,7 @@ TEST(Placement, AnOutdatedDirectoryIsOpenedOnceMore) {
 }
 
 TEST(Placement, AnInitialMemberWaitsForServersThatHaveJoinedLater) {
-  PlacementSettings settings{
-      .strict = true, .initial_members = {"b:1"}, .hints = {"b:1", "c:1"}};
+  PlacementSettings settings{.strict = true, .initial_members = {"b:1"}, .hints = {"b:1", "c:1"}};
   EXPECT_EQ(Bootstrap(settings, {}), "waits");
   EXPECT_EQ(Bootstrap(settings, {Server("c", 0)}), "founds");
 }
@@ -117,9 +98,7 @@ TEST(Placement, AnInitialMemberWaitsForServersThatHaveJoinedLater) {
 TEST(Placement, ReplicaOfAnotherServer) {
   EXPECT_EQ(ServerB().Request("x:1", kVoter, {Server("x", 2)}), kReplace);
   EXPECT_EQ(ServerB().Request("x:1", kStrictVoter, {Server("x", 2)}), kRefuse);
-  EXPECT_EQ(ServerB().Request("x:1", Server("b", 1),
-                              {Server("x", 2, {kPending})}, 60),
-            kStay);
+  EXPECT_EQ(ServerB().Request("x:1", Server("b", 1), {Server("x", 2, {kPending})}, 60), kStay);
   EXPECT_EQ(ServerB().Request("x:1", Server("b", 1), {}, 60), kStay);
   EXPECT_EQ(ServerB().Request("x:1", kVoter, {}, 60), kRefuse);
   EXPECT_EQ(ServerB().Request("c:1", Server("b", 1, {Members("bc")}),
@@ -129,15 +108,12 @@ TEST(Placement, ReplicaOfAnotherServer) {
 
 TEST(Placement, AStrictVoterLeavesOnlyAfterARecoveryWithoutIt) {
   const ServerFacts orphan = Server("b", 1, {kOrphan, Members("abc"), kStrict});
-  EXPECT_EQ(
-      ServerB().Request("a:1", orphan, {Server("a", 1, {Members("abc")})}, 60),
-      kRefuse);
+  EXPECT_EQ(ServerB().Request("a:1", orphan, {Server("a", 1, {Members("abc")})}, 60), kRefuse);
   EXPECT_EQ(ServerB().Request("a:1", orphan, {Server("a", 1)}, 60), kReplace);
 }
 
 TEST(Placement, AServerKeepsItsDataWhileItSyncsFromItsOwnGroup) {
-  const ServerFacts syncing =
-      Server("b", 1, {kOrphan, Members("ab"), Is(&ServerFacts::syncing)});
+  const ServerFacts syncing = Server("b", 1, {kOrphan, Members("ab"), Is(&ServerFacts::syncing)});
   ServerFacts master = Server("a", 1, {kWitnessed});
   master.recovery = 9;
   EXPECT_EQ(ServerB().Request("a:1", syncing, {master}, 60), kStay);
@@ -155,25 +131,20 @@ TEST(Placement, AnEditIsARequestButNotToAVoter) {
   const ServerFacts reader = Server("b", 1, {Follows("a"), Members("a", "b")});
   EXPECT_EQ(ServerB({}, "a:1").Run(reader), kDetach);
   EXPECT_EQ(ServerB({}, "a:1").Run(kVoter), kStay);
-  EXPECT_EQ(ServerB({.replicaof = "x:1"}, "a:1").Run(reader, {Server("x", 2)}),
-            kReplace);
-  EXPECT_EQ(ServerB({.replicaof = "x:1"}, "a:1")
-                .Run(reader, {Server("x", 2, {kNoWrites})}, 60),
+  EXPECT_EQ(ServerB({.replicaof = "x:1"}, "a:1").Run(reader, {Server("x", 2)}), kReplace);
+  EXPECT_EQ(ServerB({.replicaof = "x:1"}, "a:1").Run(reader, {Server("x", 2, {kNoWrites})}, 60),
             kStay);
 }
 
 TEST(Placement, ARealRedisNeverReplacesAServersOwnKeys) {
   const Others redis = {Server("r", 0, {kRedis})};
   EXPECT_EQ(ServerB().Request("r:1", Server("b", 1), redis), kRefuse);
-  EXPECT_EQ(
-      ServerB().Request(
-          "r:1", Server("b", 1, {Is(&ServerFacts::has_keys, false)}), redis),
-      kFollowRedis);
+  EXPECT_EQ(ServerB().Request("r:1", Server("b", 1, {Is(&ServerFacts::has_keys, false)}), redis),
+            kFollowRedis);
 }
 
 TEST(Placement, AFollowerJoinsTheServerThatHasTakenItsRedisPlace) {
-  ServerFacts follower =
-      Server("b", 1, {kFollowsRedis, Is(&ServerFacts::source_lost)});
+  ServerFacts follower = Server("b", 1, {kFollowsRedis, Is(&ServerFacts::source_lost)});
   follower.source = "r:1";
   EXPECT_EQ(ServerB().Run(follower, {Server("r", 2)}), kReplace);
   EXPECT_EQ(ServerB().Run(follower, {Server("r", 2, {kNoWrites})}), kStay);
@@ -181,10 +152,8 @@ TEST(Placement, AFollowerJoinsTheServerThatHasTakenItsRedisPlace) {
 
 TEST(Placement, TheSecondReplicaOfARedisDoesNotJoinTheFirst) {
   const PlacementSettings settings{.replicaof = "r:1", .hints = {"c:1", "b:1"}};
-  EXPECT_EQ(Bootstrap(settings, {Server("c", 1, {kFollowsRedis})}),
-            "joins r:1");
-  EXPECT_EQ(Bootstrap(settings, {Server("c", 1, {kFollowsRedis}),
-                                 Server("r", 0, {kRedis})}),
+  EXPECT_EQ(Bootstrap(settings, {Server("c", 1, {kFollowsRedis})}), "joins r:1");
+  EXPECT_EQ(Bootstrap(settings, {Server("c", 1, {kFollowsRedis}), Server("r", 0, {kRedis})}),
             "founds");
 }
 
@@ -203,12 +172,9 @@ TEST(Placement, TheLineInTheFile) {
   };
   EXPECT_EQ(with(Server("c", 1, {kDetached})), kReplace);
   EXPECT_EQ(with(Server("c", 2, {From(Origin::kBackup)})), kReplace);
-  EXPECT_EQ(with(Server("c", 2, {Follows("x")})), kReplace)
-      << "an operator has sent c away";
-  EXPECT_EQ(with(Server("c", 2, {kWitnessed})), kStay)
-      << "c has restarted empty";
-  EXPECT_EQ(with(Server("c", 2, {Follows("a")})), kStay)
-      << "c and its master have restarted empty";
+  EXPECT_EQ(with(Server("c", 2, {Follows("x")})), kReplace) << "an operator has sent c away";
+  EXPECT_EQ(with(Server("c", 2, {kWitnessed})), kStay) << "c has restarted empty";
+  EXPECT_EQ(with(Server("c", 2, {Follows("a")})), kStay) << "c and its master have restarted empty";
 }
 
 TEST(Placement, ACopyWhoseOriginalAnswersIsWhatItsFileSays) {
@@ -223,10 +189,8 @@ TEST(Placement, ACopyWhoseOriginalAnswersIsWhatItsFileSays) {
 
 TEST(Placement, AMasterDropsAVoterThatHasDetached) {
   const Others detached = {Server("c", 1, {kDetached})};
-  EXPECT_EQ(ServerB().Run(Server("b", 1, {Members("abc")}), detached),
-            kRemoveMember);
-  EXPECT_EQ(ServerB().Run(Server("b", 1, {Members("bc")}), detached),
-            kTakeOver);
+  EXPECT_EQ(ServerB().Run(Server("b", 1, {Members("abc")}), detached), kRemoveMember);
+  EXPECT_EQ(ServerB().Run(Server("b", 1, {Members("bc")}), detached), kTakeOver);
 }
 
 TEST(Placement, AServerThatWasRemovedIsForgottenButNotOneThatATakeoverDropped) {
@@ -244,10 +208,8 @@ TEST(Bootstrap, AnEmptyServerFoundsNothingWhileAPeerHasDataOrIsLoading) {
   const PlacementSettings settings{.hints = {"b:1", "c:1"}};
   ServerFacts with_backup = Server("c", 0, {kMayFound});
   with_backup.dump = Origin::kBackup;
-  EXPECT_EQ(Bootstrap(settings, {Server("c", 1, {kOrphan, Members("bc")})}),
-            "joins c:1");
-  EXPECT_EQ(Bootstrap(settings, {Server("c", 0, {Is(&ServerFacts::loading)})}),
-            "waits");
+  EXPECT_EQ(Bootstrap(settings, {Server("c", 1, {kOrphan, Members("bc")})}), "joins c:1");
+  EXPECT_EQ(Bootstrap(settings, {Server("c", 0, {Is(&ServerFacts::loading)})}), "waits");
   EXPECT_EQ(Bootstrap(settings, {with_backup}), "waits");
   EXPECT_EQ(Bootstrap(settings, {Server("c", 1)}, 1), "founds") << "a stranger";
   EXPECT_EQ(Bootstrap(settings, {}, 5), "waits");
@@ -255,26 +217,22 @@ TEST(Bootstrap, AnEmptyServerFoundsNothingWhileAPeerHasDataOrIsLoading) {
 }
 
 TEST(Bootstrap, ABackupOverrulesOnlyTheReplicaOfThatVigilWrote) {
-  PlacementSettings settings{
-      .replicaof = "a:1", .dump = Origin::kBackup, .backup_ms = 2};
+  PlacementSettings settings{.replicaof = "a:1", .dump = Origin::kBackup, .backup_ms = 2};
   EXPECT_EQ(Bootstrap(settings, {}), "waits");
   EXPECT_EQ(Bootstrap(settings, {Server("a", 3, {kNoWrites})}), "waits");
   EXPECT_EQ(Bootstrap(settings, {Server("a", 3)}), "joins a:1");
   settings.replicaof_is_generated = true;
   EXPECT_EQ(Bootstrap(settings, {}), "founds");
-  EXPECT_EQ(Bootstrap(settings, {Server("a", 3)}), "founds")
-      << "a has started empty";
+  EXPECT_EQ(Bootstrap(settings, {Server("a", 3)}), "founds") << "a has started empty";
   EXPECT_EQ(Bootstrap(settings, {Server("a", 1)}), "joins a:1");
 }
 
 TEST(Bootstrap, AStrictServerFoundsOnlyWithAllInitialMembers) {
-  const PlacementSettings settings{.strict = true,
-                                   .initial_members = {"b:1", "c:1", "d:1"}};
+  const PlacementSettings settings{.strict = true, .initial_members = {"b:1", "c:1", "d:1"}};
   EXPECT_EQ(Bootstrap({.strict = true}, {}), "waits");
   EXPECT_EQ(Bootstrap(settings, {Server("c", 0)}), "waits");
   EXPECT_EQ(
-      Bootstrap(settings, {Server("c", 0),
-                           Server("d", 0, {Is(&ServerFacts::proven, false)})}),
+      Bootstrap(settings, {Server("c", 0), Server("d", 0, {Is(&ServerFacts::proven, false)})}),
       "waits");
   EXPECT_EQ(Bootstrap(settings, {Server("c", 0), Server("d", 0)}), "founds");
   EXPECT_EQ(Bootstrap(settings, {Server("d", 1, {kOrphan})}), "joins d:1");
@@ -285,8 +243,7 @@ TEST(PlacementState, Names) {
   EXPECT_EQ(NodeNameOf("pod", {"a.internal", 1}), "a.internal-1");
   const std::string machine(63, 'm');
   EXPECT_LE(NodeNameOf(machine, {"10.0.0.1", 65535}).size(), 64u);
-  EXPECT_NE(NodeNameOf(machine, {"10.0.0.1", 1}),
-            NodeNameOf(machine, {"10.0.0.2", 1}));
+  EXPECT_NE(NodeNameOf(machine, {"10.0.0.1", 1}), NodeNameOf(machine, {"10.0.0.2", 1}));
 }
 
 }  // namespace

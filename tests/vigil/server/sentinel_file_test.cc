@@ -12,8 +12,7 @@ namespace {
 class IncludedMonitor : public ::testing::Test {
  protected:
   absl::Status Rewrite(const Rewriter& rewriter) {
-    const auto text =
-        rewriter({{"f", text_}, [&](auto&) { return std::vector{included_}; }});
+    const auto text = rewriter({{"f", text_}, [&](auto&) { return std::vector{included_}; }});
     text_ = text.value_or(text_);
     return text.status();
   }
@@ -21,16 +20,13 @@ class IncludedMonitor : public ::testing::Test {
   const ConfigFile included_{"x", "sentinel monitor m ::1 1 2"};
   std::string text_ = "include x\n";
   SentinelConfig present_ = *SentinelConfig::Read(*SplitLines(included_));
-  SentinelFile file_{{std::bind_front(&IncludedMonitor::Rewrite, this),
-                      [this] { return present_; },
+  SentinelFile file_{{std::bind_front(&IncludedMonitor::Rewrite, this), [this] { return present_; },
                       [](auto& status, auto& last) { last = status; }}};
 };
 
 TEST_F(IncludedMonitor, ItsOptionsAreSavedFromAnyThread) {
   present_.monitors[0].auth_pass = "p";
-  const auto save = [&] {
-    EXPECT_EQ(file_.SaveMonitors("m"), absl::OkStatus());
-  };
+  const auto save = [&] { EXPECT_EQ(file_.SaveMonitors("m"), absl::OkStatus()); };
   std::thread other(save);
   save();
   other.join();

@@ -10,8 +10,7 @@ namespace {
 using namespace facts;
 using enum Resolution;
 
-constexpr Relation kKnown{.known = true}, kClaimed{.claimed = true},
-    kBoth{true, true};
+constexpr Relation kKnown{.known = true}, kClaimed{.claimed = true}, kBoth{true, true};
 
 TEST(SplitBrain, WhatTheServerADoes) {
   const Trait backup = From(Origin::kBackup);

@@ -45,11 +45,10 @@ TEST(Survey, SaysWhoHoldsBackAnUpgrade) {
   a.newest_protocol = 7;
   a.upgrade_holds = {{"b", UpgradeHold::Cause::kRollbackWindow, absl::Hours(1)},
                      {"c", UpgradeHold::Cause::kNotConnected}};
-  EXPECT_EQ(
-      survey.Protocol(),
-      "The group uses protocol 6, and admits the previous version. Protocol "
-      "7 waits because: 'b' allows a roll-back for another 1h; 'c' is "
-      "not connected to the master");
+  EXPECT_EQ(survey.Protocol(),
+            "The group uses protocol 6, and admits the previous version. Protocol "
+            "7 waits because: 'b' allows a roll-back for another 1h; 'c' is "
+            "not connected to the master");
 }
 
 TEST(Survey, AGroupWhoseMasterHasAFullDiskTakesNoWrites) {
@@ -102,8 +101,7 @@ TEST(Survey, SaysWhetherAFailoverNeedsTheMissingSentinels) {
 
   survey.topology.nodes.push_back({{"c"}});
   a.peers.emplace_back().name = "c";
-  EXPECT_THAT(survey.SentinelWarning(),
-              HasSubstr("not if its machine fell silent"));
+  EXPECT_THAT(survey.SentinelWarning(), HasSubstr("not if its machine fell silent"));
   a.peers.back().sdown = true;
   EXPECT_TRUE(survey.FailoverLacksSentinels());
 
@@ -115,21 +113,18 @@ TEST(Survey, ShowsTheModeASingleCopyAndOnlySentinelsThatAreReported) {
   NodeStatus a = MasterNamed("a", "b");
   a.server.group = "shop";
   a.failover_mode = "strict";
-  EXPECT_THAT(Survey(a).Redundancy(),
-              ElementsAre(HasSubstr("strict"), HasSubstr("only one copy")));
+  EXPECT_THAT(Survey(a).Redundancy(), ElementsAre(HasSubstr("strict"), HasSubstr("only one copy")));
   a.replicas.emplace_back().linked = true;
   a.witnesses = 3;
-  EXPECT_THAT(Survey(a).Redundancy(),
-              ElementsAre(HasSubstr("strict"), HasSubstr("the master: 3")));
+  EXPECT_THAT(Survey(a).Redundancy(), ElementsAre(HasSubstr("strict"), HasSubstr("the master: 3")));
 }
 
 TEST(Survey, NamesTheNodeAndTheCacheOfUndeliveredInvalidations) {
   Survey survey = GroupOfTwo();
-  survey.nodes["b"]->caches = {
-      {.name = "pages", .undelivered_invalidations = 2}, {.name = "users"}};
+  survey.nodes["b"]->caches = {{.name = "pages", .undelivered_invalidations = 2},
+                               {.name = "users"}};
   EXPECT_THAT(survey.Remarks(),
-              ElementsAre(HasSubstr(
-                  "b: the cache 'pages' has undelivered invalidations (2)")));
+              ElementsAre(HasSubstr("b: the cache 'pages' has undelivered invalidations (2)")));
 }
 
 TEST(StatusPage, HasARowForEachCacheWithTheSumsOfTheNodesThatAnswer) {
@@ -146,15 +141,13 @@ TEST(StatusPage, HasARowForEachCacheWithTheSumsOfTheNodesThatAnswer) {
   survey.nodes["b"]->caches = {{.name = "pages"}, users};
   survey.nodes["c"] = absl::UnavailableError("down");
   StatusPage page([&] { return survey; });
-  EXPECT_THAT(
-      page.Answer({.path = "/status.json"}).body,
-      HasSubstr(
-          R"("caches":[{"name":"pages","hit ratio":"-","hits":0,)"
-          R"("stale hits":0,"misses":0,"loads":0,"mean load time":"-",)"
-          R"("load errors":0,"dropped fills":0},)"
-          R"({"name":"users","hit ratio":"86.0 %","hits":80,)"
-          R"("stale hits":6,"misses":14,"loads":10,"mean load time":"4ms",)"
-          R"("load errors":2,"dropped fills":4}])"));
+  EXPECT_THAT(page.Answer({.path = "/status.json"}).body,
+              HasSubstr(R"("caches":[{"name":"pages","hit ratio":"-","hits":0,)"
+                        R"("stale hits":0,"misses":0,"loads":0,"mean load time":"-",)"
+                        R"("load errors":0,"dropped fills":0},)"
+                        R"({"name":"users","hit ratio":"86.0 %","hits":80,)"
+                        R"("stale hits":6,"misses":14,"loads":10,"mean load time":"4ms",)"
+                        R"("load errors":2,"dropped fills":4}])"));
 }
 
 TEST(Remedies, EachStateThatNeedsAnOperatorNamesItsCommand) {
@@ -189,8 +182,7 @@ TEST(Remedies, NoDataAreGivenUpForAFormerMasterThatHasReturnedEmpty) {
   Survey survey = GroupOfTwo();
   survey.nodes["a"] = NodeStatus{};
   survey.nodes["a"]->unavailable_reason = "no quorum";
-  EXPECT_THAT(Remedies(survey),
-              ::testing::Each(::testing::Not(HasSubstr("stop b"))));
+  EXPECT_THAT(Remedies(survey), ::testing::Each(::testing::Not(HasSubstr("stop b"))));
 }
 
 TEST(Remedies, ANodeThatIsUnavailableNeedsOneButANodeThatIsDownDoesNot) {

@@ -33,8 +33,7 @@ struct Disk {
 };
 
 TEST(BlockingTask, ReturnsTheResultOfTheWork) {
-  for (const absl::Status& result :
-       {absl::OkStatus(), absl::InternalError("broken")}) {
+  for (const absl::Status& result : {absl::OkStatus(), absl::InternalError("broken")}) {
     Disk disk;
     disk.answer.set_value();
     const auto task = disk.Begin({}, result);
@@ -46,8 +45,7 @@ TEST(BlockingTask, ReturnsTheResultOfTheWork) {
 
 TEST(BlockingTask, WhoWaitsLeavesAtTheDeadlineAndTheResultIsUndone) {
   Disk disk;
-  const auto task =
-      disk.Begin(Limit::In(absl::Milliseconds(1)), absl::OkStatus());
+  const auto task = disk.Begin(Limit::In(absl::Milliseconds(1)), absl::OkStatus());
   EXPECT_TRUE(absl::IsDeadlineExceeded(task->Await()));
   EXPECT_TRUE(task->running());
   disk.answer.set_value();
@@ -58,8 +56,7 @@ TEST(BlockingTask, WhoWaitsLeavesAtTheDeadlineAndTheResultIsUndone) {
 
 TEST(BlockingTask, WhatFailedIsNotUndone) {
   Disk disk;
-  const auto task = disk.Begin(Limit::In(absl::ZeroDuration()),
-                               absl::InternalError("broken"));
+  const auto task = disk.Begin(Limit::In(absl::ZeroDuration()), absl::InternalError("broken"));
   EXPECT_TRUE(absl::IsDeadlineExceeded(task->Await()));
   disk.answer.set_value();
   task->AwaitEnd();
@@ -89,13 +86,11 @@ TEST(BlockingTask, IsCancelledByItsHandleAndByTheCallersToken) {
 
 TEST(BlockingTask, TheWorkLearnsThatNobodyWaits) {
   std::promise<void> entered;
-  const auto task = BlockingTask::Begin("vigil-backup", "the work", {},
-                                        [&](const Limit& limit) {
-                                          entered.set_value();
-                                          while (limit.Check().ok())
-                                            std::this_thread::yield();
-                                          return limit.Check();
-                                        });
+  const auto task = BlockingTask::Begin("vigil-backup", "the work", {}, [&](const Limit& limit) {
+    entered.set_value();
+    while (limit.Check().ok()) std::this_thread::yield();
+    return limit.Check();
+  });
   entered.get_future().wait();
   task->Cancel();
   EXPECT_TRUE(absl::IsCancelled(task->Await()));

@@ -18,22 +18,17 @@ const WriteOptions kByQuorum{.ack = Ack::kQuorum, .timeout = kPatience};
 class AnyNode : public testing::Test {
  protected:
   // Number 0 is the master.
-  Node& node(size_t i) {
-    return i == 0 ? Master(group_) : Replica(group_, i - 1);
-  }
+  Node& node(size_t i) { return i == 0 ? Master(group_) : Replica(group_, i - 1); }
   std::string On(size_t i, const std::string& key) {
     const auto value = node(i).Get(key);
     return value.ok() ? value->data : "(none)";
   }
 
-  Group group_{3, InMemory([](Options& o) {
-                 o.sentinel.down_after = absl::Seconds(10);
-               })};
+  Group group_{3, InMemory([](Options& o) { o.sentinel.down_after = absl::Seconds(10); })};
 };
 
 TEST_F(AnyNode, ALimitedIncrementTellsCountAndExpiryEvenIfRefused) {
-  const IncrementOptions limit{
-      .ttl = absl::Hours(1), .max = 3, .timeout = kPatience};
+  const IncrementOptions limit{.ttl = absl::Hours(1), .max = 3, .timeout = kPatience};
   EXPECT_FALSE(node(1).Increment("n", 4, limit)->applied);
   EXPECT_EQ(On(0, "n"), "(none)");
   const IncrementResult first = node(1).Increment("n", 3, limit).value();
@@ -52,10 +47,8 @@ TEST_F(AnyNode, OnlyThePresentVersionRenewsOrDeletes) {
   const ExpireOptions renew{.if_version = old, .timeout = kPatience};
   const uint64_t renewed = b.Expire("k", absl::Hours(1), renew)->receipt.index;
   EXPECT_FALSE(b.Expire("k", absl::Hours(2), renew)->applied);
-  EXPECT_FALSE(
-      b.Delete("k", {.if_version = old, .timeout = kPatience})->existed);
-  EXPECT_TRUE(
-      b.Delete("k", {.if_version = renewed, .timeout = kPatience})->existed);
+  EXPECT_FALSE(b.Delete("k", {.if_version = old, .timeout = kPatience})->existed);
+  EXPECT_TRUE(b.Delete("k", {.if_version = renewed, .timeout = kPatience})->existed);
 }
 
 TEST_F(AnyNode, AsynchronousUpdatesOfAllNodesAreAppliedOnceEach) {
@@ -80,19 +73,14 @@ TEST_F(AnyNode, AsynchronousUpdatesOfAllNodesAreAppliedOnceEach) {
   EXPECT_EQ(On(0, "n"), "9");
 }
 
-Cache<std::string> Pages(Node& node) {
-  return {node, "pages", {.timeout = kPatience}};
-}
+Cache<std::string> Pages(Node& node) { return {node, "pages", {.timeout = kPatience}}; }
 
 // An asynchronous Get of "k", whose loader leaves the answer to the test.
 struct HeldLoad {
   explicit HeldLoad(Node& node)
       : call(Pages(node)
                  .async()
-                 .Get("k",
-                      [this](auto loaded) {
-                        begun.set_value(std::move(loaded));
-                      })
+                 .Get("k", [this](auto loaded) { begun.set_value(std::move(loaded)); })
                  .Then(result.done())) {}
   Async::Done<std::string> AwaitLoader() { return begun.get_future().get(); }
 
@@ -134,11 +122,7 @@ TEST_F(AnyNode, ALoaderMayAnswerAfterTheEndOfItsNode) {
 
 TEST_F(AnyNode, AsynchronousWritesAreAppliedInOrder) {
   Promised<IncrementResult> result;
-  EXPECT_TRUE(node(1)
-                  .async()
-                  .Increment("n", 2, kByQuorum)
-                  .Then(result.done())
-                  .accepted());
+  EXPECT_TRUE(node(1).async().Increment("n", 2, kByQuorum).Then(result.done()).accepted());
   const auto done = result.Get();
   ASSERT_TRUE(done.ok()) << done.status();
   EXPECT_EQ(done->value, 2);

@@ -19,8 +19,8 @@ namespace {
 using Pages = Cache<std::string>;
 const CacheOptions kPatientCache{.timeout = absl::Seconds(30)};
 
-std::string Load(const Pages& pages, const std::string& key,
-                 const std::string& value, std::vector<std::string> tags = {}) {
+std::string Load(const Pages& pages, const std::string& key, const std::string& value,
+                 std::vector<std::string> tags = {}) {
   const auto page = pages.Get(key, [&](CacheEntryOptions& entry) {
     entry.tags = tags;
     return value;
@@ -60,17 +60,15 @@ class CacheOnAnyStore : public testing::TestWithParam<StoreKind> {
   }
 
   static Store& store() {
-    const std::array<Store*, 4> stores = {private_, &Master(*group_),
-                                          &Replica(*group_), client_};
+    const std::array<Store*, 4> stores = {private_, &Master(*group_), &Replica(*group_), client_};
     return *stores[static_cast<size_t>(GetParam())];
   }
 
   static inline Group* group_ = nullptr;
   static inline Client* client_ = nullptr;
   static inline Node* private_ = nullptr;
-  const Pages pages_{
-      store(), testing::UnitTest::GetInstance()->current_test_info()->name(),
-      kPatientCache};
+  const Pages pages_{store(), testing::UnitTest::GetInstance()->current_test_info()->name(),
+                     kPatientCache};
 };
 
 TEST_P(CacheOnAnyStore, EachKindOfWriteEndsALoadedValue) {
@@ -106,13 +104,12 @@ TEST_P(CacheOnAnyStore, AnInvalidationTakesEffectWithItsTransaction) {
   Load(pages_, "k", "1");
   Load(pages_, "tagged", "1", {"t"});
   const auto update = [&](absl::Status verdict) {
-    return store().Update({"source", pages_.key("k"), pages_.tag("t")},
-                          [&](Transaction& t) {
-                            verdict.Update(t.Increment("source").status());
-                            verdict.Update(pages_.In(t).Invalidate("k"));
-                            verdict.Update(pages_.In(t).InvalidateTag("t"));
-                            return verdict;
-                          });
+    return store().Update({"source", pages_.key("k"), pages_.tag("t")}, [&](Transaction& t) {
+      verdict.Update(t.Increment("source").status());
+      verdict.Update(pages_.In(t).Invalidate("k"));
+      verdict.Update(pages_.In(t).InvalidateTag("t"));
+      return verdict;
+    });
   };
   EXPECT_TRUE(absl::IsOutOfRange(update(absl::OutOfRangeError("")).status()));
   EXPECT_TRUE(Has(pages_, "k", "1"));
@@ -120,22 +117,19 @@ TEST_P(CacheOnAnyStore, AnInvalidationTakesEffectWithItsTransaction) {
   EXPECT_EQ(Load(pages_, "k", "2"), "2");
   EXPECT_EQ(Load(pages_, "tagged", "2"), "2");
   EXPECT_TRUE(absl::IsInvalidArgument(
-      store()
-          .Update({"source"},
-                  [&](Transaction& t) { return pages_.In(t).Clear(); })
-          .status()));
+      store().Update({"source"}, [&](Transaction& t) { return pages_.In(t).Clear(); }).status()));
 }
 
 TEST_P(CacheOnAnyStore, GetManyLoadsAllMissingKeysAtOnce) {
   Load(pages_, "a", "A");
   std::vector<std::vector<std::string>> calls;
-  const auto values = pages_.GetMany(
-      {"a", "b", "none", "b"},
-      [&](const std::vector<std::string>& keys, Pages::EntryOptions& entries) {
-        calls.push_back(keys);
-        entries["b"].tags = {"t"};
-        return Pages::Loaded{{"b", "B"}};
-      });
+  const auto values =
+      pages_.GetMany({"a", "b", "none", "b"},
+                     [&](const std::vector<std::string>& keys, Pages::EntryOptions& entries) {
+                       calls.push_back(keys);
+                       entries["b"].tags = {"t"};
+                       return Pages::Loaded{{"b", "B"}};
+                     });
   EXPECT_EQ(values.value(), (Pages::Values{"A", "B", std::nullopt, "B"}));
   EXPECT_EQ(calls, (std::vector<std::vector<std::string>>{{"b", "none"}}));
   EXPECT_TRUE(Has(pages_, "b", "B"));
@@ -170,15 +164,11 @@ TEST_P(CacheOnAnyStore, AsynchronousAndBlockingCallsShareALoad) {
   std::promise<Done<std::string>> loading;
   Promised<std::string> page;
   ASSERT_TRUE(pages_.async()
-                  .Get("k",
-                       [&](Done<std::string> loaded) {
-                         loading.set_value(std::move(loaded));
-                       })
+                  .Get("k", [&](Done<std::string> loaded) { loading.set_value(std::move(loaded)); })
                   .Then(page.done())
                   .accepted());
   Done<std::string> loaded = loading.get_future().get();
-  const std::jthread waiter(
-      [&] { EXPECT_EQ(Load(pages_, "k", "unused"), "value"); });
+  const std::jthread waiter([&] { EXPECT_EQ(Load(pages_, "k", "unused"), "value"); });
   loaded("value");
   EXPECT_EQ(page.Get().value(), "value");
 }
@@ -187,25 +177,18 @@ TEST_P(CacheOnAnyStore, AnAsynchronousInvalidationTakesEffectBeforeItsAnswer) {
   Load(pages_, "k", "1");
   ASSERT_TRUE(HasSentAll(pages_));
   Promised<Receipt> invalidated;
-  ASSERT_TRUE(
-      pages_.async().Invalidate("k").Then(invalidated.done()).accepted());
+  ASSERT_TRUE(pages_.async().Invalidate("k").Then(invalidated.done()).accepted());
   EXPECT_FALSE(Has(pages_, "k", "1"));
   EXPECT_TRUE(invalidated.Get().ok());
 }
 
 TEST_P(CacheOnAnyStore, ALoaderThatThrowsOrAsksForItsOwnKeyGetsAClearError) {
   EXPECT_EQ(
-      pages_
-          .Get("k",
-               []() -> std::string { throw std::runtime_error("no database"); })
-          .status(),
+      pages_.Get("k", []() -> std::string { throw std::runtime_error("no database"); }).status(),
       absl::UnknownError("the loader threw an exception: no database"));
   EXPECT_TRUE(absl::IsFailedPrecondition(
-      pages_.Get("k", [&] { return pages_.Get("k", [] { return "inner"; }); })
-          .status()));
-  EXPECT_EQ(
-      pages_.Get("k", [&] { return Load(pages_, "other", "inner"); }).value(),
-      "inner");
+      pages_.Get("k", [&] { return pages_.Get("k", [] { return "inner"; }); }).status()));
+  EXPECT_EQ(pages_.Get("k", [&] { return Load(pages_, "other", "inner"); }).value(), "inner");
 }
 
 TEST_P(CacheOnAnyStore, AValueThatIsTooLargeIsReturnedButNotStored) {
@@ -215,9 +198,8 @@ TEST_P(CacheOnAnyStore, AValueThatIsTooLargeIsReturnedButNotStored) {
   ASSERT_TRUE(pages_.Set("set", "old").ok());
   EXPECT_FALSE(pages_.Set("set", large).ok());
   EXPECT_FALSE(Has(pages_, "set", "old"));
-  const Pages on_a_node(
-      GetParam() == StoreKind::kClient ? Master(*group_) : store(),
-      pages_.name());
+  const Pages on_a_node(GetParam() == StoreKind::kClient ? Master(*group_) : store(),
+                        pages_.name());
   EXPECT_TRUE(Eventually([&] { return Has(on_a_node, "small", "1"); }));
   EXPECT_TRUE(absl::IsNotFound(on_a_node.GetIfPresent("k").status()));
 }
@@ -233,22 +215,19 @@ TEST_P(CacheOnAnyStore, AValueThatNoLongerParsesIsAMiss) {
 TEST_P(CacheOnAnyStore, WhatIsOutOfRangeIsRefused) {
   for (const Pages& invalid :
        {Pages(store(), ""), Pages(store(), "a\nb"),
-        Pages(store(), "c", {.ttl = absl::ZeroDuration()}),
-        Pages(store(), "c", {.jitter = 2})}) {
-    EXPECT_TRUE(
-        absl::IsInvalidArgument(invalid.Get("k", [] { return ""; }).status()));
+        Pages(store(), "c", {.ttl = absl::ZeroDuration()}), Pages(store(), "c", {.jitter = 2})}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(invalid.Get("k", [] { return ""; }).status()));
     EXPECT_TRUE(absl::IsInvalidArgument(invalid.Clear().status()));
   }
   const std::string long_key(70'000, 'k');
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      pages_.Get(long_key, [] { return ""; }).status()));
+  EXPECT_TRUE(absl::IsInvalidArgument(pages_.Get(long_key, [] { return ""; }).status()));
   EXPECT_TRUE(absl::IsInvalidArgument(pages_.Invalidate(long_key).status()));
 }
 
 INSTANTIATE_TEST_SUITE_P(
     , CacheOnAnyStore,
-    testing::Values(StoreKind::kPrivate, StoreKind::kMaster,
-                    StoreKind::kReplica, StoreKind::kClient),
+    testing::Values(StoreKind::kPrivate, StoreKind::kMaster, StoreKind::kReplica,
+                    StoreKind::kClient),
     [](const auto& kind) {
       return (std::array{"Private", "Master", "Replica", "Client"})[kind.index];
     });
@@ -257,8 +236,7 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST(CacheInAGroup, AValueThatOneNodeHasLoadedServesAllEvenIfAnotherLoadFails) {
   Group group(3);
-  const Pages failing(Replica(group, 0), "pages"),
-      working(Replica(group, 1), "pages");
+  const Pages failing(Replica(group, 0), "pages"), working(Replica(group, 1), "pages");
   const auto failed = failing.Get("k", [&] {
     Load(working, "k", "good");
     return absl::InternalError("");
@@ -279,12 +257,10 @@ TEST(CacheInAGroup, EachMissOfAReplicaCountsOnce) {
   EXPECT_EQ(status.keys, 0u);
 }
 
-TEST(CacheInAGroup,
-     AMasterThatIsCutOffReportsAnInvalidationAndDeliversItAfterHealing) {
+TEST(CacheInAGroup, AMasterThatIsCutOffReportsAnInvalidationAndDeliversItAfterHealing) {
   Group group(3);
   const int old_master = group.master();
-  const Pages cut_off(group[old_master], "pages",
-                      {.timeout = absl::Milliseconds(100)});
+  const Pages cut_off(group[old_master], "pages", {.timeout = absl::Milliseconds(100)});
   const Pages other(Replica(group), "pages");
   Load(cut_off, "k", "old");
   ASSERT_TRUE(Eventually([&] { return Has(other, "k", "old"); }));
@@ -292,8 +268,7 @@ TEST(CacheInAGroup,
   group.WaitForMaster();
 
   const absl::Status invalidated = cut_off.Invalidate("k").status();
-  EXPECT_TRUE(absl::IsUnavailable(invalidated) ||
-              absl::IsDeadlineExceeded(invalidated))
+  EXPECT_TRUE(absl::IsUnavailable(invalidated) || absl::IsDeadlineExceeded(invalidated))
       << invalidated;
   EXPECT_TRUE(MayHaveBeenApplied(invalidated));
   EXPECT_EQ(Load(cut_off, "k", "new"), "new");
@@ -301,8 +276,7 @@ TEST(CacheInAGroup,
   group.Heal();
   EXPECT_TRUE(Eventually([&] {
     EXPECT_FALSE(Has(cut_off, "k", "old"));
-    return !Has(other, "k", "old") &&
-           cut_off.status().undelivered_invalidations == 0;
+    return !Has(other, "k", "old") && cut_off.status().undelivered_invalidations == 0;
   }));
 }
 
@@ -321,8 +295,7 @@ TEST(CacheInAGroup, TheLastNodeAndAClientGoOnAsLocalCaches) {
   }
   EXPECT_TRUE(Has(on_node, "before", "1"));
   ASSERT_TRUE(Eventually([&] {
-    return std::ranges::all_of(last.status().peers, &PeerStatus::sdown) &&
-           !last.status().linked;
+    return std::ranges::all_of(last.status().peers, &PeerStatus::sdown) && !last.status().linked;
   }));
   EXPECT_EQ(ReasonOf(on_node.Invalidate("before").status()), Reason::kNoQuorum);
   EXPECT_EQ(Load(on_node, "before", "2"), "2");
@@ -335,12 +308,11 @@ TEST(CacheInAGroup, AClientThatHasJustBeenCutOffSeesItsOwnInvalidation) {
   group.Isolate(0);
   EXPECT_EQ(Load(pages, "k", "old"), "old");
   group.Heal();
-  ASSERT_TRUE(
-      client
-          .Update({pages.key("k")},
-                  [&](Transaction& t) { return pages.In(t).Invalidate("k"); },
-                  {.timeout = absl::Seconds(30)})
-          .ok());
+  ASSERT_TRUE(client
+                  .Update({pages.key("k")},
+                          [&](Transaction& t) { return pages.In(t).Invalidate("k"); },
+                          {.timeout = absl::Seconds(30)})
+                  .ok());
   EXPECT_EQ(Load(pages, "k", "new"), "new");
 }
 
@@ -360,9 +332,7 @@ TEST(CacheInAGroup, AClockThatIsAheadDoesNotProlongEntriesOnOtherNodes) {
 }
 
 TEST(CacheInAGroup, EntriesThatNothingEvictsLeaveRoomForKeys) {
-  const auto node =
-      Node::Open({.max_memory = 4 << 20, .eviction = Eviction::kNoEviction})
-          .value();
+  const auto node = Node::Open({.max_memory = 4 << 20, .eviction = Eviction::kNoEviction}).value();
   const Pages pages(*node, "pages");
   const std::string value(10'000, 'v');
   for (int i = 0; i < 500; ++i) Load(pages, std::to_string(i), value);
@@ -390,8 +360,7 @@ TEST(CacheInAGroup, WithoutQuorumAcksAnInvalidationWaitsForTheDefaultAck) {
               }));
   Client& client = group.Connect();
   ASSERT_TRUE(client.Set("k", "v").ok());
-  for (Store* store :
-       std::array<Store*, 3>{&Master(group), &Replica(group), &client})
+  for (Store* store : std::array<Store*, 3>{&Master(group), &Replica(group), &client})
     EXPECT_EQ(Pages(*store, "pages").Clear().value().reached, Ack::kMemory);
 }
 

@@ -24,8 +24,7 @@ TEST(TestGroup, AKilledMasterIsReplacedAndComesBack) {
   const int first = group.master();
   Node& killed = group[first];
   ASSERT_TRUE(group[group.replicas()[0]].Set("k", "v", kSafely).ok());
-  std::jthread waiter(
-      [&] { EXPECT_FALSE(killed.List("l").PopFront({.wait = kLong}).ok()); });
+  std::jthread waiter([&] { EXPECT_FALSE(killed.List("l").PopFront({.wait = kLong}).ok()); });
 
   group.Kill(first);
   EXPECT_NE(group.WaitForMaster(), first);
@@ -65,8 +64,7 @@ TEST(TestGroup, ACutSeparatesOnlyTwoNodes) {
   EXPECT_EQ(ValueOf(group[replicas[0]]), "");
 }
 
-absl::StatusOr<std::string> Count(Transaction& t, absl::Span<const KeyName>,
-                                  std::string_view) {
+absl::StatusOr<std::string> Count(Transaction& t, absl::Span<const KeyName>, std::string_view) {
   t.Increment("k").IgnoreError();
   return "";
 }
@@ -74,11 +72,9 @@ void AddCount(Options& options) { options.procedures["count"] = Count; }
 
 TEST(ProceduresInOptions, AreThereFromTheStartUntilTheEndOfALoneNode) {
   const auto captured = std::make_shared<int>();
-  auto node = Node::Open({.procedures = {{"count",
-                                          [captured](auto&&... all) {
-                                            return Count(all...);
-                                          }}}})
-                  .value();
+  auto node =
+      Node::Open({.procedures = {{"count", [captured](auto&&... all) { return Count(all...); }}}})
+          .value();
   EXPECT_EQ(node->Call("count", {"k"}, "").status(), absl::OkStatus());
   const absl::Status missing = node->Call("other", {"k"}, "").status();
   EXPECT_TRUE(absl::IsUnimplemented(missing));
@@ -97,26 +93,22 @@ TEST(ProceduresInOptions, ServeACallThatWaitsForThePromotion) {
   group.Stop(0);
   std::promise<absl::Status> called;
   const AsyncOperation call =
-      client.async()
-          .Call("count", {"k"}, "", {.timeout = kLong})
-          .Then([&](const auto& result) { called.set_value(result.status()); });
+      client.async().Call("count", {"k"}, "", {.timeout = kLong}).Then([&](const auto& result) {
+        called.set_value(result.status());
+      });
   group.Restart(0);
   EXPECT_EQ(called.get_future().get(), absl::OkStatus());
 }
 
 TEST(TestGroup, EachStartGetsTheProceduresAndCallsAreAppliedOnceOverKills) {
   int starts = 0;
-  Group group(
-      3, {.configure = AddCount, .on_start = [&](int, Node&) { ++starts; }});
+  Group group(3, {.configure = AddCount, .on_start = [&](int, Node&) { ++starts; }});
   Client& client = group.Connect();
   int calls = 0;
   std::jthread caller([&](std::stop_token stop) {
     for (; calls == 0 || !stop.stop_requested(); ++calls)
-      EXPECT_EQ(
-          client
-              .Call("count", {"k"}, "", {.ack = Ack::kQuorum, .timeout = kLong})
-              .status(),
-          absl::OkStatus());
+      EXPECT_EQ(client.Call("count", {"k"}, "", {.ack = Ack::kQuorum, .timeout = kLong}).status(),
+                absl::OkStatus());
   });
   for (int node = 0; node < 3; ++node) {
     group.Kill(node);
@@ -143,8 +135,7 @@ TEST(TestGroup, WhatCannotGoOnThrowsAndSaysWhy) {
     return ThrowsMessage<std::runtime_error>(HasSubstr(text));
   };
   EXPECT_THAT([] { Group(1).Kill(1); }, says("there is no node 1"));
-  const GroupOptions invalid = {
-      .configure = [](Options& o) { o.databases = 0; }};
+  const GroupOptions invalid = {.configure = [](Options& o) { o.databases = 0; }};
   EXPECT_THAT([&] { Group(3, invalid); }, says("databases"));
   EXPECT_THAT([] { Group(3, {.timeout = {}}); }, says("no master"));
 }

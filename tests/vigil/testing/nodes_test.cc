@@ -33,12 +33,9 @@ absl::Status CountThrice(Transaction& t) {
 
 TEST(ClientUpdates, AreSerialAndAppliedOnceOverKillsAndAWatchSeesThemWhole) {
   Group group;
-  const ClientOptions options{.timeout = kPatience,
-                              .default_ack = Ack::kQuorum};
+  const ClientOptions options{.timeout = kPatience, .default_ack = Ack::kQuorum};
   Client& client = group.Connect(options);
-  ASSERT_TRUE(
-      client.Write(Batch().Set("a", "0").Set("b", "0"), {.timeout = kPatience})
-          .ok());
+  ASSERT_TRUE(client.Write(Batch().Set("a", "0").Set("b", "0"), {.timeout = kPatience}).ok());
   std::atomic<int> applied = 0;
   std::atomic<int> watched = 0;
   const auto await = [](const std::atomic<int>& count, int least) {
@@ -46,10 +43,8 @@ TEST(ClientUpdates, AreSerialAndAppliedOnceOverKillsAndAWatchSeesThemWhole) {
   };
   const auto update = [&](std::stop_token stop, Client* own) {
     while (!stop.stop_requested()) {
-      EXPECT_EQ(
-          own->Update({"a", "b", "l"}, &CountThrice, {.timeout = kPatience})
-              .status(),
-          absl::OkStatus());
+      EXPECT_EQ(own->Update({"a", "b", "l"}, &CountThrice, {.timeout = kPatience}).status(),
+                absl::OkStatus());
       ++applied;
       applied.notify_all();
     }
@@ -86,8 +81,7 @@ TEST(WaitUntilReady, TimesOutOnANodeThatCannotGetTheData) {
   group.Isolate(node);
   group.Kill(node);
   group.Restart(node);
-  EXPECT_TRUE(absl::IsDeadlineExceeded(
-      group[node].WaitUntilReady(absl::Milliseconds(20))));
+  EXPECT_TRUE(absl::IsDeadlineExceeded(group[node].WaitUntilReady(absl::Milliseconds(20))));
   group.Heal();
   EXPECT_EQ(group[node].WaitUntilReady(kPatience), absl::OkStatus());
 }
@@ -116,8 +110,7 @@ TEST(OpenDeathTest, ExitWaitsForAStartThatWasGivenUp) {
     static MonoTime exited_at;
     const auto hang = [](const auto&...) {
       // In the place of a static object of RocksDB.
-      std::atexit(
-          [] { std::_Exit(SystemClock().Mono() - exited_at < kCloseTimeout); });
+      std::atexit([] { std::_Exit(SystemClock().Mono() - exited_at < kCloseTimeout); });
       cancel.request_stop();
       std::promise<absl::Status> never;
       return never.get_future().get();
@@ -140,11 +133,9 @@ TEST(AsyncUpdates, OfOneKeyOnAReplicaAllSucceed) {
     result = promise.get_future();
     const AsyncOperation update =
         replica.async()
-            .Update({"n"},
-                    [](Transaction& t) { return t.Increment("n").status(); },
+            .Update({"n"}, [](Transaction& t) { return t.Increment("n").status(); },
                     {.ack = Ack::kQuorum, .timeout = kPatience})
-            .Then([done = std::move(promise)](
-                      absl::StatusOr<Receipt> receipt) mutable {
+            .Then([done = std::move(promise)](absl::StatusOr<Receipt> receipt) mutable {
               done.set_value(receipt.status());
             });
     ASSERT_TRUE(update.accepted());

@@ -18,11 +18,8 @@ const std::string kValue(3000, 'v');
 
 void Fill(Group& group) {
   ASSERT_TRUE(SetKeys(Master(group), "k", 50, kValue).ok());
-  ASSERT_TRUE(Master(group)
-                  .Set("last", "v", {.ack = Ack::Replicas(group.size() - 1)})
-                  .ok());
-  ASSERT_TRUE(Eventually(
-      [&] { return DataOf(Replica(group)) == DataOf(Master(group)); }));
+  ASSERT_TRUE(Master(group).Set("last", "v", {.ack = Ack::Replicas(group.size() - 1)}).ok());
+  ASSERT_TRUE(Eventually([&] { return DataOf(Replica(group)) == DataOf(Master(group)); }));
 }
 
 bool IsRepaired(Node& node) {
@@ -39,33 +36,26 @@ TEST(Repair, EqualCopiesAreLeftAlone) {
   const CheckReport report = Master(group).admin().Check().value();
   EXPECT_THAT(ToString(report), HasSubstr("3 of 3 copies were compared"));
   EXPECT_EQ(report.copies[0].keys, 51u);
-  EXPECT_TRUE(Eventually([&] {
-    return Replica(group).status().last_check.index == report.index;
-  }));
+  EXPECT_TRUE(Eventually([&] { return Replica(group).status().last_check.index == report.index; }));
 }
 
-TEST(Repair,
-     WithDirectoriesAReplicaThatDiffersKeepsItsFilesAndTakesTheMajoritys) {
+TEST(Repair, WithDirectoriesAReplicaThatDiffersKeepsItsFilesAndTakesTheMajoritys) {
   Group group(3, OnDisk());
   Fill(group);
   const int victim = group.replicas()[0];
   FlipBit(group[victim], "k7");
   const CheckReport report = Master(group).admin().Check().value();
-  EXPECT_THAT(DifferingCopies(report),
-              ElementsAre(group.options(victim).node_id));
+  EXPECT_THAT(DifferingCopies(report), ElementsAre(group.options(victim).node_id));
   EXPECT_THAT(report.keys, ElementsAre(DifferingKey{0, "k7"}));
   EXPECT_TRUE(IsRepaired(group[victim]));
-  EXPECT_TRUE(std::filesystem::exists(group.options(victim).data_dir +
-                                      "/damaged/CURRENT"));
+  EXPECT_TRUE(std::filesystem::exists(group.options(victim).data_dir + "/damaged/CURRENT"));
   EXPECT_TRUE(Logs(group, victim, "+repaired"));
   group.Restart(victim);
   EXPECT_EQ(group[victim].Get("k7").value().data, kValue);
 }
 
 TEST(Repair, AMasterThatDiffersIsFoundInTheBackgroundAndHandsOver) {
-  Group group(3, InMemory([](Options& o) {
-                o.check_period = absl::Milliseconds(200);
-              }));
+  Group group(3, InMemory([](Options& o) { o.check_period = absl::Milliseconds(200); }));
   Fill(group);
   const int victim = group.master();
   FlipBit(group[victim], "k7");
@@ -79,8 +69,7 @@ TEST(Repair, AMasterThatDiffersIsFoundInTheBackgroundAndHandsOver) {
 
 TEST(Repair, NothingIsOverwrittenWithoutAMajorityOrWithoutTheOption) {
   for (const int members : {2, 3}) {
-    Group group(members,
-                InMemory([&](Options& o) { o.auto_repair = members == 2; }));
+    Group group(members, InMemory([&](Options& o) { o.auto_repair = members == 2; }));
     Fill(group);
     FlipBit(Replica(group), "k7");
     for (int again = 0; again < 3; ++again) {

@@ -15,9 +15,8 @@ constexpr Epoch kThree{3, NodeId{9}};
 // Epoch 1 wrote the records 1 to 99, epoch 2 wrote 100 to 119, and epoch 3 the
 // rest.
 LogFacts Facts(uint64_t generation = 1) {
-  return {
-      .generation = generation,
-      .history = History({{kOldEpoch, 1}, {kNewEpoch, 100}, {kThree, 120}})};
+  return {.generation = generation,
+          .history = History({{kOldEpoch, 1}, {kNewEpoch, 100}, {kThree, 120}})};
 }
 constexpr uint64_t kLast = 150;
 
@@ -28,12 +27,10 @@ std::optional<ChangeGap> Settle(const Position& position) {
 
 TEST(ChangeCursor, GoesOnFromAPositionOnTheLog) {
   for (const Position& position :
-       {Position{kOldEpoch, 1}, Position{kOldEpoch, 99},
-        Position{kNewEpoch, 100}, Position{kThree, 120},
-        Position{kThree, kLast}, Position{}}) {
+       {Position{kOldEpoch, 1}, Position{kOldEpoch, 99}, Position{kNewEpoch, 100},
+        Position{kThree, 120}, Position{kThree, kLast}, Position{}}) {
     ChangeCursor cursor(position);
-    EXPECT_EQ(cursor.Settle(Facts(), kLast), std::nullopt)
-        << ToString(position);
+    EXPECT_EQ(cursor.Settle(Facts(), kLast), std::nullopt) << ToString(position);
     EXPECT_EQ(cursor.next(), position.index + 1);
   }
 }
@@ -56,8 +53,7 @@ TEST(ChangeCursor, GetsAGapWhenItsRecordsAreNotOnTheLog) {
   };
   for (const Lost& lost : table) {
     ChangeCursor cursor(lost.position);
-    EXPECT_EQ(cursor.Settle(Facts(), kLast), lost.gap)
-        << ToString(lost.position);
+    EXPECT_EQ(cursor.Settle(Facts(), kLast), lost.gap) << ToString(lost.position);
     EXPECT_EQ(cursor.position(), ToLogPosition({kThree, kLast}));
   }
 }

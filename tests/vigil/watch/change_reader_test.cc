@@ -22,8 +22,7 @@ class InitialKeysTest : public engine::EngineTest {
     OpenInMemory();
     engine_->OpenGate({});
     source_.emplace(ChangeReader::Source{*engine_, [this] { return facts_; }});
-    reader_.emplace(*source_, WatchOptions{.prefix = "k", .initial = true},
-                    nullptr);
+    reader_.emplace(*source_, WatchOptions{.prefix = "k", .initial = true}, nullptr);
   }
   void Commit() { facts_.commit = engine_->last_index(); }
   std::optional<ChangeBatch> NextBatch() {
@@ -57,15 +56,13 @@ TEST_F(InitialKeysTest, AreThoseOfOnePositionWhateverIsWrittenDuringTheScan) {
     stored_at[engine_->last_index()] = Stored();
     Commit();  // so the scan is ahead of the changes
     for (int i = 0; i < 10; ++i) {
-      const Kind kinds[] = {Kind::kSet, Kind::kAppend, Kind::kAppend,
-                            Kind::kDelete};
+      const Kind kinds[] = {Kind::kSet, Kind::kAppend, Kind::kAppend, Kind::kDelete};
       const Kind kind = kinds[random() % 4];
       const std::string key = absl::StrCat("k", random() % 30);
       const std::string value = kind == Kind::kSet ? large : absl::StrCat(step);
-      ASSERT_TRUE(engine::Mutate(*engine_,
-                                 {.kind = kind, .key = key, .value = value},
-                                 engine::kForever)
-                      .ok());
+      ASSERT_TRUE(
+          engine::Mutate(*engine_, {.kind = kind, .key = key, .value = value}, engine::kForever)
+              .ok());
     }
     const std::optional<ChangeBatch> batch = reader_->Step().batch;
     if (!batch) continue;
@@ -101,9 +98,7 @@ TEST_F(InitialKeysTest, ComeAgainInPlaceOfAGap) {
   ASSERT_TRUE(NextBatch());
   facts_.replacing = true;
   EXPECT_FALSE(NextBatch());
-  facts_ = {.generation = 1,
-            .history = History({{Epoch{2, NodeId{9}}, 1}}),
-            .commit = 1};
+  facts_ = {.generation = 1, .history = History({{Epoch{2, NodeId{9}}, 1}}), .commit = 1};
   const ChangeBatch again = NextBatch().value();
   EXPECT_TRUE(again.initial && !again.gap);
   EXPECT_EQ(again.changes.size(), 1u);

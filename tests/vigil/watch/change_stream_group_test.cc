@@ -23,17 +23,12 @@ constexpr Epoch kSecond{2, NodeId{9}};
 class NodeStream {
  public:
   // With a `patience`, subscriptions begin at the group's present.
-  explicit NodeStream(EngineGroup::Node& node,
-                      std::optional<absl::Duration> patience = {})
+  explicit NodeStream(EngineGroup::Node& node, std::optional<absl::Duration> patience = {})
       : node_(node),
-        now_(*node.engine, *node.replicator, clock_,
-             [this] { stream_.Wake(); }),
+        now_(*node.engine, *node.replicator, clock_, [this] { stream_.Wake(); }),
         stream_(
-            *node.engine, [&node] { return node.replicator->log_facts(); },
-            executor_,
-            patience ? AskNow([this, patience](absl::Duration) {
-              return now_.Ask(*patience);
-            })
+            *node.engine, [&node] { return node.replicator->log_facts(); }, executor_,
+            patience ? AskNow([this, patience](absl::Duration) { return now_.Ask(*patience); })
                      : nullptr) {
     node.on_log = [this] { stream_.Wake(); };
   }
@@ -55,8 +50,7 @@ class NodeStream {
   ChangeStream stream_;
 };
 
-TEST(ChangeStreamGroup,
-     CommittedChangesAreDeliveredOnceOnEveryNodeAcrossAFailover) {
+TEST(ChangeStreamGroup, CommittedChangesAreDeliveredOnceOnEveryNodeAcrossAFailover) {
   EngineGroup group;
   NodeStream b(group[1]);
   NodeStream c(group[2]);
@@ -75,8 +69,8 @@ TEST(ChangeStreamGroup,
   EXPECT_EQ(lines, received_c.Lines(200));
   ASSERT_EQ(lines.size(), 200u);
   for (size_t i = 0; i < 200; ++i) {
-    EXPECT_TRUE(absl::EndsWith(
-        lines[i], absl::StrCat(" set k", i % 100, i < 100 ? "=old" : "=new")))
+    EXPECT_TRUE(
+        absl::EndsWith(lines[i], absl::StrCat(" set k", i % 100, i < 100 ? "=old" : "=new")))
         << lines[i];
   }
 }
@@ -88,8 +82,7 @@ TEST(ChangeStreamGroup, APositionOfOneNodeIsGoodOnAnother) {
   group.Bootstrap();
   CollectedChanges received_b;
   {
-    const Subscription on_b =
-        b.Watch({.prefix = "k", .after = LogPosition{}}, received_b);
+    const Subscription on_b = b.Watch({.prefix = "k", .after = LogPosition{}}, received_b);
     group[0].Set("k1", "v");
     received_b.Lines(1);
   }
@@ -98,8 +91,7 @@ TEST(ChangeStreamGroup, APositionOfOneNodeIsGoodOnAnother) {
   // A node that has less than the subscriber has seen would tell of a gap.
   ASSERT_TRUE(group.AreLevel(group[1], group[2]));
   CollectedChanges received_c;
-  const Subscription on_c =
-      c.Watch({.prefix = "k", .after = received_b.position()}, received_c);
+  const Subscription on_c = c.Watch({.prefix = "k", .after = received_b.position()}, received_c);
   const Lines lines = received_c.Lines(1);
   ASSERT_EQ(lines.size(), 1u);
   EXPECT_TRUE(absl::EndsWith(lines[0], " set k2=v")) << lines[0];
@@ -111,8 +103,7 @@ TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsReportedAsAGap) {
   group.Bootstrap();
   CollectedChanges hasty;
   CollectedChanges patient;
-  const Subscription at_once =
-      a.Watch({.prefix = "k", .uncommitted = true}, hasty);
+  const Subscription at_once = a.Watch({.prefix = "k", .uncommitted = true}, hasty);
   const Subscription committed = a.Watch({.prefix = "k"}, patient);
   const uint64_t kept = group[0].Set("kept", "v");
   patient.Lines(1);
@@ -125,8 +116,7 @@ TEST(ChangeStreamGroup, WhatAFailoverTakesBackIsReportedAsAGap) {
   master.Set("knew", "v");
   group.Follow(group[0], master, kSecond);
   ASSERT_TRUE(group.AreLevel(group[0], master));
-  EXPECT_TRUE(
-      absl::StartsWith(hasty.Lines(7)[6], absl::StrCat("gap ", kept + 1, "-")))
+  EXPECT_TRUE(absl::StartsWith(hasty.Lines(7)[6], absl::StrCat("gap ", kept + 1, "-")))
       << hasty.Lines(7)[6];
   const uint64_t last = master.Set("klast", "v");
   const std::string last_line = absl::StrCat(last, " set klast=v");
@@ -198,8 +188,7 @@ TEST(ChangeStreamGroup, WhoWasAwayTooLongGetsTheGapAfterTheFullSync) {
   group.Open(group[2]);
   NodeStream c(group[2]);
   CollectedChanges received;
-  const Subscription watch =
-      c.Watch({.prefix = "k", .values = false}, received);
+  const Subscription watch = c.Watch({.prefix = "k", .values = false}, received);
   group.Follow(group[2], group[0], kFirst);
   ASSERT_TRUE(group.AreLevel(group[0], group[2]));
   EXPECT_TRUE(absl::StartsWith(received.Lines(1)[0], "gap "));

@@ -122,17 +122,14 @@ TEST_F(ChangeStreamTest, DeliversEachWhatItAskedFor) {
   CollectedChanges names;
   const Subscription a = Watch({.prefix = "user:", .uncommitted = true}, users);
   const Subscription b =
-      Watch({.kinds = static_cast<uint32_t>(ChangeKind::kDeleted),
-             .uncommitted = true},
-            deletes);
+      Watch({.kinds = static_cast<uint32_t>(ChangeKind::kDeleted), .uncommitted = true}, deletes);
   const Subscription c = Watch({.values = false, .uncommitted = true}, names);
   Set("item", "1");
   Set("user:1", "ann");
   Delete("item");
   EXPECT_EQ(users.Lines(1), (Lines{"2 set user:1=ann"}));
   EXPECT_EQ(deletes.Lines(1), (Lines{"3 gone item"}));
-  EXPECT_EQ(names.Lines(3),
-            (Lines{"1 set item=", "2 set user:1=", "3 gone item"}));
+  EXPECT_EQ(names.Lines(3), (Lines{"1 set item=", "2 set user:1=", "3 gone item"}));
 }
 
 TEST_F(ChangeStreamTest, GoesOnFromAPositionAfterwards) {
@@ -144,16 +141,14 @@ TEST_F(ChangeStreamTest, GoesOnFromAPositionAfterwards) {
   }
   Set("b", "2");
   CollectedChanges second;
-  const Subscription watch =
-      Watch({.after = first.position(), .uncommitted = true}, second);
+  const Subscription watch = Watch({.after = first.position(), .uncommitted = true}, second);
   EXPECT_EQ(second.Lines(1), (Lines{"2 set b=2"}));
 }
 
 TEST_F(ChangeStreamTest, BeginsWithTheLogIfAsked) {
   Set("a", "1");
   CollectedChanges received;
-  const Subscription watch =
-      Watch({.after = LogPosition{}, .uncommitted = true}, received);
+  const Subscription watch = Watch({.after = LogPosition{}, .uncommitted = true}, received);
   EXPECT_EQ(received.Lines(1), (Lines{"1 set a=1"}));
 }
 
@@ -170,17 +165,16 @@ TEST_F(ChangeStreamTest, ASlowSubscriberFallsBehindInTheLogAndMissesNothing) {
   bool first = true;
   size_t largest = 0;
   CollectedChanges received;
-  auto watch =
-      stream_->Watch({.uncommitted = true}, [&](const ChangeBatch& batch) {
-        if (std::exchange(first, false)) {
-          entered.set_value();
-          release.get_future().wait();
-        }
-        size_t bytes = 0;
-        for (const Change& change : batch.changes) bytes += change.value.size();
-        largest = std::max(largest, bytes);
-        received(batch);
-      });
+  auto watch = stream_->Watch({.uncommitted = true}, [&](const ChangeBatch& batch) {
+    if (std::exchange(first, false)) {
+      entered.set_value();
+      release.get_future().wait();
+    }
+    size_t bytes = 0;
+    for (const Change& change : batch.changes) bytes += change.value.size();
+    largest = std::max(largest, bytes);
+    received(batch);
+  });
   Set("k", "v");
   entered.get_future().wait();
   const std::string value(1000, 'v');
@@ -188,8 +182,7 @@ TEST_F(ChangeStreamTest, ASlowSubscriberFallsBehindInTheLogAndMissesNothing) {
   release.set_value();
   EXPECT_EQ(received.Lines(3001).size(), 3001u);
   EXPECT_LE(largest, ChangeReader::kGroupBytes);
-  EXPECT_GE(received.calls(),
-            3000 * 1000 / static_cast<int>(ChangeReader::kGroupBytes));
+  EXPECT_GE(received.calls(), 3000 * 1000 / static_cast<int>(ChangeReader::kGroupBytes));
 }
 
 TEST_F(ChangeStreamTest, WhoFallsOutOfTheLogGetsTheGapAndGoesOn) {
@@ -202,8 +195,8 @@ TEST_F(ChangeStreamTest, WhoFallsOutOfTheLogGetsTheGapAndGoesOn) {
   const uint64_t held = engine_->status().log_first_index;
   ASSERT_GT(held, 1u);
   CollectedChanges received;
-  const Subscription watch = Watch(
-      {.after = LogPosition{}, .values = false, .uncommitted = true}, received);
+  const Subscription watch =
+      Watch({.after = LogPosition{}, .values = false, .uncommitted = true}, received);
   const Lines lines = received.Lines(1 + 500 - (held - 1));
   EXPECT_EQ(lines.front(), absl::StrCat("gap 1-", held - 1));
   EXPECT_EQ(lines[1], absl::StrCat(held, " set k="));
@@ -220,8 +213,8 @@ TEST_F(ChangeStreamTest, WhatIsNoLongerInMemoryComesFromTheDisk) {
   AwaitPersisted(500);
   ASSERT_GT(engine_->status().log_first_index, 1u);
   CollectedChanges received;
-  const Subscription watch = Watch(
-      {.after = LogPosition{}, .values = false, .uncommitted = true}, received);
+  const Subscription watch =
+      Watch({.after = LogPosition{}, .values = false, .uncommitted = true}, received);
   EXPECT_EQ(received.Lines(500).front(), "1 set k=");
 }
 
@@ -239,8 +232,8 @@ TEST_F(ChangeStreamTest, AGapEndsWhereTheLogOnDiskBegins) {
   ASSERT_FALSE(engine_->ReadLog(1, 1).ok());
   ASSERT_TRUE(engine_->ReadLog(in_memory - 100, 1).ok());
   CollectedChanges received;
-  const Subscription watch = Watch(
-      {.after = LogPosition{}, .values = false, .uncommitted = true}, received);
+  const Subscription watch =
+      Watch({.after = LogPosition{}, .values = false, .uncommitted = true}, received);
   const Lines lines = received.Lines(1 + 900 - (in_memory - 100));
   uint64_t gone = 0;
   ASSERT_TRUE(absl::SimpleAtoi(lines.front().substr(6), &gone)) << lines[0];
@@ -263,12 +256,11 @@ TEST_F(ChangeStreamTest, ASlowReloadDoesNotCauseOneGapAfterTheOther) {
   };
   write_and_trim(90);
   CollectedChanges received;
-  const auto watch = stream_->Watch(
-      {.after = LogPosition{}, .values = false, .uncommitted = true},
-      [&](const ChangeBatch& batch) {
-        if (batch.gap) write_and_trim(15);
-        received(batch);
-      });
+  const auto watch = stream_->Watch({.after = LogPosition{}, .values = false, .uncommitted = true},
+                                    [&](const ChangeBatch& batch) {
+                                      if (batch.gap) write_and_trim(15);
+                                      received(batch);
+                                    });
   const Lines lines = received.Lines(3);
   EXPECT_TRUE(lines[1].starts_with("gap")) << lines[1];
   EXPECT_TRUE(lines[2].ends_with("set k=")) << lines[2];
@@ -280,8 +272,7 @@ TEST_F(ChangeStreamTest, AFullSyncThatDropsWhatWasDeliveredIsAGap) {
   Set("a", "1");
   Set("b", "2");
   CollectedChanges received;
-  const Subscription watch =
-      Watch({.after = LogPosition{}, .uncommitted = true}, received);
+  const Subscription watch = Watch({.after = LogPosition{}, .uncommitted = true}, received);
   Set("c", "dropped");
   received.Lines(3);
 
@@ -291,15 +282,11 @@ TEST_F(ChangeStreamTest, AFullSyncThatDropsWhatWasDeliveredIsAGap) {
   });
   engine_->CloseGate();
   ASSERT_TRUE(engine_->BeginStaging(2).ok());
-  ASSERT_TRUE(
-      engine_->StageEntries(SetRecord(1, "a", "1") + SetRecord(2, "b", "2"))
-          .ok());
-  ASSERT_TRUE(
-      engine_->StageLog(SetRecord(3, "d", "3") + SetRecord(4, "e", "4")).ok());
+  ASSERT_TRUE(engine_->StageEntries(SetRecord(1, "a", "1") + SetRecord(2, "b", "2")).ok());
+  ASSERT_TRUE(engine_->StageLog(SetRecord(3, "d", "3") + SetRecord(4, "e", "4")).ok());
   ASSERT_TRUE(engine_->CommitStaging({}).ok());
   stream_->Wake();
-  EXPECT_EQ(received.Lines(3).size(), 3u)
-      << "nothing of the new log before its history is known";
+  EXPECT_EQ(received.Lines(3).size(), 3u) << "nothing of the new log before its history is known";
   facts_.Change([](LogFacts& facts) {
     facts.replacing = false;
     facts.history = History({{kOne, 1}, {kTwo, 3}});
@@ -312,14 +299,11 @@ TEST_F(ChangeStreamTest, AFullSyncThatDropsWhatWasDeliveredIsAGap) {
 }
 
 TEST_F(ChangeStreamTest, APositionThatAFailoverDroppedIsAGap) {
-  facts_.Change([](LogFacts& facts) {
-    facts.history = History({{kOne, 1}, {kTwo, 2}});
-  });
+  facts_.Change([](LogFacts& facts) { facts.history = History({{kOne, 1}, {kTwo, 2}}); });
   Set("a", "1");
   Set("b", "2");
   CollectedChanges received;
-  const Subscription watch =
-      Watch({.after = LogPosition{1, 9, 2}, .uncommitted = true}, received);
+  const Subscription watch = Watch({.after = LogPosition{1, 9, 2}, .uncommitted = true}, received);
   EXPECT_EQ(received.Lines(1), (Lines{"gap 2-2"}));
   Set("c", "3");
   EXPECT_EQ(received.Lines(2).back(), "3 set c=3");
@@ -343,20 +327,17 @@ TEST_F(ChangeStreamTest, ASwapWhileTheSubscriberWasAwayIsAGap) {
   Set("c", "3");
   Commit(4);
   CollectedChanges resumed;
-  const Subscription one =
-      Watch({.database = 0, .after = LogPosition{1, 9, 1}}, resumed);
+  const Subscription one = Watch({.database = 0, .after = LogPosition{1, 9, 1}}, resumed);
   EXPECT_EQ(resumed.Lines(2), (Lines{"gap 2-3", "4 set c=3"}));
   // At the beginning of the log the numbers are known.
   CollectedChanges all;
   const Subscription two = Watch({.database = 0, .after = LogPosition{}}, all);
-  EXPECT_EQ(all.Lines(4),
-            (Lines{"1 set a=1", "2 set b=2", "3 gone ", "4 set c=3"}));
+  EXPECT_EQ(all.Lines(4), (Lines{"1 set a=1", "2 set b=2", "3 gone ", "4 set c=3"}));
 }
 
 TEST_F(ChangeStreamTest, SilenceMovesThePosition) {
   CollectedChanges received;
-  const Subscription watch =
-      Watch({.prefix = "nothing", .uncommitted = true}, received);
+  const Subscription watch = Watch({.prefix = "nothing", .uncommitted = true}, received);
   for (uint64_t i = 0; i < ChangeReader::kSilentRecordsMax + 10'000; ++i) {
     Set("k", "");
   }
@@ -374,10 +355,8 @@ TEST_F(ChangeStreamTest, RefusesOptionsOutOfRange) {
             absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(code({.database = -1}), absl::StatusCode::kInvalidArgument);
   // No write can reach that database, so the number must be a mistake.
-  const absl::Status above =
-      stream_->Watch({.database = 16}, [](const ChangeBatch&) {}).status();
-  EXPECT_EQ(above, absl::InvalidArgumentError(
-                       "WatchOptions::database is 16; allowed: 0 to 15"));
+  const absl::Status above = stream_->Watch({.database = 16}, [](const ChangeBatch&) {}).status();
+  EXPECT_EQ(above, absl::InvalidArgumentError("WatchOptions::database is 16; allowed: 0 to 15"));
   EXPECT_EQ(code({.database = 15}), absl::StatusCode::kOk);
 }
 
@@ -473,19 +452,16 @@ class MessageRouterTest : public ChangeStreamTest {
         executor_.exceptions());
   }
   void Publish(std::string_view channel, std::string_view message) {
-    EXPECT_TRUE(engine::Mutate(*engine_,
-                               {.kind = engine::Mutation::Kind::kPublish,
-                                .key = channel,
-                                .value = message},
-                               engine::kForever)
-                    .ok());
+    EXPECT_TRUE(
+        engine::Mutate(*engine_,
+                       {.kind = engine::Mutation::Kind::kPublish, .key = channel, .value = message},
+                       engine::kForever)
+            .ok());
   }
   // The next message on `channel` fulfils `heard`.
-  Subscription Expect(std::string_view channel,
-                      std::promise<std::string>& heard) {
-    return *router_->Subscribe(channel, [&heard](std::string_view message) {
-      heard.set_value(std::string(message));
-    });
+  Subscription Expect(std::string_view channel, std::promise<std::string>& heard) {
+    return *router_->Subscribe(
+        channel, [&heard](std::string_view message) { heard.set_value(std::string(message)); });
   }
 
   std::unique_ptr<MessageRouter> router_;
@@ -494,8 +470,8 @@ class MessageRouterTest : public ChangeStreamTest {
 TEST_F(MessageRouterTest, TheWorkForAMessageDoesNotGrowWithOtherChannels) {
   std::vector<Subscription> others;
   for (int i = 0; i < 5000; ++i) {
-    others.push_back(*router_->Subscribe(
-        absl::StrCat("news", i), [](std::string_view) { ADD_FAILURE(); }));
+    others.push_back(
+        *router_->Subscribe(absl::StrCat("news", i), [](std::string_view) { ADD_FAILURE(); }));
   }
   std::promise<std::string> heard;
   const Subscription news = Expect("news", heard);

@@ -25,28 +25,24 @@ class CollectedChanges {
     ++calls_;
     position_ = batch.position;
     if (batch.gap) {
-      lines_.push_back(absl::StrCat("gap ", batch.gap->first_missing, "-",
-                                    batch.gap->last_missing));
+      lines_.push_back(
+          absl::StrCat("gap ", batch.gap->first_missing, "-", batch.gap->last_missing));
     }
     for (const Change& change : batch.changes) {
       const bool set = change.kind == ChangeKind::kSet;
-      lines_.push_back(absl::StrCat(change.index, set ? " set " : " gone ",
-                                    change.key, set ? "=" : "", change.value));
+      lines_.push_back(absl::StrCat(change.index, set ? " set " : " gone ", change.key,
+                                    set ? "=" : "", change.value));
     }
     changed_.NotifyAll();
   }
   // Waits until there are `n` lines, and returns them.
   std::vector<std::string> Lines(size_t n) {
-    AwaitUntil([&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-      return lines_.size() >= n;
-    });
+    AwaitUntil([&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { return lines_.size() >= n; });
     MutexLock lock(mu_);
     return lines_;
   }
   void AwaitPosition(uint64_t index) {
-    AwaitUntil([&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-      return position_.index >= index;
-    });
+    AwaitUntil([&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) { return position_.index >= index; });
   }
   LogPosition position() {
     MutexLock lock(mu_);

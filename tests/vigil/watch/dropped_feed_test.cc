@@ -36,16 +36,14 @@ class DroppedFeed : public testing::Test {
   DroppedWrites CollectedChanges(const std::string& path) {
     std::promise<DroppedWrites> call;
     Executor executor;
-    const auto feed = MakeDroppedFeed(
-        executor, [&](const DroppedWrites& piece) { call.set_value(piece); });
-    feed({.source = {.path = path},
-          .mark_delivered = [this] { off_the_list_ = true; }});
+    const auto feed =
+        MakeDroppedFeed(executor, [&](const DroppedWrites& piece) { call.set_value(piece); });
+    feed({.source = {.path = path}, .mark_delivered = [this] { off_the_list_ = true; }});
     std::promise<void> idle;
     executor.Post([&] { idle.set_value(); });
     idle.get_future().wait();
     auto piece = call.get_future();
-    const bool called =
-        piece.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    const bool called = piece.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
     EXPECT_TRUE(called);
     return called ? piece.get() : DroppedWrites{};
   }
@@ -58,9 +56,8 @@ TEST_F(DroppedFeed, AReportWhoseCallbackThrewIsRepeatedAtTheNextStart) {
   const std::string path = FileOf(SetRecords(1, 3));
   const auto throws = [](const auto&) { throw 1; };
   Executor executor;
-  MakeDroppedFeed(executor,
-                  throws)({.source = {.path = path},
-                           .mark_delivered = [this] { off_the_list_ = true; }});
+  MakeDroppedFeed(executor, throws)(
+      {.source = {.path = path}, .mark_delivered = [this] { off_the_list_ = true; }});
   std::promise<void> idle;
   executor.Post([&] { idle.set_value(); });
   idle.get_future().wait();
@@ -81,8 +78,7 @@ TEST_F(DroppedFeed, EachWriteHasTheLevelThatItReached) {
 TEST_F(DroppedFeed, AForwardedWriteIsMarked) {
   using engine::RecordType;
   std::string effects;
-  engine::AppendEffect({.type = RecordType::kSet, .key = "k", .value = "v"},
-                       effects);
+  engine::AppendEffect({.type = RecordType::kSet, .key = "k", .value = "v"}, effects);
   engine::AppendEffect({.type = RecordType::kSet,
                         .key = SessionKey({7, 7}, /*slot=*/1),
                         .value = EncodeSessionEntry({.sequence = 1}),
@@ -90,12 +86,10 @@ TEST_F(DroppedFeed, AForwardedWriteIsMarked) {
                        effects);
   const DroppedWrites received = CollectedChanges(
       FileOf(SetRecords(1, 1) +
-             engine::Encoded(
-                 {.type = RecordType::kBatch, .index = 2, .value = effects}) +
+             engine::Encoded({.type = RecordType::kBatch, .index = 2, .value = effects}) +
              SetRecords(3, 3)));
   std::vector<bool> forwarded;
-  for (const DroppedWrite& write : received.writes)
-    forwarded.push_back(write.forwarded);
+  for (const DroppedWrite& write : received.writes) forwarded.push_back(write.forwarded);
   EXPECT_EQ(forwarded, (std::vector{false, true, false}));
 }
 

@@ -71,8 +71,7 @@ TEST(EventFeed, DeliversEachInOrderAndPostsOneTask) {
   EXPECT_EQ(executor.waiting(), 1u);
   const std::vector<Event> received = slow.Release();
   ASSERT_EQ(received.size(), 102u);
-  for (size_t i = 0; i < 100; ++i)
-    EXPECT_EQ(received[i + 1].name, absl::StrCat(i));
+  for (size_t i = 0; i < 100; ++i) EXPECT_EQ(received[i + 1].name, absl::StrCat(i));
   for (const Event& event : received) EXPECT_EQ(event.missed, 0u);
   executor.Stop();
 }
@@ -83,8 +82,7 @@ TEST(EventFeed, SaysHowManyAreMissingWhenTheApplicationIsTooSlow) {
   EventFeed feed(executor, std::ref(slow));
   feed.Publish(Named("first"));
   slow.AwaitEntered();
-  for (size_t i = 0; i < EventFeed::kEventsMax + 4; ++i)
-    feed.Publish(Named(absl::StrCat(i)));
+  for (size_t i = 0; i < EventFeed::kEventsMax + 4; ++i) feed.Publish(Named(absl::StrCat(i)));
   feed.Publish(Named("last"));
   const std::vector<Event> received = slow.Release();
   ASSERT_EQ(received.size(), EventFeed::kEventsMax + 1);

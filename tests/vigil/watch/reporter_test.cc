@@ -55,14 +55,12 @@ TEST_F(ReporterTest, ASlowLoggerLosesTheOldestLinesAndIsToldWhenItCatchesUp) {
   const Logger log = reporter.logger();
   log(LogSeverity::kNotice, "block");
   turnstile_.AwaitEntry();
-  for (size_t i = 0; i < Reporter::kLinesMax + 7; ++i)
-    log(LogSeverity::kNotice, std::to_string(i));
+  for (size_t i = 0; i < Reporter::kLinesMax + 7; ++i) log(LogSeverity::kNotice, std::to_string(i));
   EXPECT_EQ(reporter.dropped_lines(), 7u);
   turnstile_.Open();
   reporter.Close(absl::InfiniteDuration());
   ASSERT_EQ(lines_.size(), Reporter::kLinesMax + 2);
-  for (size_t i = 0; i < Reporter::kLinesMax; ++i)
-    EXPECT_EQ(lines_[1 + i], std::to_string(7 + i));
+  for (size_t i = 0; i < Reporter::kLinesMax; ++i) EXPECT_EQ(lines_[1 + i], std::to_string(7 + i));
   EXPECT_THAT(lines_.back(), testing::StartsWith("dropped 7 log lines"));
 }
 
@@ -72,8 +70,7 @@ TEST_F(ReporterTest, ALineForWhichTheLoggerThrowsCountsAsDropped) {
   reporter.Flush(absl::InfiniteDuration());
   reporter.logger()(LogSeverity::kNotice, "next");
   reporter.Close(absl::InfiniteDuration());
-  EXPECT_THAT(lines_,
-              testing::ElementsAre(testing::StartsWith("dropped 1 "), "next"));
+  EXPECT_THAT(lines_, testing::ElementsAre(testing::StartsWith("dropped 1 "), "next"));
   EXPECT_EQ(reporter.dropped_lines(), 1u);
 }
 
@@ -110,8 +107,7 @@ TEST_F(ReporterTest, OnProgressMayBlockAndThrowAndStillGetsTheLastReport) {
   };
   const Reporter reporter(options_);
   TaskStatus work;
-  for (work.keys = 1; work.keys <= 1000; ++work.keys)
-    reporter.on_progress()(work);
+  for (work.keys = 1; work.keys <= 1000; ++work.keys) reporter.on_progress()(work);
   turnstile_.Open();
   reporter.Close(absl::InfiniteDuration());
   EXPECT_EQ(keys, 1000u);
@@ -125,8 +121,7 @@ TEST(Reporter, WithoutALoggerWarningsGoToStandardError) {
   reporter.logger()(LogSeverity::kNotice, "all is well");
   reporter.logger()(LogSeverity::kWarning, "the disk is full");
   reporter.Close(absl::InfiniteDuration());
-  EXPECT_EQ(testing::internal::GetCapturedStderr(),
-            "vigil a: warning: the disk is full\n");
+  EXPECT_EQ(testing::internal::GetCapturedStderr(), "vigil a: warning: the disk is full\n");
 }
 
 class StandardErrorLogTest : public testing::Test {

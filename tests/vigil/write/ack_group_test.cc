@@ -36,8 +36,7 @@ absl::StatusOr<SetResult> Set(NodeWriters& node, const std::string& key,
   return node.Set(key, "v", {.ack = ack, .timeout = timeout});
 }
 
-absl::StatusOr<Receipt> Wait(NodeWriters& node, const Receipt& receipt,
-                             const Ack& ack) {
+absl::StatusOr<Receipt> Wait(NodeWriters& node, const Receipt& receipt, const Ack& ack) {
   return node.Wait(receipt, ack, absl::Seconds(30));
 }
 
@@ -51,8 +50,7 @@ TEST(AckLevels, EachIsReachedByAWriteByAWaitAndAsynchronously) {
     EXPECT_EQ(set->receipt.reached, ack) << ToString(ack);
 
     Promised<SetResult> result;
-    EXPECT_TRUE(
-        a.async.Set("k", "v", {.ack = ack}).Then(result.done()).accepted());
+    EXPECT_TRUE(a.async.Set("k", "v", {.ack = ack}).Then(result.done()).accepted());
     EXPECT_EQ(result.Get()->receipt.reached, ack) << ToString(ack);
 
     const Receipt receipt = Set(a, "k")->receipt;
@@ -61,9 +59,8 @@ TEST(AckLevels, EachIsReachedByAWriteByAWaitAndAsynchronously) {
     EXPECT_EQ(waited->reached, ack) << ToString(ack);
     EXPECT_EQ(waited->index, receipt.index);
     Promised<Receipt> later;
-    EXPECT_TRUE(a.async.Wait(Set(a, "k")->receipt, ack, absl::Seconds(30))
-                    .Then(later.done())
-                    .accepted());
+    EXPECT_TRUE(
+        a.async.Wait(Set(a, "k")->receipt, ack, absl::Seconds(30)).Then(later.done()).accepted());
     EXPECT_EQ(later.Get()->reached, ack) << ToString(ack);
   }
 }
@@ -75,13 +72,11 @@ TEST(AckLevels, AnIsolatedMasterAnswersForWhatWasCommittedBefore) {
   const Receipt held = Set(a, "k")->receipt;
   ASSERT_TRUE(group[0].AwaitCommit(held.index, absl::Seconds(30)));
   group.Separate();
-  ASSERT_TRUE(
-      group.Eventually([&] { return group[0].replicator->isolated(); }));
+  ASSERT_TRUE(group.Eventually([&] { return group[0].replicator->isolated(); }));
   const auto waited = Wait(a, held, Ack::kQuorum);
   EXPECT_TRUE(waited.ok()) << waited.status();
 
-  const absl::Status alone =
-      Wait(a, Set(a, "k")->receipt, Ack::kQuorum).status();
+  const absl::Status alone = Wait(a, Set(a, "k")->receipt, Ack::kQuorum).status();
   EXPECT_TRUE(absl::IsUnavailable(alone)) << alone;
   EXPECT_EQ(ReasonOf(alone), Reason::kNoQuorum);
   EXPECT_FALSE(absl::StrContains(alone.message(), "nothing was applied"));
@@ -142,19 +137,15 @@ TEST(AckLevels, AReceiptNeverNamesTheEpochBeforeThatOfTheRecord) {
   clock.on_read = [&] {
     ++epoch.number;
     ASSERT_TRUE(group.Promote(group[0], epoch, group.Fence(group[0], epoch)));
-    ASSERT_TRUE(
-        group.Eventually([&] { return master.master_epoch() == epoch; }));
+    ASSERT_TRUE(group.Eventually([&] { return master.master_epoch() == epoch; }));
   };
-  ReplicatorPort port(*group[0].engine, master, [] {
-    return absl::FailedPreconditionError("not the master");
-  });
-  Writer writer(*group[0].engine, port, clock,
-                {.bounds = {.time = absl::Hours(1)}});
+  ReplicatorPort port(*group[0].engine, master,
+                      [] { return absl::FailedPreconditionError("not the master"); });
+  Writer writer(*group[0].engine, port, clock, {.bounds = {.time = absl::Hours(1)}});
   const auto set = [&]() -> absl::StatusOr<Receipt> {
     Outcome outcome;
-    const auto written = writer.Apply(
-        internal::SetRequest("k", "v", {.ack = Ack::kMemory}).command(), {},
-        outcome);
+    const auto written =
+        writer.Apply(internal::SetRequest("k", "v", {.ack = Ack::kMemory}).command(), {}, outcome);
     return written.ok() ? AnswerOf(written->ack) : written.status();
   };
   const absl::Status refused = set().status();
@@ -193,8 +184,7 @@ TEST(AckLevels, QuorumDurableIsSyncedByAMajority) {
     const auto set = Set(a, "k", Ack::kQuorumDurable);
     ASSERT_TRUE(set.ok()) << set.status();
     int synced = 0;
-    for (size_t n = 0; n < 3; ++n)
-      synced += group[n].engine->durable_index() >= set->receipt.index;
+    for (size_t n = 0; n < 3; ++n) synced += group[n].engine->durable_index() >= set->receipt.index;
     EXPECT_GE(synced, 2);
   }
 }
@@ -235,9 +225,7 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
   group.Bootstrap();
   NodeWriters a(group[0]);
   const auto set_if_absent = [&](absl::Duration timeout) {
-    return a.Set(
-        "k", "other",
-        {.when = When::kIfAbsent, .ack = Ack::kQuorum, .timeout = timeout});
+    return a.Set("k", "other", {.when = When::kIfAbsent, .ack = Ack::kQuorum, .timeout = timeout});
   };
   const auto set = Set(a, "k", Ack::kQuorum);
   ASSERT_TRUE(set.ok()) << set.status();
@@ -252,9 +240,8 @@ TEST(AckLevels, WhatChangesNothingWaitsForTheQuorumToo) {
   EXPECT_TRUE(absl::IsUnavailable(alone.status())) << alone.status();
   EXPECT_EQ(ReceiptOf(alone.status()), std::nullopt) << "nothing was applied";
   // An error that depends on the data waits for the quorum, too.
-  const auto aborted =
-      a.Write(Batch().Set("k", "other", {.when = When::kIfAbsent}),
-              {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(50)});
+  const auto aborted = a.Write(Batch().Set("k", "other", {.when = When::kIfAbsent}),
+                               {.ack = Ack::kQuorum, .timeout = absl::Milliseconds(50)});
   EXPECT_TRUE(absl::IsUnavailable(aborted.status())) << aborted.status();
   EXPECT_EQ(ReceiptOf(aborted.status()), std::nullopt);
   // With a weaker Ack the answer comes at once, and no record is written.
@@ -294,9 +281,7 @@ TEST(AckLevels, AreRefusedWhereTheyCannotBeReached) {
   for (const int n : {-1, 0, 3}) {
     const absl::Status refused = Set(a, "k", Ack::Replicas(n)).status();
     EXPECT_TRUE(absl::IsInvalidArgument(refused)) << refused;
-    EXPECT_TRUE(
-        absl::StrContains(refused.message(), "the master has 2 replicas"))
-        << refused;
+    EXPECT_TRUE(absl::StrContains(refused.message(), "the master has 2 replicas")) << refused;
   }
   EXPECT_EQ(group[0].engine->last_index(), before);
 
@@ -313,9 +298,7 @@ TEST(RefusedWrites, AreCountedUnlessTheyAreForwarded) {
   EngineGroup group(PatientWithoutSyncs());
   group.Bootstrap();
   NodeWriters b(group[1], {.forwards = true});
-  const auto counted = [&] {
-    return b.commands.admission().back_pressure({}).refused.not_master;
-  };
+  const auto counted = [&] { return b.commands.admission().back_pressure({}).refused.not_master; };
   EXPECT_TRUE(absl::IsFailedPrecondition(Set(b, "k").status()));
   EXPECT_EQ(counted(), 0u) << "the caller forwards it";
   EXPECT_FALSE(Set(b, "k", Ack::kMemory, absl::ZeroDuration()).ok());
@@ -335,10 +318,8 @@ TEST(RefusedWrites, AreCountedByReasonTogetherWithThoseOfTheEngine) {
         absl::AbortedError("condition")}) {
     admission.Count(refusal, {});
   }
-  const BackPressureStatus all =
-      admission.back_pressure({.backlog_bytes = 77,
-                               .delayed_writes = 10,
-                               .refused = {.memory = 9, .log_full = 8}});
+  const BackPressureStatus all = admission.back_pressure(
+      {.backlog_bytes = 77, .delayed_writes = 10, .refused = {.memory = 9, .log_full = 8}});
   EXPECT_EQ(all.backlog_bytes, 77u);
   EXPECT_EQ(all.delayed_writes, 10u);
   EXPECT_EQ(all.refused.not_master, 1u);
@@ -351,9 +332,7 @@ TEST(RefusedWrites, AreCountedByReasonTogetherWithThoseOfTheEngine) {
 // A master that steps down between two questions of a writer.
 class SteppingDown final : public ReplicationPort {
  public:
-  replication::WriteTerms write_terms() const override {
-    return {.epoch = {1, NodeId{9}}};
-  }
+  replication::WriteTerms write_terms() const override { return {.epoch = {1, NodeId{9}}}; }
   replication::CommitPoint commit_point() const override { return {}; }
   replication::EndedEpoch ended_epoch() const override { return {}; }
   bool isolated() const override { return false; }
@@ -397,8 +376,7 @@ TEST(MinReplicas, AMasterWithoutThemRefusesWritesUntilTheyAreBack) {
   }));
   EXPECT_TRUE(absl::IsUnavailable(refused)) << refused;
   EXPECT_EQ(ReasonOf(refused), Reason::kNoReplicas);
-  EXPECT_TRUE(absl::StrContains(refused.message(), "0 good replicas, 1 needed"))
-      << refused;
+  EXPECT_TRUE(absl::StrContains(refused.message(), "0 good replicas, 1 needed")) << refused;
   EXPECT_FALSE(Set(a, "other").ok());
   EXPECT_FALSE(group[0].engine->Exists("other")) << "nothing was applied";
   group.Join();
@@ -414,8 +392,7 @@ class Bounded : public testing::Test {
     group_.Bootstrap();
     a_.emplace(group_[0], WriterOptions{.bounds = bounds});
     EXPECT_TRUE(Set(*a_, "k", Ack::Replicas(2)).ok());
-    EXPECT_TRUE(
-        group_.Eventually([&] { return a_->unreplicated().operations == 0; }));
+    EXPECT_TRUE(group_.Eventually([&] { return a_->unreplicated().operations == 0; }));
     group_.Separate();
     return *a_;
   }
@@ -436,22 +413,20 @@ TEST_F(Bounded, AWriteAtTheBoundWaitsUnlessItHasNoTimeOrIsAsynchronous) {
   absl::Status refused;
   EXPECT_EQ(Accepted(refused), 1);
   EXPECT_TRUE(absl::IsResourceExhausted(refused)) << refused;
-  EXPECT_TRUE(absl::IsResourceExhausted(
-      Set(a, "other", Ack::kMemory, absl::ZeroDuration()).status()));
+  EXPECT_TRUE(
+      absl::IsResourceExhausted(Set(a, "other", Ack::kMemory, absl::ZeroDuration()).status()));
   EXPECT_FALSE(group_[0].engine->Exists("other")) << "nothing was applied";
   EXPECT_EQ(a.unreplicated().operations, 1u);
   EXPECT_GT(a.unreplicated().bytes, 5u);
 
   Promised<SetResult> result;
-  EXPECT_TRUE(a.async.Set("other", "v", {.timeout = absl::Hours(1)})
-                  .Then(result.done())
-                  .accepted());
+  EXPECT_TRUE(
+      a.async.Set("other", "v", {.timeout = absl::Hours(1)}).Then(result.done()).accepted());
   EXPECT_TRUE(absl::IsResourceExhausted(result.Get().status()))
       << "an asynchronous one never waits";
   group_.Join();
   EXPECT_TRUE(Set(a, "other").ok()) << "it waits until it is under the bound";
-  EXPECT_TRUE(
-      group_.Eventually([&] { return a.unreplicated().operations == 0; }));
+  EXPECT_TRUE(group_.Eventually([&] { return a.unreplicated().operations == 0; }));
   EXPECT_EQ(a.unreplicated().age, absl::ZeroDuration());
 }
 
@@ -461,8 +436,7 @@ TEST_F(Bounded, BytesAreBounded) {
   const int accepted = Accepted(refused);
   EXPECT_GT(accepted, 10);
   EXPECT_LT(accepted, 100) << "each has some tens of bytes";
-  EXPECT_TRUE(absl::StrContains(refused.message(), "max_unreplicated_bytes"))
-      << refused;
+  EXPECT_TRUE(absl::StrContains(refused.message(), "max_unreplicated_bytes")) << refused;
   EXPECT_GE(a_->unreplicated().bytes, 1000u);
   EXPECT_LT(a_->unreplicated().bytes, 1100u);
 }
@@ -475,8 +449,7 @@ TEST_F(Bounded, TimeIsBounded) {
     refused = Set(a, "k", Ack::kMemory, absl::ZeroDuration()).status();
     return !refused.ok();
   }));
-  EXPECT_TRUE(absl::StrContains(refused.message(), "max_unreplicated_time"))
-      << refused;
+  EXPECT_TRUE(absl::StrContains(refused.message(), "max_unreplicated_time")) << refused;
   EXPECT_GE(a.unreplicated().age, absl::Milliseconds(50));
 }
 

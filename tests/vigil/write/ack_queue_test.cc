@@ -24,16 +24,15 @@ constexpr Epoch kFirstEpoch{1, NodeId{9}};
 constexpr Epoch kSecond{2, NodeId{9}};
 constexpr MonoTime kNow{1000};
 
-PendingAck To(Ack ack, uint64_t index, const Epoch& epoch = kFirstEpoch,
-              bool sync_all = false) {
+PendingAck To(Ack ack, uint64_t index, const Epoch& epoch = kFirstEpoch, bool sync_all = false) {
   return {.epoch = epoch,
           .receipt = {{epoch.number, epoch.leader.value, index}, Ack::kMemory},
           .to_disk = ack == Ack::kDisk || sync_all,
           .to_group = ack == Ack::kDisk ? Ack::kMemory : ack};
 }
 
-AckProgress At(uint64_t durable, uint64_t committed,
-               const Epoch& epoch = kFirstEpoch, absl::Status health = {}) {
+AckProgress At(uint64_t durable, uint64_t committed, const Epoch& epoch = kFirstEpoch,
+               absl::Status health = {}) {
   return {.durable = durable,
           .group = {.epoch = epoch, .index = committed},
           .health = std::move(health)};
@@ -41,8 +40,7 @@ AckProgress At(uint64_t durable, uint64_t committed,
 
 // The progress in a group of four: the indexes that are committed, that a
 // quorum has synced, and that one, two and three replicas hold.
-AckProgress Group(uint64_t committed, uint64_t durable,
-                  std::array<uint64_t, 3> held_by) {
+AckProgress Group(uint64_t committed, uint64_t durable, std::array<uint64_t, 3> held_by) {
   AckProgress progress = At(0, committed);
   progress.group.durable = durable;
   progress.group.replicas = 3;
@@ -72,49 +70,37 @@ TEST(Ack, IsReachedByItsOwnWatermarkOnly) {
     const char* answer;  // status code and reached Ack; "": waits
   };
   const Case cases[] = {
-      {"memory waits for nothing", To(Ack::kMemory, 5), At(0, 0, {}),
-       "OK kMemory"},
+      {"memory waits for nothing", To(Ack::kMemory, 5), At(0, 0, {}), "OK kMemory"},
       {"disk: not yet", To(Ack::kDisk, 5), At(4, 9), ""},
       {"disk: there", To(Ack::kDisk, 5), At(5, 0), "OK kDisk"},
       {"quorum: not yet", To(Ack::kQuorum, 5), At(9, 4), ""},
       {"quorum: there", To(Ack::kQuorum, 5), At(0, 5), "OK kQuorum"},
-      {"both: only the disk", To(Ack::kQuorum, 5, kFirstEpoch, true), At(5, 4),
-       ""},
-      {"both: only the quorum", To(Ack::kQuorum, 5, kFirstEpoch, true),
-       At(4, 5), ""},
+      {"both: only the disk", To(Ack::kQuorum, 5, kFirstEpoch, true), At(5, 4), ""},
+      {"both: only the quorum", To(Ack::kQuorum, 5, kFirstEpoch, true), At(4, 5), ""},
       {"both", To(Ack::kQuorum, 5, kFirstEpoch, true), At(5, 5), "OK kQuorum"},
-      {"the epoch is over", To(Ack::kQuorum, 5), At(9, 9, kSecond),
-       "DEADLINE_EXCEEDED kMemory"},
+      {"the epoch is over", To(Ack::kQuorum, 5), At(9, 9, kSecond), "DEADLINE_EXCEEDED kMemory"},
       {"the index counts only in the epoch", To(Ack::kDisk, 5), At(9, 9, {}),
        "DEADLINE_EXCEEDED kMemory"},
-      {"the disk failed", To(Ack::kDisk, 5), At(4, 9, kFirstEpoch, broken),
+      {"the disk failed", To(Ack::kDisk, 5), At(4, 9, kFirstEpoch, broken), "INTERNAL kMemory"},
+      {"the disk failed after it", To(Ack::kDisk, 5), At(5, 0, kFirstEpoch, broken), "OK kDisk"},
+      {"the role was lost because the disk failed", To(Ack::kQuorum, 5), At(9, 9, {}, broken),
        "INTERNAL kMemory"},
-      {"the disk failed after it", To(Ack::kDisk, 5),
-       At(5, 0, kFirstEpoch, broken), "OK kDisk"},
-      {"the role was lost because the disk failed", To(Ack::kQuorum, 5),
-       At(9, 9, {}, broken), "INTERNAL kMemory"},
-      {"two replicas: one", To(Ack::Replicas(2), 5), Group(9, 9, {9, 4, 0}),
-       ""},
-      {"two replicas: there", To(Ack::Replicas(2), 5), Group(0, 0, {9, 5, 4}),
-       "OK kReplicas(2)"},
-      {"one replica", To(Ack::kReplicas, 5), Group(0, 0, {5, 0, 0}),
-       "OK kReplicas(1)"},
-      {"synced: only held", To(Ack::kQuorumDurable, 5), Group(9, 4, {9, 9, 9}),
-       ""},
-      {"synced by the quorum", To(Ack::kQuorumDurable, 5), Group(9, 5, {}),
-       "OK kQuorumDurable"},
+      {"two replicas: one", To(Ack::Replicas(2), 5), Group(9, 9, {9, 4, 0}), ""},
+      {"two replicas: there", To(Ack::Replicas(2), 5), Group(0, 0, {9, 5, 4}), "OK kReplicas(2)"},
+      {"one replica", To(Ack::kReplicas, 5), Group(0, 0, {5, 0, 0}), "OK kReplicas(1)"},
+      {"synced: only held", To(Ack::kQuorumDurable, 5), Group(9, 4, {9, 9, 9}), ""},
+      {"synced by the quorum", To(Ack::kQuorumDurable, 5), Group(9, 5, {}), "OK kQuorumDurable"},
   };
   for (const Case& c : cases) {
     PendingAck ack = c.ack;
     const auto answer = Evaluate(ack, c.progress);
     std::string said;
     if (answer) {
-      const auto receipt =
-          answer->ok() ? **answer : ReceiptOf(answer->status());
+      const auto receipt = answer->ok() ? **answer : ReceiptOf(answer->status());
       ASSERT_TRUE(receipt.has_value()) << c.name;
       EXPECT_EQ(receipt->index, 5u) << c.name;
-      said = absl::StrCat(absl::StatusCodeToString(answer->status().code()),
-                          " ", ToString(receipt->reached));
+      said = absl::StrCat(absl::StatusCodeToString(answer->status().code()), " ",
+                          ToString(receipt->reached));
     }
     EXPECT_EQ(said, c.answer) << c.name;
   }
@@ -194,9 +180,7 @@ TEST_F(AckQueueTest, EachLevelHasItsOwnMark) {
 TEST_F(AckQueueTest, ATimeOutReportsWhatWasReached) {
   std::optional<Receipt> result;
   queue_.Add(To(Ack::Replicas(3), 5), {2000},
-             [&](const absl::StatusOr<Receipt>& r) {
-               result = ReceiptOf(r.status());
-             });
+             [&](const absl::StatusOr<Receipt>& r) { result = ReceiptOf(r.status()); });
   EXPECT_EQ(Advance(Group(9, 9, {9, 4, 4}), {1999}), "");
   Advance(Group(9, 9, {9, 9, 4}), {2000});
   EXPECT_EQ(result, (Receipt{{1, 9, 5}, Ack::Replicas(2)}));
@@ -227,8 +211,7 @@ TEST_F(AckQueueTest, AnotherEpochEndsAllOfTheOldOne) {
   Add("b", To(Ack::kDisk, 600));
   EXPECT_EQ(Advance(At(0, 0)), "");
   EXPECT_EQ(Advance(At(0, 0, {})), "b! a! ");
-  Add("late",
-      To(Ack::kQuorum, 601));  // written in an epoch that has just ended
+  Add("late", To(Ack::kQuorum, 601));  // written in an epoch that has just ended
   EXPECT_EQ(Advance(At(0, 0, {})), "late! ");
   EXPECT_EQ(Advance(At(0, 0, kSecond)), "");
   Add("c", To(Ack::kQuorum, 601, kSecond));
@@ -241,8 +224,7 @@ TEST_F(AckQueueTest, AFailedStorageEndsAll) {
   Add("a", To(Ack::kQuorum, 500));
   Add("b", To(Ack::kDisk, 600));
   EXPECT_EQ(Advance(At(0, 0)), "");
-  EXPECT_EQ(Advance(At(0, 0, kFirstEpoch, absl::InternalError("disk"))),
-            "b! a! ");
+  EXPECT_EQ(Advance(At(0, 0, kFirstEpoch, absl::InternalError("disk"))), "b! a! ");
 }
 
 TEST_F(AckQueueTest, ACancelledWaiterIsAnsweredOnce) {
@@ -273,10 +255,10 @@ TEST_F(AckQueueTest, EndsWhatEvaluatingEachWaiterWouldEnd) {
     for (int step = 0; step < 2000; ++step) {
       if (random() % 3 != 0) {
         if (random() % 4 != 0) ++last;
-        const Ack levels[] = {Ack::kDisk, Ack::kQuorum, Ack::kQuorumDurable,
-                              Ack::kReplicas, Ack::Replicas(3)};
-        const PendingAck ack = To(levels[random() % std::size(levels)], last,
-                                  at.group.epoch, random() % 4 == 0);
+        const Ack levels[] = {Ack::kDisk, Ack::kQuorum, Ack::kQuorumDurable, Ack::kReplicas,
+                              Ack::Replicas(3)};
+        const PendingAck ack =
+            To(levels[random() % std::size(levels)], last, at.group.epoch, random() % 4 == 0);
         const MonoTime deadline{step + static_cast<int64_t>(random() % 300)};
         queue.Add(ack, deadline, [&result, step](absl::StatusOr<Receipt> r) {
           EXPECT_TRUE(result.emplace(step, r.status().message()).second);

@@ -24,12 +24,11 @@ class AckWaiterTest : public testing::Test {
 
   void Await(Ack ack, uint64_t index, MonoTime deadline, AckWaiter::Done done) {
     ASSERT_TRUE(waiter_.AcquirePermit().ok());
-    number_ =
-        waiter_.Await({.epoch = kEpoch,
-                       .receipt = {{1, 9, index}, Ack::kMemory},
-                       .to_disk = ack == Ack::kDisk,
-                       .to_group = ack == Ack::kDisk ? Ack::kMemory : ack},
-                      deadline, std::move(done));
+    number_ = waiter_.Await({.epoch = kEpoch,
+                             .receipt = {{1, 9, index}, Ack::kMemory},
+                             .to_disk = ack == Ack::kDisk,
+                             .to_group = ack == Ack::kDisk ? Ack::kMemory : ack},
+                            deadline, std::move(done));
   }
   void Await(Ack ack, uint64_t index, int name) {
     Await(ack, index, MonoTime::InfiniteFuture(), answers_.For(name));
@@ -44,11 +43,10 @@ class AckWaiterTest : public testing::Test {
   Signal disk_;
   Executor executor_;
   AckWaiter waiter_{[this] {
-                      return AckProgress{
-                          .durable = durable_,
-                          .group = {.epoch = kEpoch, .index = committed_},
-                          .health = {},
-                          .disk = {}};
+                      return AckProgress{.durable = durable_,
+                                         .group = {.epoch = kEpoch, .index = committed_},
+                                         .health = {},
+                                         .disk = {}};
                     },
                     disk_, &executor_, clock_, /*permits=*/100};
   std::atomic<uint64_t> number_{0};  // the last operation's
@@ -96,11 +94,8 @@ TEST_F(AckWaiterTest, TheCallbacksOfAGroupSendOnceWhenAllHaveRun) {
 
 TEST_F(AckWaiterTest, AnInlineAnswerIsThereWhenTheCommitHasBeenReported) {
   ASSERT_TRUE(waiter_.AcquirePermit().ok());
-  waiter_.Await({.epoch = kEpoch,
-                 .receipt = {{1, 9, 2}, Ack::kMemory},
-                 .to_group = Ack::kQuorum},
-                MonoTime::InfiniteFuture(), answers_.For(1),
-                AckDelivery::kInline);
+  waiter_.Await({.epoch = kEpoch, .receipt = {{1, 9, 2}, Ack::kMemory}, .to_group = Ack::kQuorum},
+                MonoTime::InfiniteFuture(), answers_.For(1), AckDelivery::kInline);
   committed_ = 1;
   waiter_.Moved();
   EXPECT_TRUE(answers_.Now().empty());
@@ -165,13 +160,11 @@ TEST_F(AckWaiterTest, WithoutAPermitACallIsRefusedAndAnAnswerReleasesOne) {
 }
 
 // Refused operations take no memory, however long the callback thread is busy.
-TEST_F(AckWaiterTest,
-       RefusalsForLackOfPermitsDoNotGatherBehindABlockedCallback) {
+TEST_F(AckWaiterTest, RefusalsForLackOfPermitsDoNotGatherBehindABlockedCallback) {
   std::promise<void> release;
   executor_.Post([&] { release.get_future().wait(); });
   for (int i = 0; i < 100; ++i) Await(Ack::kMemory, 1, i);
-  for (int i = 0; i < 100'000; ++i)
-    EXPECT_TRUE(absl::IsResourceExhausted(waiter_.AcquirePermit()));
+  for (int i = 0; i < 100'000; ++i) EXPECT_TRUE(absl::IsResourceExhausted(waiter_.AcquirePermit()));
   EXPECT_LE(executor_.waiting(), 2u);
   release.set_value();
   EXPECT_EQ(answers_.Await(100).size(), 100u);
@@ -183,24 +176,22 @@ TEST_F(AckWaiterTest, AnOperationMayBeginTheNextOneInItsAnswer) {
   for (int i = 0; i < 99; ++i) Await(Ack::kDisk, 5, i);
   std::promise<void> last;
   int left = 50;
-  std::function<void(absl::StatusOr<Receipt>)> next =
-      [&](const absl::StatusOr<Receipt>&) {
-        if (--left == 0) return last.set_value();
-        Await(Ack::kMemory, 1, MonoTime::InfiniteFuture(), next);
-      };
+  std::function<void(absl::StatusOr<Receipt>)> next = [&](const absl::StatusOr<Receipt>&) {
+    if (--left == 0) return last.set_value();
+    Await(Ack::kMemory, 1, MonoTime::InfiniteFuture(), next);
+  };
   Await(Ack::kMemory, 1, MonoTime::InfiniteFuture(), next);
   last.get_future().wait();
 }
 
 TEST_F(AckWaiterTest, StopAnswersAllOnTheCallbackThreadAndAcceptsNothingMore) {
   bool on_its_thread = false;
-  Await(Ack::kDisk, 5, MonoTime::InfiniteFuture(),
-        [&](const absl::StatusOr<Receipt>& answer) {
-          on_its_thread = executor_.IsCurrentThread();
-          EXPECT_TRUE(absl::IsCancelled(answer.status()));
-          // Some callers retry after each failure.
-          EXPECT_TRUE(absl::IsCancelled(waiter_.AcquirePermit()));
-        });
+  Await(Ack::kDisk, 5, MonoTime::InfiniteFuture(), [&](const absl::StatusOr<Receipt>& answer) {
+    on_its_thread = executor_.IsCurrentThread();
+    EXPECT_TRUE(absl::IsCancelled(answer.status()));
+    // Some callers retry after each failure.
+    EXPECT_TRUE(absl::IsCancelled(waiter_.AcquirePermit()));
+  });
   Await(Ack::kQuorum, 5, 1);
   waiter_.Stop();
   EXPECT_TRUE(on_its_thread);
@@ -221,16 +212,14 @@ TEST_F(AckWaiterTest, WhatBeganBeforeTheEndIsAnsweredHoweverLateItComes) {
     waiter_.Stop();
     stopped = true;
   });
-  while (waiter_.AcquirePermit().ok())
-    waiter_.Answer([](const auto&) {}, Receipt{});
+  while (waiter_.AcquirePermit().ok()) waiter_.Answer([](const auto&) {}, Receipt{});
   EXPECT_FALSE(stopped);
   waiter_.Answer(answers_.For(1), absl::InternalError("refused"));
-  waiter_.Await({.epoch = kEpoch, .receipt = {{1, 9, 7}, Ack::kMemory}},
-                clock_.Mono(), answers_.For(2));
+  waiter_.Await({.epoch = kEpoch, .receipt = {{1, 9, 7}, Ack::kMemory}}, clock_.Mono(),
+                answers_.For(2));
   EXPECT_FALSE(stopped);
-  waiter_.Await(
-      {.epoch = kEpoch, .receipt = {{1, 9, 8}, Ack::kMemory}, .to_disk = true},
-      MonoTime::InfiniteFuture(), answers_.For(3));
+  waiter_.Await({.epoch = kEpoch, .receipt = {{1, 9, 8}, Ack::kMemory}, .to_disk = true},
+                MonoTime::InfiniteFuture(), answers_.For(3));
   end.join();
   const auto result = answers_.Now();
   ASSERT_EQ(result.size(), 3u);
@@ -250,12 +239,12 @@ TEST_F(AckWaiterTest, NoneIsForgotten) {
     threads.emplace_back([&, t] {
       for (int i = 0; i < kEach; ++i) {
         while (!waiter_.AcquirePermit().ok()) std::this_thread::yield();
-        const uint64_t number = waiter_.Await(
-            {.epoch = kEpoch,
-             .receipt = {{1, 9, ++last}, Ack::kMemory},
-             .to_disk = t == 0,
-             .to_group = i % 2 == 0 ? Ack::kQuorum : Ack::kMemory},
-            MonoTime::InfiniteFuture(), answers_.For(i));
+        const uint64_t number =
+            waiter_.Await({.epoch = kEpoch,
+                           .receipt = {{1, 9, ++last}, Ack::kMemory},
+                           .to_disk = t == 0,
+                           .to_group = i % 2 == 0 ? Ack::kQuorum : Ack::kMemory},
+                          MonoTime::InfiniteFuture(), answers_.For(i));
         if (i % 7 == 0) waiter_.Cancel(number);
       }
     });

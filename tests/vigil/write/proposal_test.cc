@@ -6,8 +6,7 @@
 namespace vigil {
 namespace {
 
-std::optional<absl::StatusOr<Receipt>> LoseOnce(ProposalLoop& loop,
-                                                absl::Duration left) {
+std::optional<absl::StatusOr<Receipt>> LoseOnce(ProposalLoop& loop, absl::Duration left) {
   return loop.After({}, absl::AbortedError("a check has failed"), left);
 }
 

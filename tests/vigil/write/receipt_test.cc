@@ -11,9 +11,8 @@ TEST(ReceiptText, OnlyWhatWasPrintedIsParsed) {
   const LogPosition watched{3, 9, 7};
   EXPECT_EQ(LogPosition::Parse("0-0"), LogPosition());
   EXPECT_EQ(LogPosition::Parse(watched.ToString()).value().leader, 9u);
-  for (const char* text :
-       {"3-7", "3-7-", "3-7-0", "", "-", "3", "3-", "-7", "3--7", "3+7",
-        "03-7-9", "3-7-9 ", "3-18446744073709551616-9"})
+  for (const char* text : {"3-7", "3-7-", "3-7-0", "", "-", "3", "3-", "-7", "3--7", "3+7",
+                           "03-7-9", "3-7-9 ", "3-18446744073709551616-9"})
     EXPECT_FALSE(LogPosition::Parse(text)) << text;
 }
 

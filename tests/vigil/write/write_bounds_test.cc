@@ -32,8 +32,7 @@ TEST(UnreplicatedAt, IsNothingWhereTheLogIsNotBehindIt) {
 
 // A record has no age until it is first seen.
 TEST(UnreplicatedAt, AgeBeginsWhenItIsSeen) {
-  const UnreplicatedStatus is =
-      UnreplicatedAt({.index = 40, .bytes = 1000}, 41, 1010, kAskedAt);
+  const UnreplicatedStatus is = UnreplicatedAt({.index = 40, .bytes = 1000}, 41, 1010, kAskedAt);
   EXPECT_EQ(is.operations, 1u);
   EXPECT_EQ(is.age, absl::ZeroDuration());
 }

@@ -9,8 +9,7 @@ namespace vigil {
 namespace {
 
 TEST(NotMasterError, NamesTheMasterForPeopleAndForPrograms) {
-  const absl::Status status =
-      NotMasterError({.master = "b", .master_address = "127.0.0.1:7002"});
+  const absl::Status status = NotMasterError({.master = "b", .master_address = "127.0.0.1:7002"});
   EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
   EXPECT_EQ(status.message(), "not the master: that is 'b' at 127.0.0.1:7002");
   const std::optional<MasterHint> hint = MasterOf(status);
@@ -27,8 +26,7 @@ TEST(NotMasterError, HasNoHintWhenNoMasterIsKnown) {
 
 TEST(WithReceipt, IsReadBackByReceiptOf) {
   const Receipt receipt{{3, 9, 120}, Ack::kDisk};
-  const absl::Status status =
-      WithReceipt(absl::DeadlineExceededError("unknown"), receipt);
+  const absl::Status status = WithReceipt(absl::DeadlineExceededError("unknown"), receipt);
   EXPECT_EQ(status.code(), absl::StatusCode::kDeadlineExceeded);
   EXPECT_EQ(ReceiptOf(status), receipt);
 }
@@ -36,8 +34,7 @@ TEST(WithReceipt, IsReadBackByReceiptOf) {
 TEST(MayHaveBeenApplied, IsTrueOfAWaitThatEndsEarlyOnlyIfTheWriteChangedData) {
   const Epoch epoch{1, NodeId{7}};
   const AckProgress role_lost;
-  const AckProgress disk_failed{.group = {.epoch = epoch},
-                                .health = absl::InternalError("disk")};
+  const AckProgress disk_failed{.group = {.epoch = epoch}, .health = absl::InternalError("disk")};
   for (const bool applied : {false, true}) {
     PendingAck ack{.epoch = epoch,
                    .receipt = {{1, 1, 5}, Ack::kMemory},
@@ -55,9 +52,8 @@ TEST(MayHaveBeenApplied, IsTrueOfAWaitThatEndsEarlyOnlyIfTheWriteChangedData) {
 TEST(ReceiptOf, IsEmptyForOtherErrorsAndForDamagedPayloads) {
   EXPECT_FALSE(ReceiptOf(absl::OkStatus()).has_value());
   EXPECT_FALSE(ReceiptOf(absl::UnavailableError("x")).has_value());
-  for (const char* payload :
-       {"", "1", "1 2 3 4", "1 2 x 0 5", "1 2 0 x 5", "1 2 -1 0 5", "1 2 9 0 5",
-        "1 2 0 0 x", "1 2 3 4 5 6"}) {
+  for (const char* payload : {"", "1", "1 2 3 4", "1 2 x 0 5", "1 2 0 x 5", "1 2 -1 0 5",
+                              "1 2 9 0 5", "1 2 0 0 x", "1 2 3 4 5 6"}) {
     absl::Status status = absl::DeadlineExceededError("x");
     status.SetPayload("vigil/receipt", absl::Cord(payload));
     EXPECT_FALSE(ReceiptOf(status).has_value()) << payload;

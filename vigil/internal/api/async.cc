@@ -14,172 +14,137 @@ namespace {
 // like `function`.
 template <typename Function>
 auto Sharing(Function function) {
-  return
-      [shared = std::make_shared<Function>(std::move(function))]() -> Function {
-        if (!*shared) return nullptr;
-        return [shared](auto&& argument) {
-          return (*shared)(std::forward<decltype(argument)>(argument));
-        };
-      };
+  return [shared = std::make_shared<Function>(std::move(function))]() -> Function {
+    if (!*shared) return nullptr;
+    return
+        [shared](auto&& argument) { return (*shared)(std::forward<decltype(argument)>(argument)); };
+  };
 }
 
 }  // namespace
 
 Deferred<Value> Async::Get(std::string_view key, const ReadOptions& options) {
-  return Defer<Value>(*this, {.kind = internal::Command::Kind::kRead,
-                              .rule = "string.get",
-                              .key = {key, options}});
+  return Defer<Value>(
+      *this, {.kind = internal::Command::Kind::kRead, .rule = "string.get", .key = {key, options}});
 }
 
 Deferred<SetResult> Async::Set(std::string_view key, std::string_view value,
                                const SetOptions& options) {
-  return Defer<SetResult>(*this,
-                          internal::SetRequest(key, value, options).command());
+  return Defer<SetResult>(*this, internal::SetRequest(key, value, options).command());
 }
 
-Deferred<DeleteResult> Async::Delete(std::string_view key,
-                                     const DeleteOptions& options) {
-  return Defer<DeleteResult>(*this,
-                             internal::DeleteRequest(key, options).command());
+Deferred<DeleteResult> Async::Delete(std::string_view key, const DeleteOptions& options) {
+  return Defer<DeleteResult>(*this, internal::DeleteRequest(key, options).command());
 }
 
 Deferred<DeleteManyResult> Async::DeleteMany(Items<std::string_view> keys,
                                              const WriteOptions& options) {
-  return Defer<DeleteManyResult>(
-      *this, internal::DeleteManyRequest(keys, options).command());
+  return Defer<DeleteManyResult>(*this, internal::DeleteManyRequest(keys, options).command());
 }
 
 Deferred<IncrementResult> Async::Increment(std::string_view key, int64_t delta,
                                            const IncrementOptions& options) {
-  return Defer<IncrementResult>(
-      *this, internal::IncrementRequest(key, delta, options).command());
+  return Defer<IncrementResult>(*this, internal::IncrementRequest(key, delta, options).command());
 }
 
-Deferred<IncrementFloatResult> Async::IncrementFloat(
-    std::string_view key, double delta, const WriteOptions& options) {
+Deferred<IncrementFloatResult> Async::IncrementFloat(std::string_view key, double delta,
+                                                     const WriteOptions& options) {
   return Defer<IncrementFloatResult>(
       *this, internal::IncrementFloatRequest(key, delta, options).command());
 }
 
 Deferred<SizeResult> Async::Append(std::string_view key, std::string_view value,
                                    const WriteOptions& options) {
-  return Defer<SizeResult>(
-      *this, internal::AppendRequest(key, value, options).command());
+  return Defer<SizeResult>(*this, internal::AppendRequest(key, value, options).command());
 }
 
-Deferred<SizeResult> Async::SetRange(std::string_view key, uint64_t offset,
-                                     std::string_view value,
+Deferred<SizeResult> Async::SetRange(std::string_view key, uint64_t offset, std::string_view value,
                                      const WriteOptions& options) {
-  return Defer<SizeResult>(
-      *this, internal::SetRangeRequest(key, offset, value, options).command());
+  return Defer<SizeResult>(*this, internal::SetRangeRequest(key, offset, value, options).command());
 }
 
-Deferred<ChangeResult> Async::Rename(std::string_view key,
-                                     std::string_view new_key,
+Deferred<ChangeResult> Async::Rename(std::string_view key, std::string_view new_key,
                                      const RenameOptions& options) {
-  return Defer<ChangeResult>(
-      *this, internal::RenameRequest(key, new_key, options).command());
+  return Defer<ChangeResult>(*this, internal::RenameRequest(key, new_key, options).command());
 }
 
 Deferred<ChangeResult> Async::Expire(std::string_view key, Duration ttl,
                                      const ExpireOptions& options) {
   return Defer<ChangeResult>(
-      *this, internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options)
-                 .command());
+      *this, internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options).command());
 }
 
 Deferred<ChangeResult> Async::ExpireAt(std::string_view key, absl::Time at,
                                        const ExpireOptions& options) {
   return Defer<ChangeResult>(
-      *this, internal::ExpireRequest(key, absl::InfiniteDuration(), at, options)
-                 .command());
+      *this, internal::ExpireRequest(key, absl::InfiniteDuration(), at, options).command());
 }
 
-Deferred<ChangeResult> Async::Persist(std::string_view key,
-                                      const WriteOptions& options) {
-  return Defer<ChangeResult>(*this,
-                             internal::PersistRequest(key, options).command());
+Deferred<ChangeResult> Async::Persist(std::string_view key, const WriteOptions& options) {
+  return Defer<ChangeResult>(*this, internal::PersistRequest(key, options).command());
 }
 
-Deferred<Receipt> Async::Publish(std::string_view channel,
-                                 std::string_view message,
+Deferred<Receipt> Async::Publish(std::string_view channel, std::string_view message,
                                  const WriteOptions& options) {
-  return Defer<Receipt>(
-      *this, internal::PublishRequest(channel, message, options).command());
+  return Defer<Receipt>(*this, internal::PublishRequest(channel, message, options).command());
 }
 
 Deferred<CallResult> Async::Call(std::string_view name, Items<KeyName> keys,
-                                 std::string_view argument,
-                                 const CallOptions& options) {
-  return Defer<CallResult>(
-      *this, internal::CallRequest(name, keys, argument, options).command());
+                                 std::string_view argument, const CallOptions& options) {
+  return Defer<CallResult>(*this, internal::CallRequest(name, keys, argument, options).command());
 }
 
 Deferred<Receipt> Async::FlushDatabase(const WriteOptions& options) {
-  return Defer<Receipt>(
-      *this, internal::FlushRequest(/*all=*/false, options).command());
+  return Defer<Receipt>(*this, internal::FlushRequest(/*all=*/false, options).command());
 }
 
 Deferred<Receipt> Async::FlushAll(const WriteOptions& options) {
-  return Defer<Receipt>(
-      *this, internal::FlushRequest(/*all=*/true, options).command());
+  return Defer<Receipt>(*this, internal::FlushRequest(/*all=*/true, options).command());
 }
 
-Deferred<Receipt> Async::SwapDatabases(int a, int b,
-                                       const WriteOptions& options) {
+Deferred<Receipt> Async::SwapDatabases(int a, int b, const WriteOptions& options) {
   return Defer<Receipt>(*this, internal::SwapRequest(a, b, options).command());
 }
 
-Deferred<Receipt> Async::Wait(const LogPosition& write, Ack ack,
-                              Duration timeout) {
-  return Defer<Receipt>(*this,
-                        internal::WaitRequest(write, ack, timeout).command());
+Deferred<Receipt> Async::Wait(const LogPosition& write, Ack ack, Duration timeout) {
+  return Defer<Receipt>(*this, internal::WaitRequest(write, ack, timeout).command());
 }
 
-Deferred<Receipt> Async::SetMany(
-    Items<std::pair<std::string_view, std::string_view>> entries,
-    const SetManyOptions& options) {
-  return Defer<Receipt>(
-      *this, internal::Access::CommandOf(BatchOf(entries, options),
-                                         {options.ack, options.timeout}));
+Deferred<Receipt> Async::SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
+                                 const SetManyOptions& options) {
+  return Defer<Receipt>(*this, internal::Access::CommandOf(BatchOf(entries, options),
+                                                           {options.ack, options.timeout}));
 }
 
-Deferred<BatchResult> Async::Write(const Batch& batch,
-                                   const WriteOptions& given) {
+Deferred<BatchResult> Async::Write(const Batch& batch, const WriteOptions& given) {
   WriteOptions options = given;
   options.ack = Hooks(*this).Resolve(given.ack);
   return Defer<BatchResult>(*this, CommandOfBatch(batch, options));
 }
 
-Deferred<Receipt> Async::Update(Items<KeyName> keys, Body body,
-                                const TransactOptions& options) {
+Deferred<Receipt> Async::Update(Items<KeyName> keys, Body body, const TransactOptions& options) {
   std::vector<std::pair<std::string, int>> copies;
   for (const KeyName& key : keys) copies.emplace_back(key.name, key.database);
   return [this, copies = std::move(copies), new_body = Sharing(std::move(body)),
           options](Done<Receipt> done) {
     std::vector<KeyName> names;
-    for (const auto& [name, database] : copies)
-      names.push_back({name, {database}});
-    return Hooks(*this).BeginUpdate(names, new_body(), options,
-                                    std::move(done));
+    for (const auto& [name, database] : copies) names.push_back({name, {database}});
+    return Hooks(*this).BeginUpdate(names, new_body(), options, std::move(done));
   };
 }
 
-Deferred<ReadPoint> Async::Read(const Freshness& freshness,
-                                std::function<void()> read, Duration timeout) {
-  return [this, freshness, read = std::move(read),
-          timeout](Done<ReadPoint> done) {
+Deferred<ReadPoint> Async::Read(const Freshness& freshness, std::function<void()> read,
+                                Duration timeout) {
+  return [this, freshness, read = std::move(read), timeout](Done<ReadPoint> done) {
     return Hooks(*this).BeginRead(freshness, read, timeout, std::move(done));
   };
 }
 
-Deferred<CallResult> CallAt(Async& async, const LogPosition& read_at,
-                            std::string_view name, Items<KeyName> keys,
-                            std::string_view argument,
+Deferred<CallResult> CallAt(Async& async, const LogPosition& read_at, std::string_view name,
+                            Items<KeyName> keys, std::string_view argument,
                             const CallOptions& options) {
-  return Defer<CallResult>(
-      async,
-      internal::CallRequest(name, keys, argument, options, read_at).command());
+  return Defer<CallResult>(async,
+                           internal::CallRequest(name, keys, argument, options, read_at).command());
 }
 
 }  // namespace vigil

@@ -11,8 +11,7 @@ Batch& AddTo(Batch& batch, internal::Request&& request) {
 
 }  // namespace
 
-Batch& Batch::Set(std::string_view key, std::string_view value,
-                  const BatchSetOptions& options) {
+Batch& Batch::Set(std::string_view key, std::string_view value, const BatchSetOptions& options) {
   return AddTo(*this, internal::SetRequest(key, value,
                                            {.ttl = options.ttl,
                                             .expires_at = options.expires_at,
@@ -23,85 +22,67 @@ Batch& Batch::Set(std::string_view key, std::string_view value,
 }
 
 Batch& Batch::Delete(std::string_view key, const BatchCondition& condition) {
+  return AddTo(*this, internal::DeleteRequest(key, {.if_version = condition.if_version,
+                                                    .database = condition.database}));
+}
+
+Batch& Batch::Increment(std::string_view key, int64_t delta, const BatchIncrementOptions& options) {
+  return AddTo(*this, internal::IncrementRequest(
+                          key, delta,
+                          {.ttl = options.ttl, .max = options.max, .database = options.database}));
+}
+
+Batch& Batch::IncrementFloat(std::string_view key, double delta, const KeyOptions& options) {
+  return AddTo(*this, internal::IncrementFloatRequest(key, delta, {.database = options.database}));
+}
+
+Batch& Batch::Append(std::string_view key, std::string_view value, const KeyOptions& options) {
+  return AddTo(*this, internal::AppendRequest(key, value, {.database = options.database}));
+}
+
+Batch& Batch::SetRange(std::string_view key, uint64_t offset, std::string_view value,
+                       const KeyOptions& options) {
   return AddTo(*this,
-               internal::DeleteRequest(key, {.if_version = condition.if_version,
-                                             .database = condition.database}));
-}
-
-Batch& Batch::Increment(std::string_view key, int64_t delta,
-                        const BatchIncrementOptions& options) {
-  return AddTo(*this,
-               internal::IncrementRequest(key, delta,
-                                          {.ttl = options.ttl,
-                                           .max = options.max,
-                                           .database = options.database}));
-}
-
-Batch& Batch::IncrementFloat(std::string_view key, double delta,
-                             const KeyOptions& options) {
-  return AddTo(*this, internal::IncrementFloatRequest(
-                          key, delta, {.database = options.database}));
-}
-
-Batch& Batch::Append(std::string_view key, std::string_view value,
-                     const KeyOptions& options) {
-  return AddTo(*this, internal::AppendRequest(key, value,
-                                              {.database = options.database}));
-}
-
-Batch& Batch::SetRange(std::string_view key, uint64_t offset,
-                       std::string_view value, const KeyOptions& options) {
-  return AddTo(*this, internal::SetRangeRequest(
-                          key, offset, value, {.database = options.database}));
+               internal::SetRangeRequest(key, offset, value, {.database = options.database}));
 }
 
 Batch& Batch::Rename(std::string_view key, std::string_view new_key,
                      const BatchRenameOptions& options) {
-  return AddTo(
-      *this, internal::RenameRequest(key, new_key,
-                                     {.only_if_absent = options.only_if_absent,
-                                      .database = options.database}));
+  return AddTo(*this, internal::RenameRequest(key, new_key,
+                                              {.only_if_absent = options.only_if_absent,
+                                               .database = options.database}));
 }
 
-Batch& Batch::Expire(std::string_view key, Duration ttl,
-                     const BatchCondition& condition) {
-  return AddTo(*this,
-               internal::ExpireRequest(key, ttl, absl::InfiniteFuture(),
-                                       {.if_version = condition.if_version,
-                                        .database = condition.database}));
+Batch& Batch::Expire(std::string_view key, Duration ttl, const BatchCondition& condition) {
+  return AddTo(*this, internal::ExpireRequest(
+                          key, ttl, absl::InfiniteFuture(),
+                          {.if_version = condition.if_version, .database = condition.database}));
 }
 
-Batch& Batch::ExpireAt(std::string_view key, absl::Time at,
-                       const BatchCondition& condition) {
-  return AddTo(*this,
-               internal::ExpireRequest(key, absl::InfiniteDuration(), at,
-                                       {.if_version = condition.if_version,
-                                        .database = condition.database}));
+Batch& Batch::ExpireAt(std::string_view key, absl::Time at, const BatchCondition& condition) {
+  return AddTo(*this, internal::ExpireRequest(
+                          key, absl::InfiniteDuration(), at,
+                          {.if_version = condition.if_version, .database = condition.database}));
 }
 
 Batch& Batch::Persist(std::string_view key, const KeyOptions& options) {
-  return AddTo(*this,
-               internal::PersistRequest(key, {.database = options.database}));
+  return AddTo(*this, internal::PersistRequest(key, {.database = options.database}));
 }
 
 Batch& Batch::Publish(std::string_view channel, std::string_view message) {
   return AddTo(*this, internal::PublishRequest(channel, message, {}));
 }
 
-Batch& Batch::Check(std::string_view key, uint64_t version,
-                    const KeyOptions& options) {
-  return AddTo(*this,
-               internal::CheckRequest({key, options}, When::kAlways, version));
+Batch& Batch::Check(std::string_view key, uint64_t version, const KeyOptions& options) {
+  return AddTo(*this, internal::CheckRequest({key, options}, When::kAlways, version));
 }
 
 Batch& Batch::CheckExists(std::string_view key, const KeyOptions& options) {
-  return AddTo(*this,
-               internal::CheckRequest({key, options}, When::kIfPresent, {}));
+  return AddTo(*this, internal::CheckRequest({key, options}, When::kIfPresent, {}));
 }
 
 Batch& Batch::CheckAbsent(std::string_view key, const KeyOptions& options) {
-  return AddTo(*this,
-               internal::CheckRequest({key, options}, When::kIfAbsent, {}));
+  return AddTo(*this, internal::CheckRequest({key, options}, When::kIfAbsent, {}));
 }
 
 }  // namespace vigil

@@ -5,8 +5,7 @@
 namespace vigil {
 
 internal::Command CommandOfBatch(const Batch& batch, WriteOptions options) {
-  options.ack =
-      internal::AckForBoth(options.ack, internal::Access::FenceAck(batch));
+  options.ack = internal::AckForBoth(options.ack, internal::Access::FenceAck(batch));
   return internal::Access::CommandOf(batch, options);
 }
 

@@ -20,16 +20,13 @@ absl::StatusOr<T> DecodeAs(const internal::Outcome& outcome) {
 }
 
 template <typename T>
-Deferred<T> Defer(Async& async, const internal::Command& command,
-                  Decoder<T> decode = DecodeAs<T>) {
-  return [&hooks = Hooks(async), copy = CopyCommand(command),
-          decode](Done<T> done) {
+Deferred<T> Defer(Async& async, const internal::Command& command, Decoder<T> decode = DecodeAs<T>) {
+  return [&hooks = Hooks(async), copy = CopyCommand(command), decode](Done<T> done) {
     if (!done) return hooks.Call(*copy, nullptr);
-    return hooks.Call(
-        *copy, [decode, done = std::move(done)](
-                   const absl::StatusOr<internal::Outcome>& outcome) mutable {
-          done(outcome.ok() ? decode(*outcome) : outcome.status());
-        });
+    return hooks.Call(*copy, [decode, done = std::move(done)](
+                                 const absl::StatusOr<internal::Outcome>& outcome) mutable {
+      done(outcome.ok() ? decode(*outcome) : outcome.status());
+    });
   };
 }
 

@@ -6,50 +6,41 @@
 
 namespace vigil {
 
-auto TupleMembers(MaybeConst<GeoPoint> auto& s) {
-  return std::tie(s.longitude, s.latitude);
-}
-auto TupleMembers(MaybeConst<GeoBox> auto& s) {
-  return std::tie(s.width, s.height);
-}
+auto TupleMembers(MaybeConst<GeoPoint> auto& s) { return std::tie(s.longitude, s.latitude); }
+auto TupleMembers(MaybeConst<GeoBox> auto& s) { return std::tie(s.width, s.height); }
 auto TupleMembers(MaybeConst<GeoQuery> auto& s) {
-  return std::tie(s.unit_meters, s.center, s.member, s.radius, s.box, s.order,
-                  s.count, s.any);
+  return std::tie(s.unit_meters, s.center, s.member, s.radius, s.box, s.order, s.count, s.any);
 }
 auto TupleMembers(MaybeConst<GeoMatch> auto& s) {
   return std::tie(s.member, s.distance, s.position, s.score);
 }
-auto TupleMembers(MaybeConst<GeoAddResult> auto& s) {
-  return std::tie(s.added, s.moved);
-}
+auto TupleMembers(MaybeConst<GeoAddResult> auto& s) { return std::tie(s.added, s.moved); }
 
 bool GeoPoint::valid() const {
   return std::abs(longitude) <= 180 && std::abs(latitude) <= 85.05112878;
 }
 
 template <typename Target>
-WriteOf<Target, GeoAddResult> GeoHandle<Target>::Add(
-    std::string_view member, GeoPoint position,
-    const GeoAddOptions& options) const {
+WriteOf<Target, GeoAddResult> GeoHandle<Target>::Add(std::string_view member, GeoPoint position,
+                                                     const GeoAddOptions& options) const {
   return AddMany({{member, position}}, options);
 }
 
 template <typename Target>
 WriteOf<Target, GeoAddResult> GeoHandle<Target>::AddMany(
-    Items<std::pair<std::string_view, GeoPoint>> places,
-    const GeoAddOptions& options) const {
+    Items<std::pair<std::string_view, GeoPoint>> places, const GeoAddOptions& options) const {
   return WriteCall(*this, "geo.add", options, options.when, places);
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::optional<GeoPoint>>>
-GeoHandle<Target>::Positions(Items<std::string_view> members) const {
+ReadOf<Target, std::vector<std::optional<GeoPoint>>> GeoHandle<Target>::Positions(
+    Items<std::string_view> members) const {
   return ReadCall(*this, "geo.positions", false, members);
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::optional<std::string>>>
-GeoHandle<Target>::Geohashes(Items<std::string_view> members) const {
+ReadOf<Target, std::vector<std::optional<std::string>>> GeoHandle<Target>::Geohashes(
+    Items<std::string_view> members) const {
   return ReadCall(*this, "geo.positions", true, members);
 }
 
@@ -60,17 +51,15 @@ ReadOf<Target, double> GeoHandle<Target>::Distance(std::string_view from,
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<GeoMatch>> GeoHandle<Target>::Search(
-    const GeoQuery& query) const {
+ReadOf<Target, std::vector<GeoMatch>> GeoHandle<Target>::Search(const GeoQuery& query) const {
   return ReadCall(*this, "geo.search", query);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> GeoHandle<Target>::StoreSearch(
-    std::string_view source, const GeoQuery& query,
-    const GeoStoreOptions& options) const {
-  return WriteCall(*this, {"geo.store_search", {source}}, options,
-                   options.distances, query);
+WriteOf<Target, uint64_t> GeoHandle<Target>::StoreSearch(std::string_view source,
+                                                         const GeoQuery& query,
+                                                         const GeoStoreOptions& options) const {
+  return WriteCall(*this, {"geo.store_search", {source}}, options, options.distances, query);
 }
 
 template class GeoHandle<WriteCommands>;

@@ -4,8 +4,7 @@
 
 namespace vigil {
 
-Handle::Handle(const KeyName& key)
-    : size_(key.name.size()), database_(key.database) {
+Handle::Handle(const KeyName& key) : size_(key.name.size()), database_(key.database) {
   if (size_ <= sizeof short_) {
     internal::CopyBytes(key.name, short_);
   } else {
@@ -13,13 +12,9 @@ Handle::Handle(const KeyName& key)
   }
 }
 
-Handle::Handle(WriteCommands& target, const KeyName& key) : Handle(key) {
-  blocking_ = &target;
-}
+Handle::Handle(WriteCommands& target, const KeyName& key) : Handle(key) { blocking_ = &target; }
 
-Handle::Handle(Async& target, const KeyName& key) : Handle(key) {
-  async_ = &target;
-}
+Handle::Handle(Async& target, const KeyName& key) : Handle(key) { async_ = &target; }
 
 const absl::Status& NoSuchElement() {
   static constexpr char kMessage[] = "no such element";
@@ -32,8 +27,8 @@ void HandleCall::AddKeys(const RuleAndKeys& rule) {
 }
 
 [[gnu::flatten]] absl::Status HandleCall::Execute(internal::Outcome& outcome) {
-  return internal::Access::ExecuteInPlace(
-      internal::Access::BlockingTarget(handle_), request_.command(), outcome);
+  return internal::Access::ExecuteInPlace(internal::Access::BlockingTarget(handle_),
+                                          request_.command(), outcome);
 }
 
 }  // namespace vigil

@@ -23,9 +23,7 @@ namespace vigil {
 auto TupleMembers(MaybeConst<MemberScanOptions> auto& s) {
   return std::tie(s.cursor, s.pattern, s.count);
 }
-auto TupleMembers(MaybeConst<SampleOptions> auto& s) {
-  return std::tie(s.count, s.repeat);
-}
+auto TupleMembers(MaybeConst<SampleOptions> auto& s) { return std::tie(s.count, s.repeat); }
 template <typename T>
 auto TupleMembers(MemberPage<T>& s) {
   return std::tie(s.items, s.cursor);
@@ -66,9 +64,8 @@ absl::StatusOr<T> DecodeFound(const internal::Outcome& outcome) {
 class HandleCall {
  public:
   template <typename... Arguments>
-  HandleCall(const Handle& handle, internal::Command::Kind kind,
-             const RuleAndKeys& rule, const PopOptions& options,
-             const Arguments&... arguments)
+  HandleCall(const Handle& handle, internal::Command::Kind kind, const RuleAndKeys& rule,
+             const PopOptions& options, const Arguments&... arguments)
       : handle_(handle),
         request_({.kind = kind,
                   .rule = rule.id,
@@ -95,8 +92,8 @@ class HandleCall {
   struct Found {
     template <typename T>
     operator Deferred<T>() && {  // NOLINT
-      return Defer<T>(internal::Access::AsyncTarget(call.handle_),
-                      call.request_.command(), DecodeFound<T>);
+      return Defer<T>(internal::Access::AsyncTarget(call.handle_), call.request_.command(),
+                      DecodeFound<T>);
     }
     template <typename T>
     operator absl::StatusOr<T>() && {  // NOLINT
@@ -118,29 +115,20 @@ class HandleCall {
 };
 
 template <typename... Arguments>
-[[gnu::flatten]] HandleCall WaitingReadCall(const Handle& handle,
-                                            const RuleAndKeys& rule,
-                                            Duration wait,
-                                            const Arguments&... arguments) {
-  return {handle,
-          internal::Command::Kind::kRead,
-          rule,
-          {.wait = wait},
-          arguments...};
+[[gnu::flatten]] HandleCall WaitingReadCall(const Handle& handle, const RuleAndKeys& rule,
+                                            Duration wait, const Arguments&... arguments) {
+  return {handle, internal::Command::Kind::kRead, rule, {.wait = wait}, arguments...};
 }
 
 template <typename... Arguments>
-HandleCall ReadCall(const Handle& handle, const RuleAndKeys& rule,
-                    const Arguments&... arguments) {
+HandleCall ReadCall(const Handle& handle, const RuleAndKeys& rule, const Arguments&... arguments) {
   return WaitingReadCall(handle, rule, absl::ZeroDuration(), arguments...);
 }
 
 // Of `options` it takes `ack`, `timeout` and, if there is one, `wait`.
 template <typename Options, typename... Arguments>
-[[gnu::flatten]] HandleCall WriteCall(const Handle& handle,
-                                      const RuleAndKeys& rule,
-                                      const Options& options,
-                                      const Arguments&... arguments) {
+[[gnu::flatten]] HandleCall WriteCall(const Handle& handle, const RuleAndKeys& rule,
+                                      const Options& options, const Arguments&... arguments) {
   PopOptions all{.ack = options.ack, .timeout = options.timeout};
   if constexpr (requires { options.wait; }) all.wait = options.wait;
   return {handle, internal::Command::Kind::kWrite, rule, all, arguments...};

@@ -8,27 +8,23 @@ namespace vigil {
 namespace {
 
 // Whether a rule is to list names, and whether values.
-constexpr std::pair<bool, bool> kEntries{true, true}, kFields{true, false},
-    kValues{false, true};
+constexpr std::pair<bool, bool> kEntries{true, true}, kFields{true, false}, kValues{false, true};
 
 }  // namespace
 
 using HashEntry = HashHandle<>::Entry;
 
 // The usual options take one byte.
-inline std::optional<std::tuple<bool, bool, internal::ExpiryArgument>>
-TupleMembers(const SetFieldOptions& s) {
-  if (!s.only_if_absent && !s.keep_ttl && s.ttl == absl::InfiniteDuration())
-    return std::nullopt;
+inline std::optional<std::tuple<bool, bool, internal::ExpiryArgument>> TupleMembers(
+    const SetFieldOptions& s) {
+  if (!s.only_if_absent && !s.keep_ttl && s.ttl == absl::InfiniteDuration()) return std::nullopt;
   return std::tuple(s.only_if_absent, s.keep_ttl, internal::Expiry(s.ttl));
 }
 
 template <typename Target>
-WriteOf<Target, bool> HashHandle<Target>::Set(
-    std::string_view field, std::string_view value,
-    const SetFieldOptions& options) const {
-  return WriteCall(*this, "hash.set", options, options,
-                   std::array{std::pair(field, value)});
+WriteOf<Target, bool> HashHandle<Target>::Set(std::string_view field, std::string_view value,
+                                              const SetFieldOptions& options) const {
+  return WriteCall(*this, "hash.set", options, options, std::array{std::pair(field, value)});
 }
 
 template <typename Target>
@@ -39,63 +35,60 @@ WriteOf<Target, uint64_t> HashHandle<Target>::SetMany(
 }
 
 template <typename Target>
-WriteOf<Target, bool> HashHandle<Target>::Remove(
-    std::string_view field, const AckOptions& options) const {
+WriteOf<Target, bool> HashHandle<Target>::Remove(std::string_view field,
+                                                 const AckOptions& options) const {
   return WriteCall(*this, "hash.remove", options, Names{field});
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> HashHandle<Target>::RemoveMany(
-    Names fields, const AckOptions& options) const {
+WriteOf<Target, uint64_t> HashHandle<Target>::RemoveMany(Names fields,
+                                                         const AckOptions& options) const {
   return WriteCall(*this, "hash.remove", options, fields);
 }
 
 template <typename Target>
-WriteOf<Target, std::vector<std::optional<std::string>>>
-HashHandle<Target>::PopMany(Names fields, const AckOptions& options) const {
+WriteOf<Target, std::vector<std::optional<std::string>>> HashHandle<Target>::PopMany(
+    Names fields, const AckOptions& options) const {
   return WriteCall(*this, "hash.pop", options, fields);
 }
 
 template <typename Target>
-WriteOf<Target, int64_t> HashHandle<Target>::Increment(
-    std::string_view field, int64_t delta, const AckOptions& options) const {
+WriteOf<Target, int64_t> HashHandle<Target>::Increment(std::string_view field, int64_t delta,
+                                                       const AckOptions& options) const {
   return WriteCall(*this, "hash.increment", options, field, delta);
 }
 
 template <typename Target>
-WriteOf<Target, double> HashHandle<Target>::IncrementFloat(
-    std::string_view field, double delta, const AckOptions& options) const {
+WriteOf<Target, double> HashHandle<Target>::IncrementFloat(std::string_view field, double delta,
+                                                           const AckOptions& options) const {
   return WriteCall(*this, "hash.increment_float", options, field, delta);
 }
 
 template <typename Target>
-WriteOf<Target, std::string> HashHandle<Target>::IncrementDecimal(
-    std::string_view field, std::string_view delta,
-    const AckOptions& options) const {
+WriteOf<Target, std::string> HashHandle<Target>::IncrementDecimal(std::string_view field,
+                                                                  std::string_view delta,
+                                                                  const AckOptions& options) const {
   return WriteCall(*this, "hash.increment_decimal", options, field, delta);
 }
 
 template <typename Target>
-ReadOf<Target, std::string> HashHandle<Target>::Get(
-    std::string_view field) const {
+ReadOf<Target, std::string> HashHandle<Target>::Get(std::string_view field) const {
   return ReadCall(*this, "hash.get", field).OrNotFound();
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::optional<std::string>>>
-HashHandle<Target>::GetMany(Names fields) const {
+ReadOf<Target, std::vector<std::optional<std::string>>> HashHandle<Target>::GetMany(
+    Names fields) const {
   return ReadCall(*this, "hash.get_many", fields);
 }
 
 template <typename Target>
-ReadOf<Target, uint64_t> HashHandle<Target>::ValueSize(
-    std::string_view field) const {
+ReadOf<Target, uint64_t> HashHandle<Target>::ValueSize(std::string_view field) const {
   return ReadCall(*this, "hash.value_size", field).OrNotFound();
 }
 
 template <typename Target>
-ReadOf<Target, bool> HashHandle<Target>::Contains(
-    std::string_view field) const {
+ReadOf<Target, bool> HashHandle<Target>::Contains(std::string_view field) const {
   return ReadCall(*this, "hash.value_size", field);
 }
 
@@ -146,8 +139,7 @@ ReadOf<Target, std::vector<std::string>> HashHandle<Target>::SampleFields(
 template <typename Target>
 WriteOf<Target, std::vector<FieldExpiry>> HashHandle<Target>::Expire(
     Names fields, Duration ttl, const ExpireFieldOptions& options) const {
-  return WriteCall(*this, "hash.expire", options, options.when,
-                   internal::Expiry(ttl), fields);
+  return WriteCall(*this, "hash.expire", options, options.when, internal::Expiry(ttl), fields);
 }
 
 template <typename Target>
@@ -160,19 +152,18 @@ WriteOf<Target, std::vector<FieldExpiry>> HashHandle<Target>::ExpireAt(
 template <typename Target>
 WriteOf<Target, std::vector<FieldExpiry>> HashHandle<Target>::Persist(
     Names fields, const AckOptions& options) const {
-  return ExpireAt(fields, absl::InfiniteFuture(),
-                  {.ack = options.ack, .timeout = options.timeout});
+  return ExpireAt(fields, absl::InfiniteFuture(), {.ack = options.ack, .timeout = options.timeout});
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::optional<absl::Duration>>>
-HashHandle<Target>::TimeToLive(Names fields) const {
+ReadOf<Target, std::vector<std::optional<absl::Duration>>> HashHandle<Target>::TimeToLive(
+    Names fields) const {
   return ReadCall(*this, "hash.expiries", /*from now*/ true, fields);
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::optional<absl::Time>>>
-HashHandle<Target>::ExpiresAt(Names fields) const {
+ReadOf<Target, std::vector<std::optional<absl::Time>>> HashHandle<Target>::ExpiresAt(
+    Names fields) const {
   return ReadCall(*this, "hash.expiries", /*from now*/ false, fields);
 }
 

@@ -12,8 +12,7 @@ bool Joins(const SortOptions& how) {
   const auto has_star = [](const std::string& pattern) {
     return pattern.find('*') != std::string::npos;
   };
-  return (how.by && has_star(*how.by)) ||
-         std::ranges::any_of(how.get, has_star);
+  return (how.by && has_star(*how.by)) || std::ranges::any_of(how.get, has_star);
 }
 
 }  // namespace
@@ -24,22 +23,19 @@ auto TupleMembers(MaybeConst<SortOptions> auto& s) {
 auto TupleMembers(MaybeConst<CommonSubsequence::Run> auto& s) {
   return std::tie(s.offset, s.other_offset, s.size);
 }
-auto TupleMembers(MaybeConst<CommonSubsequence> auto& s) {
-  return std::tie(s.runs, s.bytes);
+auto TupleMembers(MaybeConst<CommonSubsequence> auto& s) { return std::tie(s.runs, s.bytes); }
+
+template <typename Target>
+WriteOf<Target, bool> KeyHandle<Target>::CopyTo(std::string_view to,
+                                                const CopyOptions& options) const {
+  return WriteCall(*this, {"key.copy", {&to, 1}, options.database}, options, options.replace,
+                   false);
 }
 
 template <typename Target>
-WriteOf<Target, bool> KeyHandle<Target>::CopyTo(
-    std::string_view to, const CopyOptions& options) const {
-  return WriteCall(*this, {"key.copy", {&to, 1}, options.database}, options,
-                   options.replace, false);
-}
-
-template <typename Target>
-WriteOf<Target, bool> KeyHandle<Target>::MoveTo(
-    std::string_view to, const CopyOptions& options) const {
-  return WriteCall(*this, {"key.copy", {&to, 1}, options.database}, options,
-                   options.replace, true);
+WriteOf<Target, bool> KeyHandle<Target>::MoveTo(std::string_view to,
+                                                const CopyOptions& options) const {
+  return WriteCall(*this, {"key.copy", {&to, 1}, options.database}, options, options.replace, true);
 }
 
 template <typename Target>
@@ -50,39 +46,34 @@ ReadOf<Target, std::vector<std::optional<std::string>>> KeyHandle<Target>::Sort(
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> KeyHandle<Target>::SortInto(
-    std::string_view list, const SortOptions& how,
-    const AckOptions& options) const {
-  if (Joins(how))
-    return WriteCall(*this, {"sort.store_joined", {&list, 1}}, options, how);
+WriteOf<Target, uint64_t> KeyHandle<Target>::SortInto(std::string_view list, const SortOptions& how,
+                                                      const AckOptions& options) const {
+  if (Joins(how)) return WriteCall(*this, {"sort.store_joined", {&list, 1}}, options, how);
   return WriteCall(*this, {"sort.store", {&list, 1}}, options, how);
 }
 
 template <typename Target>
-WriteOf<Target, std::string> KeyHandle<Target>::GetAndDelete(
-    const AckOptions& options) const {
+WriteOf<Target, std::string> KeyHandle<Target>::GetAndDelete(const AckOptions& options) const {
   return WriteCall(*this, "string.get_and_delete", options).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, std::string> KeyHandle<Target>::GetAndExpire(
-    Duration ttl, const AckOptions& options) const {
-  return WriteCall(*this, "string.get_and_expire", options,
-                   internal::Expiry(ttl))
-      .OrNotFound();
+WriteOf<Target, std::string> KeyHandle<Target>::GetAndExpire(Duration ttl,
+                                                             const AckOptions& options) const {
+  return WriteCall(*this, "string.get_and_expire", options, internal::Expiry(ttl)).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, std::string> KeyHandle<Target>::GetAndExpireAt(
-    absl::Time at, const AckOptions& options) const {
+WriteOf<Target, std::string> KeyHandle<Target>::GetAndExpireAt(absl::Time at,
+                                                               const AckOptions& options) const {
   return WriteCall(*this, "string.get_and_expire", options,
                    internal::Expiry(absl::InfiniteDuration(), at))
       .OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, std::string> KeyHandle<Target>::IncrementDecimal(
-    std::string_view delta, const AckOptions& options) const {
+WriteOf<Target, std::string> KeyHandle<Target>::IncrementDecimal(std::string_view delta,
+                                                                 const AckOptions& options) const {
   return WriteCall(*this, "string.increment_decimal", options, delta);
 }
 

@@ -19,69 +19,63 @@ ReadOf<Target, std::string> ListHandle<Target>::Get(int64_t index) const {
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::string>> ListHandle<Target>::Range(
-    int64_t first, int64_t last) const {
+ReadOf<Target, std::vector<std::string>> ListHandle<Target>::Range(int64_t first,
+                                                                   int64_t last) const {
   return ReadCall(*this, "list.range", first, last);
 }
 
 template <typename Target>
 ReadOf<Target, std::vector<int64_t>> ListHandle<Target>::Find(
     std::string_view value, const ListFindOptions& options) const {
-  return ReadCall(*this, "list.find", value, options.from, options.skip,
-                  options.count, options.within);
+  return ReadCall(*this, "list.find", value, options.from, options.skip, options.count,
+                  options.within);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::PushFront(
-    std::string_view value, const ListPushOptions& options) const {
+WriteOf<Target, uint64_t> ListHandle<Target>::PushFront(std::string_view value,
+                                                        const ListPushOptions& options) const {
   return PushMany(ListEnd::kFront, {value}, options);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::PushBack(
-    std::string_view value, const ListPushOptions& options) const {
+WriteOf<Target, uint64_t> ListHandle<Target>::PushBack(std::string_view value,
+                                                       const ListPushOptions& options) const {
   return PushMany(ListEnd::kBack, {value}, options);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::PushMany(
-    ListEnd end, Items<std::string_view> values,
-    const ListPushOptions& options) const {
-  return WriteCall(*this, "list.push", options, end, options.only_if_exists,
-                   values);
+WriteOf<Target, uint64_t> ListHandle<Target>::PushMany(ListEnd end, Items<std::string_view> values,
+                                                       const ListPushOptions& options) const {
+  return WriteCall(*this, "list.push", options, end, options.only_if_exists, values);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::InsertBefore(
-    std::string_view pivot, std::string_view value,
-    const AckOptions& options) const {
-  return WriteCall(*this, "list.insert", options, false, pivot, value)
-      .OrNotFound();
+WriteOf<Target, uint64_t> ListHandle<Target>::InsertBefore(std::string_view pivot,
+                                                           std::string_view value,
+                                                           const AckOptions& options) const {
+  return WriteCall(*this, "list.insert", options, false, pivot, value).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::InsertAfter(
-    std::string_view pivot, std::string_view value,
-    const AckOptions& options) const {
-  return WriteCall(*this, "list.insert", options, true, pivot, value)
-      .OrNotFound();
+WriteOf<Target, uint64_t> ListHandle<Target>::InsertAfter(std::string_view pivot,
+                                                          std::string_view value,
+                                                          const AckOptions& options) const {
+  return WriteCall(*this, "list.insert", options, true, pivot, value).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::Set(
-    int64_t index, std::string_view value, const AckOptions& options) const {
+WriteOf<Target, uint64_t> ListHandle<Target>::Set(int64_t index, std::string_view value,
+                                                  const AckOptions& options) const {
   return WriteCall(*this, "list.set", options, index, value);
 }
 
 template <typename Target>
-WriteOf<Target, std::string> ListHandle<Target>::PopFront(
-    const PopOptions& options) const {
+WriteOf<Target, std::string> ListHandle<Target>::PopFront(const PopOptions& options) const {
   return WriteCall(*this, "list.pop", options, ListEnd::kFront, 1).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, std::string> ListHandle<Target>::PopBack(
-    const PopOptions& options) const {
+WriteOf<Target, std::string> ListHandle<Target>::PopBack(const PopOptions& options) const {
   return WriteCall(*this, "list.pop", options, ListEnd::kBack, 1).OrNotFound();
 }
 
@@ -92,36 +86,34 @@ WriteOf<Target, std::vector<std::string>> ListHandle<Target>::PopMany(
 }
 
 template <typename Target>
-WriteOf<Target, PoppedValues> ListHandle<Target>::PopAny(
-    Items<std::string_view> others, ListEnd end, uint64_t count,
-    const PopOptions& options) const {
+WriteOf<Target, PoppedValues> ListHandle<Target>::PopAny(Items<std::string_view> others,
+                                                         ListEnd end, uint64_t count,
+                                                         const PopOptions& options) const {
   return WriteCall(*this, {"list.pop", others}, options, end, count);
 }
 
 template <typename Target>
-WriteOf<Target, std::string> ListHandle<Target>::MoveTo(
-    std::string_view destination, ListEnd from, ListEnd to,
-    const PopOptions& options) const {
-  return WriteCall(*this, {"list.move", {destination}}, options, from, to)
-      .OrNotFound();
+WriteOf<Target, std::string> ListHandle<Target>::MoveTo(std::string_view destination, ListEnd from,
+                                                        ListEnd to,
+                                                        const PopOptions& options) const {
+  return WriteCall(*this, {"list.move", {destination}}, options, from, to).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, std::string> ListHandle<Target>::MoveFrontTo(
-    std::string_view destination, const PopOptions& options) const {
+WriteOf<Target, std::string> ListHandle<Target>::MoveFrontTo(std::string_view destination,
+                                                             const PopOptions& options) const {
   return MoveTo(destination, ListEnd::kFront, ListEnd::kBack, options);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::Remove(
-    std::string_view value, const ListRemoveOptions& options) const {
-  return WriteCall(*this, "list.remove", options, value, options.from,
-                   options.count);
+WriteOf<Target, uint64_t> ListHandle<Target>::Remove(std::string_view value,
+                                                     const ListRemoveOptions& options) const {
+  return WriteCall(*this, "list.remove", options, value, options.from, options.count);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> ListHandle<Target>::Trim(
-    int64_t first, int64_t last, const AckOptions& options) const {
+WriteOf<Target, uint64_t> ListHandle<Target>::Trim(int64_t first, int64_t last,
+                                                   const AckOptions& options) const {
   return WriteCall(*this, "list.trim", options, first, last);
 }
 

@@ -11,33 +11,32 @@ WriteOf<Target, bool> SetHandle<Target>::Add(std::string_view member,
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SetHandle<Target>::AddMany(
-    Names members, const AckOptions& options) const {
+WriteOf<Target, uint64_t> SetHandle<Target>::AddMany(Names members,
+                                                     const AckOptions& options) const {
   return WriteCall(*this, "set.add", options, members);
 }
 
 template <typename Target>
-WriteOf<Target, bool> SetHandle<Target>::Remove(
-    std::string_view member, const AckOptions& options) const {
+WriteOf<Target, bool> SetHandle<Target>::Remove(std::string_view member,
+                                                const AckOptions& options) const {
   return WriteCall(*this, "set.remove", options, Names{member});
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SetHandle<Target>::RemoveMany(
-    Names members, const AckOptions& options) const {
+WriteOf<Target, uint64_t> SetHandle<Target>::RemoveMany(Names members,
+                                                        const AckOptions& options) const {
   return WriteCall(*this, "set.remove", options, members);
 }
 
 template <typename Target>
-WriteOf<Target, bool> SetHandle<Target>::MoveTo(
-    std::string_view destination, std::string_view member,
-    const AckOptions& options) const {
+WriteOf<Target, bool> SetHandle<Target>::MoveTo(std::string_view destination,
+                                                std::string_view member,
+                                                const AckOptions& options) const {
   return WriteCall(*this, {"set.move", {destination}}, options, member);
 }
 
 template <typename Target>
-WriteOf<Target, std::string> SetHandle<Target>::Pop(
-    const AckOptions& options) const {
+WriteOf<Target, std::string> SetHandle<Target>::Pop(const AckOptions& options) const {
   return WriteCall(*this, "set.pop", options, 1).OrNotFound();
 }
 
@@ -48,14 +47,12 @@ WriteOf<Target, std::vector<std::string>> SetHandle<Target>::PopMany(
 }
 
 template <typename Target>
-ReadOf<Target, bool> SetHandle<Target>::Contains(
-    std::string_view member) const {
+ReadOf<Target, bool> SetHandle<Target>::Contains(std::string_view member) const {
   return ReadCall(*this, "set.contains", member);
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<bool>> SetHandle<Target>::ContainsMany(
-    Names members) const {
+ReadOf<Target, std::vector<bool>> SetHandle<Target>::ContainsMany(Names members) const {
   return ReadCall(*this, "set.contains_many", members);
 }
 
@@ -82,44 +79,40 @@ ReadOf<Target, std::vector<std::string>> SetHandle<Target>::Sample(
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::string>> SetHandle<Target>::Intersection(
-    Names others) const {
+ReadOf<Target, std::vector<std::string>> SetHandle<Target>::Intersection(Names others) const {
   return ReadCall(*this, {"set.intersection", others});
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::string>> SetHandle<Target>::Union(
-    Names others) const {
+ReadOf<Target, std::vector<std::string>> SetHandle<Target>::Union(Names others) const {
   return ReadCall(*this, {"set.union", others});
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::string>> SetHandle<Target>::Difference(
-    Names others) const {
+ReadOf<Target, std::vector<std::string>> SetHandle<Target>::Difference(Names others) const {
   return ReadCall(*this, {"set.difference", others});
 }
 
 template <typename Target>
-ReadOf<Target, uint64_t> SetHandle<Target>::IntersectionSize(
-    Names others, uint64_t limit) const {
+ReadOf<Target, uint64_t> SetHandle<Target>::IntersectionSize(Names others, uint64_t limit) const {
   return ReadCall(*this, {"set.intersection_size", others}, limit);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SetHandle<Target>::StoreIntersection(
-    Names sources, const AckOptions& options) const {
+WriteOf<Target, uint64_t> SetHandle<Target>::StoreIntersection(Names sources,
+                                                               const AckOptions& options) const {
   return WriteCall(*this, {"set.store_intersection", sources}, options);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SetHandle<Target>::StoreUnion(
-    Names sources, const AckOptions& options) const {
+WriteOf<Target, uint64_t> SetHandle<Target>::StoreUnion(Names sources,
+                                                        const AckOptions& options) const {
   return WriteCall(*this, {"set.store_union", sources}, options);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SetHandle<Target>::StoreDifference(
-    Names sources, const AckOptions& options) const {
+WriteOf<Target, uint64_t> SetHandle<Target>::StoreDifference(Names sources,
+                                                             const AckOptions& options) const {
   return WriteCall(*this, {"set.store_difference", sources}, options);
 }
 

@@ -11,9 +11,7 @@ enum Operation { kUnion = 0, kIntersection = 1, kDifference = 2 };
 
 }  // namespace
 
-auto TupleMembers(MaybeConst<ScoredMember> auto& s) {
-  return std::tie(s.member, s.score);
-}
+auto TupleMembers(MaybeConst<ScoredMember> auto& s) { return std::tie(s.member, s.score); }
 template <typename T>
 auto TupleMembers(const Interval<T>& s) {
   return std::tie(s.exclude_min, s.min, s.exclude_max, s.max);
@@ -21,45 +19,38 @@ auto TupleMembers(const Interval<T>& s) {
 auto TupleMembers(MaybeConst<SortedRange> auto& s) {
   return std::tie(s.reverse, s.scores, s.members, s.first, s.last, s.count);
 }
-auto TupleMembers(MaybeConst<ScoreResult> auto& s) {
-  return std::tie(s.added, s.updated, s.score);
-}
-auto TupleMembers(MaybeConst<PoppedMembers> auto& s) {
-  return std::tie(s.members, s.key);
-}
-auto TupleMembers(MaybeConst<Weighting> auto& s) {
-  return std::tie(s.weights, s.aggregate);
-}
+auto TupleMembers(MaybeConst<ScoreResult> auto& s) { return std::tie(s.added, s.updated, s.score); }
+auto TupleMembers(MaybeConst<PoppedMembers> auto& s) { return std::tie(s.members, s.key); }
+auto TupleMembers(MaybeConst<Weighting> auto& s) { return std::tie(s.weights, s.aggregate); }
 
 template <typename Target>
-WriteOf<Target, ScoreResult> SortedSetHandle<Target>::Add(
-    std::string_view member, double score, const ScoreOptions& options) const {
+WriteOf<Target, ScoreResult> SortedSetHandle<Target>::Add(std::string_view member, double score,
+                                                          const ScoreOptions& options) const {
   return AddMany({{member, score}}, options);
 }
 
 template <typename Target>
 WriteOf<Target, ScoreResult> SortedSetHandle<Target>::AddMany(
-    Items<std::pair<std::string_view, double>> members,
-    const ScoreOptions& options) const {
-  return WriteCall(*this, "zset.add", options, options.when, options.only_if,
-                   options.increment, members);
+    Items<std::pair<std::string_view, double>> members, const ScoreOptions& options) const {
+  return WriteCall(*this, "zset.add", options, options.when, options.only_if, options.increment,
+                   members);
 }
 
 template <typename Target>
-WriteOf<Target, double> SortedSetHandle<Target>::Increment(
-    std::string_view member, double delta, const AckOptions& options) const {
+WriteOf<Target, double> SortedSetHandle<Target>::Increment(std::string_view member, double delta,
+                                                           const AckOptions& options) const {
   return WriteCall(*this, "zset.increment", options, delta, member);
 }
 
 template <typename Target>
-WriteOf<Target, bool> SortedSetHandle<Target>::Remove(
-    std::string_view member, const AckOptions& options) const {
+WriteOf<Target, bool> SortedSetHandle<Target>::Remove(std::string_view member,
+                                                      const AckOptions& options) const {
   return WriteCall(*this, "zset.remove", options, std::array{member});
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SortedSetHandle<Target>::RemoveMany(
-    Names members, const AckOptions& options) const {
+WriteOf<Target, uint64_t> SortedSetHandle<Target>::RemoveMany(Names members,
+                                                              const AckOptions& options) const {
   return WriteCall(*this, "zset.remove", options, members);
 }
 
@@ -69,14 +60,13 @@ ReadOf<Target, uint64_t> SortedSetHandle<Target>::Size() const {
 }
 
 template <typename Target>
-ReadOf<Target, double> SortedSetHandle<Target>::Score(
-    std::string_view member) const {
+ReadOf<Target, double> SortedSetHandle<Target>::Score(std::string_view member) const {
   return ReadCall(*this, "zset.score", member).OrNotFound();
 }
 
 template <typename Target>
-ReadOf<Target, std::vector<std::optional<double>>>
-SortedSetHandle<Target>::Scores(Names members) const {
+ReadOf<Target, std::vector<std::optional<double>>> SortedSetHandle<Target>::Scores(
+    Names members) const {
   return ReadCall(*this, "zset.scores", members);
 }
 
@@ -105,26 +95,23 @@ ReadOf<Target, std::vector<ScoredMember>> SortedSetHandle<Target>::Range(
 }
 
 template <typename Target>
-ReadOf<Target, uint64_t> SortedSetHandle<Target>::Count(
-    const SortedRange& range) const {
+ReadOf<Target, uint64_t> SortedSetHandle<Target>::Count(const SortedRange& range) const {
   return ReadCall(*this, "zset.count", range);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SortedSetHandle<Target>::RemoveRange(
-    const SortedRange& range, const AckOptions& options) const {
+WriteOf<Target, uint64_t> SortedSetHandle<Target>::RemoveRange(const SortedRange& range,
+                                                               const AckOptions& options) const {
   return WriteCall(*this, "zset.remove_range", options, range);
 }
 
 template <typename Target>
-WriteOf<Target, ScoredMember> SortedSetHandle<Target>::PopMin(
-    const PopOptions& options) const {
+WriteOf<Target, ScoredMember> SortedSetHandle<Target>::PopMin(const PopOptions& options) const {
   return WriteCall(*this, "zset.pop", options, ScoreEnd::kMin, 1).OrNotFound();
 }
 
 template <typename Target>
-WriteOf<Target, ScoredMember> SortedSetHandle<Target>::PopMax(
-    const PopOptions& options) const {
+WriteOf<Target, ScoredMember> SortedSetHandle<Target>::PopMax(const PopOptions& options) const {
   return WriteCall(*this, "zset.pop", options, ScoreEnd::kMax, 1).OrNotFound();
 }
 
@@ -135,9 +122,9 @@ WriteOf<Target, std::vector<ScoredMember>> SortedSetHandle<Target>::PopMany(
 }
 
 template <typename Target>
-WriteOf<Target, PoppedMembers> SortedSetHandle<Target>::PopAny(
-    Names others, ScoreEnd end, uint64_t count,
-    const PopOptions& options) const {
+WriteOf<Target, PoppedMembers> SortedSetHandle<Target>::PopAny(Names others, ScoreEnd end,
+                                                               uint64_t count,
+                                                               const PopOptions& options) const {
   return WriteCall(*this, {"zset.pop", others}, options, end, count);
 }
 
@@ -160,36 +147,33 @@ ReadOf<Target, std::vector<ScoredMember>> SortedSetHandle<Target>::Difference(
 }
 
 template <typename Target>
-ReadOf<Target, uint64_t> SortedSetHandle<Target>::IntersectionSize(
-    Names others, uint64_t limit) const {
+ReadOf<Target, uint64_t> SortedSetHandle<Target>::IntersectionSize(Names others,
+                                                                   uint64_t limit) const {
   return ReadCall(*this, {"zset.count_combined", others}, limit, kIntersection);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreUnion(
-    Names sources, const Weighting& how, const AckOptions& options) const {
-  return WriteCall(*this, {"zset.store_combined", sources}, options, kUnion,
-                   how);
+WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreUnion(Names sources, const Weighting& how,
+                                                              const AckOptions& options) const {
+  return WriteCall(*this, {"zset.store_combined", sources}, options, kUnion, how);
 }
 
 template <typename Target>
 WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreIntersection(
     Names sources, const Weighting& how, const AckOptions& options) const {
-  return WriteCall(*this, {"zset.store_combined", sources}, options,
-                   kIntersection, how);
+  return WriteCall(*this, {"zset.store_combined", sources}, options, kIntersection, how);
 }
 
 template <typename Target>
 WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreDifference(
     Names sources, const Weighting& how, const AckOptions& options) const {
-  return WriteCall(*this, {"zset.store_combined", sources}, options,
-                   kDifference, how);
+  return WriteCall(*this, {"zset.store_combined", sources}, options, kDifference, how);
 }
 
 template <typename Target>
-WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreRange(
-    std::string_view source, const SortedRange& range,
-    const AckOptions& options) const {
+WriteOf<Target, uint64_t> SortedSetHandle<Target>::StoreRange(std::string_view source,
+                                                              const SortedRange& range,
+                                                              const AckOptions& options) const {
   return WriteCall(*this, {"zset.store_range", {source}}, options, range);
 }
 

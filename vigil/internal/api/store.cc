@@ -16,29 +16,26 @@ ScanOptions ScanOfPrefix(std::string_view prefix, int database) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> Store::Keys(
-    std::string_view prefix, const ReadOptions& options) const {
+absl::StatusOr<std::vector<std::string>> Store::Keys(std::string_view prefix,
+                                                     const ReadOptions& options) const {
   std::vector<std::string> keys;
-  const absl::Status scanned =
-      Scan(ScanOfPrefix(prefix, options.database), [&](const auto& page) {
-        keys.insert(keys.end(), page.begin(), page.end());
-        return true;
-      });
+  const absl::Status scanned = Scan(ScanOfPrefix(prefix, options.database), [&](const auto& page) {
+    keys.insert(keys.end(), page.begin(), page.end());
+    return true;
+  });
   if (!scanned.ok()) return scanned;
   std::sort(keys.begin(), keys.end());
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   return keys;
 }
 
-absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
-    std::string_view prefix, const WriteOptions& options) {
+absl::StatusOr<DeleteManyResult> Store::DeletePrefix(std::string_view prefix,
+                                                     const WriteOptions& options) {
   if (prefix.empty()) {
-    return absl::InvalidArgumentError(
-        "prefix is empty; to delete all keys, call FlushDatabase");
+    return absl::InvalidArgumentError("prefix is empty; to delete all keys, call FlushDatabase");
   }
   if (options.database == kProtectedDatabase) {
-    return absl::InvalidArgumentError(
-        "keys of the protected database are deleted only by name");
+    return absl::InvalidArgumentError("keys of the protected database are deleted only by name");
   }
   // A master of version 0.4 must not store what its GetOrLoad is loading, and no scan finds those keys.
   const auto revoked = internal::Access::Execute<Receipt>(
@@ -51,21 +48,18 @@ absl::StatusOr<DeleteManyResult> Store::DeletePrefix(
   // master's log, and wait for it with a read that finds nothing.
   absl::StatusOr<DeleteManyResult> last = DeleteMany({}, options);
   if (!last.ok()) return last;
-  const absl::Status fresh = Get("", Freshness::AtLeast(last->receipt),
-                                 {.database = -1}, options.timeout)
-                                 .status();
+  const absl::Status fresh =
+      Get("", Freshness::AtLeast(last->receipt), {.database = -1}, options.timeout).status();
   if (!absl::IsNotFound(fresh)) return fresh;
 
   uint64_t deleted = 0;
-  const absl::Status scanned =
-      Scan(ScanOfPrefix(prefix, options.database), [&](const auto& page) {
-        if (page.empty()) return true;
-        last = DeleteMany(page, options);
-        if (last.ok()) deleted += last->deleted;
-        return last.ok();
-      });
-  if (const absl::Status failed = scanned.ok() ? last.status() : scanned;
-      !failed.ok())
+  const absl::Status scanned = Scan(ScanOfPrefix(prefix, options.database), [&](const auto& page) {
+    if (page.empty()) return true;
+    last = DeleteMany(page, options);
+    if (last.ok()) deleted += last->deleted;
+    return last.ok();
+  });
+  if (const absl::Status failed = scanned.ok() ? last.status() : scanned; !failed.ok())
     return deleted == 0 ? failed : engine::WithUnknownOutcome(failed);
   last->deleted = deleted;
   return last;

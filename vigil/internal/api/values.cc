@@ -37,8 +37,7 @@ std::optional<LogPosition> LogPosition::Parse(std::string_view text) {
     next = std::from_chars(next, end, *part).ptr;
     if (next != end) ++next;
   }
-  if (position.ToString() != text ||
-      (position.epoch != 0 && position.leader == 0))
+  if (position.ToString() != text || (position.epoch != 0 && position.leader == 0))
     return std::nullopt;
   return position;
 }

@@ -8,129 +8,105 @@ namespace vigil {
 
 using internal::Access;
 
-[[gnu::flatten]] absl::StatusOr<SetResult> WriteCommands::Set(
-    std::string_view key, std::string_view value, const SetOptions& options) {
-  return Access::Execute<SetResult>(*this,
-                                    internal::SetRequest(key, value, options));
+[[gnu::flatten]] absl::StatusOr<SetResult> WriteCommands::Set(std::string_view key,
+                                                              std::string_view value,
+                                                              const SetOptions& options) {
+  return Access::Execute<SetResult>(*this, internal::SetRequest(key, value, options));
 }
 
-absl::StatusOr<DeleteResult> WriteCommands::Delete(
-    std::string_view key, const DeleteOptions& options) {
-  return Access::Execute<DeleteResult>(*this,
-                                       internal::DeleteRequest(key, options));
+absl::StatusOr<DeleteResult> WriteCommands::Delete(std::string_view key,
+                                                   const DeleteOptions& options) {
+  return Access::Execute<DeleteResult>(*this, internal::DeleteRequest(key, options));
 }
 
-absl::StatusOr<DeleteManyResult> WriteCommands::DeleteMany(
-    Items<std::string_view> keys, const WriteOptions& options) {
-  return Access::Execute<DeleteManyResult>(
-      *this, internal::DeleteManyRequest(keys, options));
+absl::StatusOr<DeleteManyResult> WriteCommands::DeleteMany(Items<std::string_view> keys,
+                                                           const WriteOptions& options) {
+  return Access::Execute<DeleteManyResult>(*this, internal::DeleteManyRequest(keys, options));
 }
 
-absl::StatusOr<IncrementResult> WriteCommands::Increment(
-    std::string_view key, int64_t delta, const IncrementOptions& options) {
-  return Access::Execute<IncrementResult>(
-      *this, internal::IncrementRequest(key, delta, options));
+absl::StatusOr<IncrementResult> WriteCommands::Increment(std::string_view key, int64_t delta,
+                                                         const IncrementOptions& options) {
+  return Access::Execute<IncrementResult>(*this, internal::IncrementRequest(key, delta, options));
 }
 
-absl::StatusOr<IncrementFloatResult> WriteCommands::IncrementFloat(
-    std::string_view key, double delta, const WriteOptions& options) {
+absl::StatusOr<IncrementFloatResult> WriteCommands::IncrementFloat(std::string_view key,
+                                                                   double delta,
+                                                                   const WriteOptions& options) {
   return Access::Execute<IncrementFloatResult>(
       *this, internal::IncrementFloatRequest(key, delta, options));
 }
 
-absl::StatusOr<SizeResult> WriteCommands::Append(std::string_view key,
-                                                 std::string_view value,
+absl::StatusOr<SizeResult> WriteCommands::Append(std::string_view key, std::string_view value,
                                                  const WriteOptions& options) {
-  return Access::Execute<SizeResult>(
-      *this, internal::AppendRequest(key, value, options));
+  return Access::Execute<SizeResult>(*this, internal::AppendRequest(key, value, options));
 }
 
-absl::StatusOr<SizeResult> WriteCommands::SetRange(
-    std::string_view key, uint64_t offset, std::string_view value,
-    const WriteOptions& options) {
-  return Access::Execute<SizeResult>(
-      *this, internal::SetRangeRequest(key, offset, value, options));
+absl::StatusOr<SizeResult> WriteCommands::SetRange(std::string_view key, uint64_t offset,
+                                                   std::string_view value,
+                                                   const WriteOptions& options) {
+  return Access::Execute<SizeResult>(*this, internal::SetRangeRequest(key, offset, value, options));
 }
 
-absl::StatusOr<ChangeResult> WriteCommands::Rename(
-    std::string_view key, std::string_view new_key,
-    const RenameOptions& options) {
+absl::StatusOr<ChangeResult> WriteCommands::Rename(std::string_view key, std::string_view new_key,
+                                                   const RenameOptions& options) {
+  return Access::Execute<ChangeResult>(*this, internal::RenameRequest(key, new_key, options));
+}
+
+absl::StatusOr<ChangeResult> WriteCommands::Expire(std::string_view key, Duration ttl,
+                                                   const ExpireOptions& options) {
   return Access::Execute<ChangeResult>(
-      *this, internal::RenameRequest(key, new_key, options));
+      *this, internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options));
 }
 
-absl::StatusOr<ChangeResult> WriteCommands::Expire(
-    std::string_view key, Duration ttl, const ExpireOptions& options) {
+absl::StatusOr<ChangeResult> WriteCommands::ExpireAt(std::string_view key, absl::Time at,
+                                                     const ExpireOptions& options) {
   return Access::Execute<ChangeResult>(
-      *this,
-      internal::ExpireRequest(key, ttl, absl::InfiniteFuture(), options));
+      *this, internal::ExpireRequest(key, absl::InfiniteDuration(), at, options));
 }
 
-absl::StatusOr<ChangeResult> WriteCommands::ExpireAt(
-    std::string_view key, absl::Time at, const ExpireOptions& options) {
-  return Access::Execute<ChangeResult>(
-      *this,
-      internal::ExpireRequest(key, absl::InfiniteDuration(), at, options));
+absl::StatusOr<ChangeResult> WriteCommands::Persist(std::string_view key,
+                                                    const WriteOptions& options) {
+  return Access::Execute<ChangeResult>(*this, internal::PersistRequest(key, options));
 }
 
-absl::StatusOr<ChangeResult> WriteCommands::Persist(
-    std::string_view key, const WriteOptions& options) {
-  return Access::Execute<ChangeResult>(*this,
-                                       internal::PersistRequest(key, options));
-}
-
-absl::StatusOr<Receipt> WriteCommands::Publish(std::string_view channel,
-                                               std::string_view message,
+absl::StatusOr<Receipt> WriteCommands::Publish(std::string_view channel, std::string_view message,
                                                const WriteOptions& options) {
-  return Access::Execute<Receipt>(
-      *this, internal::PublishRequest(channel, message, options));
+  return Access::Execute<Receipt>(*this, internal::PublishRequest(channel, message, options));
 }
 
-absl::StatusOr<CallResult> WriteCommands::Call(std::string_view name,
-                                               Items<KeyName> keys,
+absl::StatusOr<CallResult> WriteCommands::Call(std::string_view name, Items<KeyName> keys,
                                                std::string_view argument,
                                                const CallOptions& options) {
-  return Access::Execute<CallResult>(
-      *this, internal::CallRequest(name, keys, argument, options));
+  return Access::Execute<CallResult>(*this, internal::CallRequest(name, keys, argument, options));
 }
 
-absl::StatusOr<Receipt> WriteCommands::FlushDatabase(
-    const WriteOptions& options) {
-  return Access::Execute<Receipt>(
-      *this, internal::FlushRequest(/*all=*/false, options));
+absl::StatusOr<Receipt> WriteCommands::FlushDatabase(const WriteOptions& options) {
+  return Access::Execute<Receipt>(*this, internal::FlushRequest(/*all=*/false, options));
 }
 
 absl::StatusOr<Receipt> WriteCommands::FlushAll(const WriteOptions& options) {
-  return Access::Execute<Receipt>(
-      *this, internal::FlushRequest(/*all=*/true, options));
+  return Access::Execute<Receipt>(*this, internal::FlushRequest(/*all=*/true, options));
 }
 
-absl::StatusOr<Receipt> WriteCommands::SwapDatabases(
-    int a, int b, const WriteOptions& options) {
+absl::StatusOr<Receipt> WriteCommands::SwapDatabases(int a, int b, const WriteOptions& options) {
   return Access::Execute<Receipt>(*this, internal::SwapRequest(a, b, options));
 }
 
-absl::StatusOr<Receipt> WriteCommands::Wait(const LogPosition& write, Ack ack,
-                                            Duration timeout) {
-  return Access::Execute<Receipt>(*this,
-                                  internal::WaitRequest(write, ack, timeout));
+absl::StatusOr<Receipt> WriteCommands::Wait(const LogPosition& write, Ack ack, Duration timeout) {
+  return Access::Execute<Receipt>(*this, internal::WaitRequest(write, ack, timeout));
 }
 
 absl::StatusOr<Receipt> WriteCommands::SetMany(
-    Items<std::pair<std::string_view, std::string_view>> entries,
-    const SetManyOptions& options) {
+    Items<std::pair<std::string_view, std::string_view>> entries, const SetManyOptions& options) {
   const Batch batch = BatchOf(entries, options);
   return Access::Execute<Receipt>(
-      *this, internal::Request(
-                 Access::CommandOf(batch, {options.ack, options.timeout})));
+      *this, internal::Request(Access::CommandOf(batch, {options.ack, options.timeout})));
 }
 
-absl::StatusOr<BatchResult> WriteCommands::Write(const Batch& batch,
-                                                 const WriteOptions& given) {
+absl::StatusOr<BatchResult> WriteCommands::Write(const Batch& batch, const WriteOptions& given) {
   WriteOptions options = given;
   options.ack = Access::Resolve(*this, given.ack);
-  return Access::Execute<BatchResult>(
-      *this, internal::Request(CommandOfBatch(batch, options)));
+  return Access::Execute<BatchResult>(*this, internal::Request(CommandOfBatch(batch, options)));
 }
 
 }  // namespace vigil

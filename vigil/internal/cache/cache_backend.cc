@@ -6,21 +6,18 @@
 
 namespace vigil {
 
-void CacheBackend::Observe(absl::Span<const CacheQuery> queries, bool,
-                           Observed done) {
+void CacheBackend::Observe(absl::Span<const CacheQuery> queries, bool, Observed done) {
   const LogEnd end = log_end().value();
   const WallTime now = clock().Wall();
   std::vector<Observation> seen;
   seen.reserve(queries.size());
-  for (const CacheQuery& query : queries)
-    seen.push_back(vigil::Observe(*data(), end, query, now));
+  for (const CacheQuery& query : queries) seen.push_back(vigil::Observe(*data(), end, query, now));
   done(std::move(seen));
 }
 
 absl::Status CacheBackend::NoQuorumError() {
-  return engine::WithReason(
-      Reason::kNoQuorum,
-      absl::UnavailableError("too few members are in reach for a quorum"));
+  return engine::WithReason(Reason::kNoQuorum,
+                            absl::UnavailableError("too few members are in reach for a quorum"));
 }
 
 }  // namespace vigil

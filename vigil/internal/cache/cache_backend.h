@@ -45,8 +45,7 @@ class CacheBackend {
   // Calls `done` with one observation for each query, on any thread. A node reads data() at once.
   // A client asks the master, and waits if `may_block`. It cannot fail: without an answer, a client
   // has no position and no marks.
-  virtual void Observe(absl::Span<const CacheQuery> queries, bool may_block,
-                       Observed done);
+  virtual void Observe(absl::Span<const CacheQuery> queries, bool may_block, Observed done);
 
   // --- The group.
   // Whether it is worth sending fills and claims.

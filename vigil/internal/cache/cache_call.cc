@@ -15,14 +15,12 @@ namespace {
 // How often a process looks for the value while another one is loading it.
 constexpr absl::Duration kClaimPause = absl::Milliseconds(20);
 
-absl::Status StoreIsClosing() {
-  return absl::CancelledError("the store is closing");
-}
+absl::Status StoreIsClosing() { return absl::CancelledError("the store is closing"); }
 
 }  // namespace
 
-bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse,
-                   size_t index, std::string& bytes) {
+bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index,
+                   std::string& bytes) {
   try {
     return parse(index, bytes);
   } catch (const std::bad_alloc&) {
@@ -52,13 +50,11 @@ absl::Status CacheCall::AddKey(size_t index, std::string_view key) {
 
 absl::Status CacheCall::Run() {
   const auto woken = std::make_shared<Signal>();
-  if (!ref_->service->AddCall(number_, [woken] { woken->Notify(); }))
-    return StoreIsClosing();
+  if (!ref_->service->AddCall(number_, [woken] { woken->Notify(); })) return StoreIsClosing();
   const absl::Cleanup end = [this] { End(); };
   for (;;) {
     const uint64_t seen = woken->Seen();
-    if (std::optional<absl::Status> result = Advance())
-      return *std::move(result);
+    if (std::optional<absl::Status> result = Advance()) return *std::move(result);
     woken->WaitPast(seen, time_.wake_at);
   }
 }
@@ -67,9 +63,8 @@ void CacheCall::Begin(std::function<void(absl::Status)> done) {
   done_ = std::move(done);
   CacheService& service = *ref_->service;
   const auto post = [&service, self = shared_from_this()] {
-    service.WithBackend([&](CacheBackend& backend) {
-      backend.Post({}, [self] { self->Resume(); });
-    });
+    service.WithBackend(
+        [&](CacheBackend& backend) { backend.Post({}, [self] { self->Resume(); }); });
   };
   // The service owns the call until End(). If it stops, it wakes the call before.
   const absl::Status posted = CatchOutOfMemory([&] {
@@ -115,14 +110,12 @@ std::optional<absl::Status> CacheCall::Advance() {
     for (Key& key : keys_) {
       if (key.state == State::kWaiting) TakeResult(key);
     }
-    if (std::ranges::all_of(
-            keys_, [](const Key& key) { return key.state == State::kDone; }))
+    if (std::ranges::all_of(keys_, [](const Key& key) { return key.state == State::kDone; }))
       return status_;
     if (cancelled_) return absl::CancelledError("the call was cancelled");
     bool has_changed = false;
     if (ref_->service->stopped() ||
-        !ref_->service->WithBackend(
-            [&](CacheBackend& backend) { has_changed = Step(backend); }))
+        !ref_->service->WithBackend([&](CacheBackend& backend) { has_changed = Step(backend); }))
       return StoreIsClosing();
     if (has_changed) continue;
     // All keys that this call loads go into one call of the loader.
@@ -142,8 +135,7 @@ bool CacheCall::Step(CacheBackend& backend) {
     const auto observed = std::exchange(observations_, nullptr);
     auto seen = observed->value.begin();
     for (Key& key : keys_) {
-      if (key.state == State::kObserving)
-        Decide(key, std::move(*seen++), backend);
+      if (key.state == State::kObserving) Decide(key, std::move(*seen++), backend);
     }
     return true;
   }
@@ -165,8 +157,7 @@ bool CacheCall::Step(CacheBackend& backend) {
     has_changed |= key.state != before;
     if (key.state == State::kClaiming || key.state == State::kPausing)
       time_.wake_at = std::min(time_.wake_at, key.until);
-    if (key.state == State::kWaiting)
-      time_.wake_at = std::min(time_.wake_at, *time_.deadline);
+    if (key.state == State::kWaiting) time_.wake_at = std::min(time_.wake_at, *time_.deadline);
   }
   return has_changed;
 }
@@ -212,8 +203,7 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
       key.state = State::kToObserve;
       return;
     case CacheDecision::kMiss:
-      return Fail(key,
-                  absl::NotFoundError("the cache has no value for this key"));
+      return Fail(key, absl::NotFoundError("the cache has no value for this key"));
     case CacheDecision::kWait:
       key.has_waited = true;
       key.state = State::kWaiting;
@@ -223,15 +213,13 @@ void CacheCall::Decide(Key& key, Observation seen, CacheBackend& backend) {
       key.state = State::kToLoad;
       break;
   }
-  if (absl::Status s = backend.limits().CheckKey(key.read.query.key); !s.ok())
-    return Fail(key, s);
+  if (absl::Status s = backend.limits().CheckKey(key.read.query.key); !s.ok()) return Fail(key, s);
   if (!ref_->options.once_per_group) return;
   key.state = State::kClaiming;
   key.until = time_.now + CacheService::kClaimTimeout;
   key.claim = std::make_shared<Reply<bool>>();
   ref_->service->Claim(decision.load,
-                       [reply = key.claim, service = ref_->service,
-                        call = number_](bool may_load) {
+                       [reply = key.claim, service = ref_->service, call = number_](bool may_load) {
                          reply->value = may_load;
                          reply->is_ready = true;
                          service->Wake(call);
@@ -248,8 +236,7 @@ void CacheCall::TakeClaim(Key& key) {
   }
   const bool revalidates =
       key.decision.entry != nullptr &&
-      time_.wall < After(key.decision.entry->fresh_until,
-                         ref_->options.stale_while_revalidate);
+      time_.wall < After(key.decision.entry->fresh_until, ref_->options.stale_while_revalidate);
   ref_->service->WithCore([&](CacheCore& core) {
     key.decision.load->claim = 0;
     if (revalidates) core.PostponeReload(*key.decision.load, time_.now);
@@ -277,29 +264,26 @@ void CacheCall::TakeResult(Key& key) {
     if (!key.owns_load) {
       key.state = State::kToObserve;
     } else {
-      Fail(key, absl::AbortedError("the loader has dropped its callback "
-                                   "without a call, or memory has run out"));
+      Fail(key, absl::AbortedError(
+                    "the loader has dropped its callback without a call, or memory has run out"));
     }
   } else if (!load->result->ok()) {
     if (!ServeStale(key)) Fail(key, load->result->status());
   } else if (!Serve(key, ***load->result, NamedCache::kMiss)) {
-    Fail(key, absl::DataLossError(
-                  "the codec cannot parse the value that was loaded"));
+    Fail(key, absl::DataLossError("the codec cannot parse the value that was loaded"));
   }
 }
 
 void CacheCall::TimeOut(Key& key) {
   if (ServeStale(key)) return;
-  Fail(key, absl::DeadlineExceededError(
-                absl::StrCat("the load of the key has not ended within ",
-                             absl::FormatDuration(ref_->options.timeout),
-                             "; its value is cached when it does")));
+  Fail(key, absl::DeadlineExceededError(absl::StrCat("the load of the key has not ended within ",
+                                                     absl::FormatDuration(ref_->options.timeout),
+                                                     "; its value is cached when it does")));
 }
 
 // --- The results
 
-bool CacheCall::Serve(Key& key, const engine::CacheEntry& entry,
-                      NamedCache::Answer counted_as) {
+bool CacheCall::Serve(Key& key, const engine::CacheEntry& entry, NamedCache::Answer counted_as) {
   if (entry.kind == engine::CacheEntry::Kind::kNotFound) {
     Conclude(key, absl::NotFoundError(entry.value), counted_as);
     return true;
@@ -315,14 +299,12 @@ bool CacheCall::ServeStale(Key& key) {
   const SharedEntry stale = key.decision.entry;
   WallTime now = engine::CacheEntry::kNever;
   if (stale != nullptr)
-    ref_->service->WithBackend(
-        [&](CacheBackend& backend) { now = backend.clock().Wall(); });
+    ref_->service->WithBackend([&](CacheBackend& backend) { now = backend.clock().Wall(); });
   return stale != nullptr && now < StaleUntil(*stale, ref_->options) &&
          Serve(key, *stale, NamedCache::kStaleHit);
 }
 
-void CacheCall::Conclude(Key& key, const absl::Status& status,
-                         NamedCache::Answer counted_as) {
+void CacheCall::Conclude(Key& key, const absl::Status& status, NamedCache::Answer counted_as) {
   Leave(key);
   key.state = State::kDone;
   ref_->cache->answers.Add(counted_as);
@@ -333,8 +315,8 @@ void CacheCall::Leave(Key& key) {
   const std::shared_ptr<Load> load = std::exchange(key.decision.load, nullptr);
   if (load == nullptr) return;
   // A key may occur twice in a call. Then the call must still be woken for the other occurrence.
-  const bool is_still_awaited = std::ranges::any_of(
-      keys_, [&](const Key& other) { return other.decision.load == load; });
+  const bool is_still_awaited =
+      std::ranges::any_of(keys_, [&](const Key& other) { return other.decision.load == load; });
   if (key.owns_load && key.state != State::kWaiting) {
     ref_->service->Abandon(*load);
   } else if (!is_still_awaited) {
@@ -344,8 +326,7 @@ void CacheCall::Leave(Key& key) {
 }
 
 bool CacheCall::Any(State state) const {
-  return std::ranges::any_of(
-      keys_, [&](const Key& key) { return key.state == state; });
+  return std::ranges::any_of(keys_, [&](const Key& key) { return key.state == state; });
 }
 
 }  // namespace vigil

@@ -33,8 +33,7 @@
 
 namespace vigil {
 
-class CacheCall final : public Cancellable,
-                        public std::enable_shared_from_this<CacheCall> {
+class CacheCall final : public Cancellable, public std::enable_shared_from_this<CacheCall> {
  public:
   struct Request {
     std::function<internal::UntypedCache::Parse> parse;
@@ -93,14 +92,10 @@ class CacheCall final : public Cancellable,
   void TimeOut(Key& key);
 
   // Returns false if the entry does not parse.
-  bool Serve(Key& key, const engine::CacheEntry& entry,
-             NamedCache::Answer counted_as);
+  bool Serve(Key& key, const engine::CacheEntry& entry, NamedCache::Answer counted_as);
   bool ServeStale(Key& key);
-  void Fail(Key& key, const absl::Status& why) {
-    Conclude(key, why, NamedCache::kMiss);
-  }
-  void Conclude(Key& key, const absl::Status& status,
-                NamedCache::Answer counted_as);
+  void Fail(Key& key, const absl::Status& why) { Conclude(key, why, NamedCache::kMiss); }
+  void Conclude(Key& key, const absl::Status& status, NamedCache::Answer counted_as);
   // Ends the key's part in its load.
   void Leave(Key& key);
   void Resume();
@@ -125,8 +120,8 @@ class CacheCall final : public Cancellable,
 };
 
 // Calls `parse`. A codec that throws counts as one that cannot parse the bytes.
-bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse,
-                   size_t index, std::string& bytes);
+bool ParsesAsValue(absl::FunctionRef<internal::UntypedCache::Parse> parse, size_t index,
+                   std::string& bytes);
 
 }  // namespace vigil
 

@@ -21,9 +21,7 @@ constexpr size_t kEncodedFillOverheadBytes = 32;
 // After a batch of fills has failed.
 constexpr absl::Duration kFillPause = absl::Milliseconds(100);
 
-uint64_t HashOfCacheKey(std::string_view key) {
-  return engine::MarkId::Of(key).hash;
-}
+uint64_t HashOfCacheKey(std::string_view key) { return engine::MarkId::Of(key).hash; }
 
 // Another process may keep replacing the value with others that do not parse. The read then ignores
 // all values, so that it ends.
@@ -36,26 +34,22 @@ bool IsUnparsable(const KeyRead& read, const CacheEntry& entry) {
 
 }  // namespace
 
-CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits,
-                                size_t max_memory) {
+CacheLimits CacheLimits::OfNode(const engine::WriteLimits& limits, size_t max_memory) {
   // A node that does not know its group's protocol has no position either. So its fills are
   // never sent, and are of no use once it has one.
-  return {
-      .is_shared = limits.formats.group_protocol == 0 ||
-                   limits.formats.Allows(engine::kProtocolWithCaches),
-      .pending_bytes_max = max_memory == 0
-                               ? size_t{64} << 20
-                               : std::max<size_t>(max_memory / 16, 1 << 20),
-      .batch_bytes_max = std::min(kBatchBytesMax, limits.record_bytes_max / 2),
-      .max_key_bytes = limits.max_key_bytes,
-      .max_value_bytes = limits.max_value_bytes};
+  return {.is_shared = limits.formats.group_protocol == 0 ||
+                       limits.formats.Allows(engine::kProtocolWithCaches),
+          .pending_bytes_max =
+              max_memory == 0 ? size_t{64} << 20 : std::max<size_t>(max_memory / 16, 1 << 20),
+          .batch_bytes_max = std::min(kBatchBytesMax, limits.record_bytes_max / 2),
+          .max_key_bytes = limits.max_key_bytes,
+          .max_value_bytes = limits.max_value_bytes};
 }
 
 absl::Status CacheLimits::CheckKey(std::string_view key) const {
   if (key.size() <= max_key_bytes) return absl::OkStatus();
-  return engine::TooLargeError(
-      absl::StrCat("the key and the cache's name have ", key.size(),
-                   " bytes; max_key_bytes is ", max_key_bytes));
+  return engine::TooLargeError(absl::StrCat("the key and the cache's name have ", key.size(),
+                                            " bytes; max_key_bytes is ", max_key_bytes));
 }
 
 bool CacheCore::Marks::AnyOf(absl::FunctionRef<bool(uint64_t)> test) const {
@@ -71,16 +65,13 @@ void CacheCore::Prepare(KeyRead& read) {
   read.query.tags = fill ? fill->entry->tags : std::vector<uint64_t>();
 }
 
-CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now,
-                                MonoTime mono) {
+CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now, MonoTime mono) {
   const uint64_t hash = HashOfCacheKey(read.query.key);
   const uint64_t cache = read.cache.hash;
   const bool is_outdated =
       HasChangedSince({hash, cache, read.query.tags}, read.prepared) ||
-      (seen.stored &&
-       HasChangedSince({hash, cache, seen.stored->tags}, read.prepared));
-  if (is_outdated && read.repeats++ < kRepeatsMax)
-    return {CacheDecision::kObserveAgain};
+      (seen.stored && HasChangedSince({hash, cache, seen.stored->tags}, read.prepared));
+  if (is_outdated && read.repeats++ < kRepeatsMax) return {CacheDecision::kObserveAgain};
   read.repeats = 0;
 
   CacheDecision decision;
@@ -89,21 +80,17 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now,
 
   // A load that began after the call is good for it, whatever was invalidated since.
   const auto running = loads_.find(read.query.key);
-  const Load* const load =
-      running == loads_.end() ? nullptr : running->second.get();
-  const bool may_join =
-      load != nullptr && mono < load->hung_at &&
-      (load->stamp.sequence > read.began ||
-       (!is_outdated && IsCurrent(load->stamp, {hash, cache}, seen)));
+  const Load* const load = running == loads_.end() ? nullptr : running->second.get();
+  const bool may_join = load != nullptr && mono < load->hung_at &&
+                        (load->stamp.sequence > read.began ||
+                         (!is_outdated && IsCurrent(load->stamp, {hash, cache}, seen)));
 
   if (decision.entry != nullptr) {
     const auto found = backoffs_.find(hash);
-    const Backoff backoff =
-        found == backoffs_.end() ? Backoff{} : found->second;
-    const bool revalidates = now < After(decision.entry->fresh_until,
-                                         read.options.stale_while_revalidate);
-    if (mono < backoff.until ||
-        (may_join && (revalidates || backoff.failures > 0))) {
+    const Backoff backoff = found == backoffs_.end() ? Backoff{} : found->second;
+    const bool revalidates =
+        now < After(decision.entry->fresh_until, read.options.stale_while_revalidate);
+    if (mono < backoff.until || (may_join && (revalidates || backoff.failures > 0))) {
       decision.kind = CacheDecision::kStale;
       return decision;
     }
@@ -112,22 +99,21 @@ CacheDecision CacheCore::Decide(KeyRead& read, Observation seen, WallTime now,
   // Rule 2.
   decision.load =
       may_join ? running->second
-               : std::make_shared<Load>(Load{
-                     .cache = read.cache,
-                     .key = read.query.key,
-                     .stamp = {seen.end, ++sequence_},
-                     .began_at = mono,
-                     .hung_at = mono + read.options.abandon_load_after,
-                     .stale_until = decision.entry ? decision.entry->expires_at
-                                                   : WallTime{}});
+               : std::make_shared<Load>(
+                     Load{.cache = read.cache,
+                          .key = read.query.key,
+                          .stamp = {seen.end, ++sequence_},
+                          .began_at = mono,
+                          .hung_at = mono + read.options.abandon_load_after,
+                          .stale_until = decision.entry ? decision.entry->expires_at : WallTime{}});
   decision.load->callers.insert(read.caller);
   if (!may_join) loads_.insert_or_assign(read.query.key, decision.load);
   return decision;
 }
 
 // Returns kFresh; or kMiss, with a stale value if this caller may serve one.
-CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash,
-                                   Observation& seen, WallTime now) {
+CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash, Observation& seen,
+                                   WallTime now) {
   CacheDecision found;
   const auto is_hidden = [&](uint64_t mark) {  // rule 6
     return invalidations_.IsMissingAt(mark, seen.end);
@@ -137,11 +123,9 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash,
     found.entry = std::make_shared<CacheEntry>(*std::move(seen.stored));
 
   const Fill* const fill = pending_.Find(read.query.key);
-  if ((found.entry == nullptr || found.entry->fresh_until <= now) &&
-      fill != nullptr && !IsUnparsable(read, *fill->entry) &&
-      now < fill->entry->expires_at &&
-      IsCurrent(fill->stamp, {hash, read.cache.hash, fill->entry->tags},
-                seen)) {
+  if ((found.entry == nullptr || found.entry->fresh_until <= now) && fill != nullptr &&
+      !IsUnparsable(read, *fill->entry) && now < fill->entry->expires_at &&
+      IsCurrent(fill->stamp, {hash, read.cache.hash, fill->entry->tags}, seen)) {
     found.entry = fill->entry;
     found.is_pending = true;
     pending_.Touch(read.query.key);
@@ -158,16 +142,14 @@ CacheDecision CacheCore::FindEntry(const KeyRead& read, uint64_t hash,
 }
 
 bool CacheCore::HasChangedSince(const Marks& marks, uint64_t sequence) const {
-  return marks.AnyOf([&](uint64_t hash) {
-    return changed_at_[hash % changed_at_.size()] > sequence;
-  });
+  return marks.AnyOf(
+      [&](uint64_t hash) { return changed_at_[hash % changed_at_.size()] > sequence; });
 }
 
 // Rules 4 and 6. REQUIRES: the tags, if there are any, are those of the observation's query.
 bool CacheCore::IsCurrent(const LoadStamp& stamp, const Marks& marks,
                           const Observation& seen) const {
-  const uint64_t last_mark =
-      std::max(seen.last_mark, marks.tags.empty() ? 0 : seen.last_tag_mark);
+  const uint64_t last_mark = std::max(seen.last_mark, marks.tags.empty() ? 0 : seen.last_tag_mark);
   return seen.Allows(stamp.end, last_mark) && !marks.AnyOf([&](uint64_t hash) {
     return invalidations_.IsLaterThan(hash, stamp.sequence);
   });
@@ -176,14 +158,13 @@ bool CacheCore::IsCurrent(const LoadStamp& stamp, const Marks& marks,
 // The caller has tested an older load when it joined, but could not test the load's tags.
 bool CacheCore::MayTake(const KeyRead& read, const Load& load) {
   if (!load.result) return false;
-  return !load.result->ok() || (**load.result)->tags.empty() ||
-         load.stamp.sequence > read.began;
+  return !load.result->ok() || (**load.result)->tags.empty() || load.stamp.sequence > read.began;
 }
 
 // --- Loads
 
-void CacheCore::Finish(Load& load, absl::StatusOr<CacheEntry> loaded,
-                       const CacheLimits& limits, WallTime now, MonoTime mono) {
+void CacheCore::Finish(Load& load, absl::StatusOr<CacheEntry> loaded, const CacheLimits& limits,
+                       WallTime now, MonoTime mono) {
   if (load.ended) return;
   Abandon(load);
   CacheStatus& status = load.cache.status;
@@ -196,8 +177,7 @@ void CacheCore::Finish(Load& load, absl::StatusOr<CacheEntry> loaded,
     if (load.stale_until == WallTime{}) return;
     Backoff& backoff = BackoffOf(hash);
     const int doublings = std::min(backoff.failures++, 16);
-    backoff.until =
-        mono + std::min(kBackoffMin * (1 << doublings), kBackoffMax);
+    backoff.until = mono + std::min(kBackoffMin * (1 << doublings), kBackoffMax);
     return;
   }
   backoffs_.erase(hash);
@@ -212,30 +192,26 @@ void CacheCore::Finish(Load& load, absl::StatusOr<CacheEntry> loaded,
   AddFill(load, **load.result, limits, now);
 }
 
-void CacheCore::AddFill(const Load& load, SharedEntry entry,
-                        const CacheLimits& limits, WallTime now) {
+void CacheCore::AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits,
+                        WallTime now) {
   const bool is_too_large = entry->encoded_bytes() > limits.max_value_bytes;
   load.cache.status.dropped_fills += is_too_large;
   if (is_too_large || entry->expires_at <= now) {
     // The source has something newer, so the stale value must not be served any more.
     if (load.stale_until <= now && load.claim == 0) return;
-    entry = std::make_shared<const CacheEntry>(CacheEntry{
-        .kind = CacheEntry::Kind::kTombstone,
-        .position = entry->position,
-        .expires_at =
-            std::max(load.stale_until, After(now, absl::Seconds(1)))});
+    entry = std::make_shared<const CacheEntry>(
+        CacheEntry{.kind = CacheEntry::Kind::kTombstone,
+                   .position = entry->position,
+                   .expires_at = std::max(load.stale_until, After(now, absl::Seconds(1)))});
   }
-  pending_.Add(
-      {&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0},
-      /*is_local=*/!limits.is_shared || !load.stamp.end.epoch,
-      limits.pending_bytes_max);
+  pending_.Add({&load.cache, load.key, load.stamp, std::move(entry), load.claim != 0},
+               /*is_local=*/!limits.is_shared || !load.stamp.end.epoch, limits.pending_bytes_max);
 }
 
 void CacheCore::Abandon(Load& load) {
   load.ended = true;
   const auto newest = loads_.find(load.key);
-  if (newest != loads_.end() && newest->second.get() == &load)
-    loads_.erase(newest);
+  if (newest != loads_.end() && newest->second.get() == &load) loads_.erase(newest);
 }
 
 void CacheCore::PostponeReload(const Load& load, MonoTime mono) {
@@ -248,8 +224,7 @@ CacheCore::Backoff& CacheCore::BackoffOf(uint64_t hash) {
   return backoffs_[hash];
 }
 
-std::vector<std::shared_ptr<Load>> CacheCore::ClaimedLoads(
-    MonoTime mono) const {
+std::vector<std::shared_ptr<Load>> CacheCore::ClaimedLoads(MonoTime mono) const {
   std::vector<std::shared_ptr<Load>> claimed;
   for (const auto& [key, load] : loads_) {
     if (load->claim != 0 && mono < load->hung_at) claimed.push_back(load);
@@ -259,8 +234,7 @@ std::vector<std::shared_ptr<Load>> CacheCore::ClaimedLoads(
 
 // --- Fills
 
-std::vector<Fill> CacheCore::TakeFills(size_t bytes_max,
-                                       const std::optional<LogEnd>& end,
+std::vector<Fill> CacheCore::TakeFills(size_t bytes_max, const std::optional<LogEnd>& end,
                                        MonoTime mono) {
   using Visit = PendingFills::Visit;
   std::vector<Fill> batch;
@@ -273,13 +247,10 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max,
       return invalidations_.IsMissingAt(hash, end.value_or(LogEnd{}));
     };
     if (!invalidations_.empty() &&
-        Marks{HashOfCacheKey(fill.key), fill.cache->hash, fill.entry->tags}
-            .AnyOf(is_invalidated))
+        Marks{HashOfCacheKey(fill.key), fill.cache->hash, fill.entry->tags}.AnyOf(is_invalidated))
       return Visit::kKeepLocal;
-    bytes += kEncodedFillOverheadBytes + fill.key.size() +
-             fill.entry->encoded_bytes();
-    if (!batch.empty() &&
-        (bytes > bytes_max || !fill.stamp.end.SameEpochAs(batch[0].stamp.end)))
+    bytes += kEncodedFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
+    if (!batch.empty() && (bytes > bytes_max || !fill.stamp.end.SameEpochAs(batch[0].stamp.end)))
       return Visit::kStop;
     batch.push_back(fill);
     sequences.push_back(fill.stamp.sequence);
@@ -289,13 +260,12 @@ std::vector<Fill> CacheCore::TakeFills(size_t bytes_max,
   return batch;
 }
 
-void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results,
-                                uint64_t record, MonoTime mono) {
+void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record,
+                                MonoTime mono) {
   const std::vector<uint64_t> sent = std::exchange(fills_in_flight_, {});
   if (results.size() < sent.size()) fills_paused_until_ = mono + kFillPause;
   for (size_t i = 0; i < std::min(sent.size(), results.size()); ++i) {
-    if (results[i] == FillResult::kStored ||
-        results[i] == FillResult::kOutdated) {
+    if (results[i] == FillResult::kStored || results[i] == FillResult::kOutdated) {
       pending_.AwaitRecord(sent[i], record, results[i] == FillResult::kStored);
     } else {
       pending_.KeepLocal(sent[i]);
@@ -306,9 +276,8 @@ void CacheCore::OnFillsAnswered(absl::Span<const FillResult> results,
 // The same index in another epoch is another record. But then the fill is of no use either.
 void CacheCore::RemoveArrivedFills(const std::optional<LogEnd>& end) {
   if (end && !end->epoch) return;
-  pending_.RemoveUpTo(end ? end->index : UINT64_MAX, [this](const Fill& fill) {
-    NoteChange(HashOfCacheKey(fill.key));
-  });
+  pending_.RemoveUpTo(end ? end->index : UINT64_MAX,
+                      [this](const Fill& fill) { NoteChange(HashOfCacheKey(fill.key)); });
 }
 
 // --- Invalidations
@@ -322,19 +291,16 @@ Invalidation CacheCore::Invalidate(NamedCache& cache, std::string key) {
 void CacheCore::OnInvalidationAnswered(const Invalidation& invalidation,
                                        std::optional<Position> record,
                                        const std::optional<LogEnd>& end) {
-  invalidations_.OnAnswer(invalidation, record, end,
-                          [this](uint64_t hash) { NoteChange(hash); });
+  invalidations_.OnAnswer(invalidation, record, end, [this](uint64_t hash) { NoteChange(hash); });
 }
 
 void CacheCore::Sweep(const std::optional<LogEnd>& end, WallTime now) {
   RemoveArrivedFills(end);
-  if (end)
-    invalidations_.OnLogEnd(*end, [this](uint64_t hash) { NoteChange(hash); });
+  if (end) invalidations_.OnLogEnd(*end, [this](uint64_t hash) { NoteChange(hash); });
   // A later epoch of the same lineage never gives way to an earlier one. `end` may be older than
   // the newest fills, so any other difference proves nothing.
   pending_.RemoveWhile([&](const Fill& fill) {
-    return fill.entry->expires_at <= now ||
-           (end && fill.stamp.end.epoch < end->epoch);
+    return fill.entry->expires_at <= now || (end && fill.stamp.end.epoch < end->epoch);
   });
 }
 

@@ -41,8 +41,7 @@ struct CacheLimits {
   // A batch of fills delays the application's forwarded writes, so it is small.
   static constexpr size_t kBatchBytesMax = 256 << 10;
 
-  static CacheLimits OfNode(const engine::WriteLimits& limits,
-                            size_t max_memory);
+  static CacheLimits OfNode(const engine::WriteLimits& limits, size_t max_memory);
   // `key` is one of kCacheDatabase.
   absl::Status CheckKey(std::string_view key) const;
 
@@ -96,15 +95,14 @@ class CacheCore {
 
   // --- Reads.
   void Prepare(KeyRead& read);
-  CacheDecision Decide(KeyRead& read, Observation seen, WallTime now,
-                       MonoTime mono);
+  CacheDecision Decide(KeyRead& read, Observation seen, WallTime now, MonoTime mono);
   // Returns whether a caller of `load` may take its result. If not, the caller reads again.
   // REQUIRES: the load has ended.
   static bool MayTake(const KeyRead& read, const Load& load);
 
   // --- Loads. The caller then wakes Load::callers. Both do nothing if the load has ended.
-  void Finish(Load& load, absl::StatusOr<engine::CacheEntry> loaded,
-              const CacheLimits& limits, WallTime now, MonoTime mono);
+  void Finish(Load& load, absl::StatusOr<engine::CacheEntry> loaded, const CacheLimits& limits,
+              WallTime now, MonoTime mono);
   void Abandon(Load& load);
   // Another process is loading the key, so a stale value is served without a load for a moment.
   void PostponeReload(const Load& load, MonoTime mono);
@@ -113,21 +111,17 @@ class CacheCore {
 
   // --- Fills. One batch is in flight at a time.
   // Returns the next batch, whose loads began in one epoch. Unless it is empty, call OnFillsAnswered.
-  std::vector<Fill> TakeFills(size_t bytes_max,
-                              const std::optional<LogEnd>& end, MonoTime mono);
+  std::vector<Fill> TakeFills(size_t bytes_max, const std::optional<LogEnd>& end, MonoTime mono);
   bool HasFillsToSend(MonoTime mono) const {
-    return pending_.has_unsent() && fills_in_flight_.empty() &&
-           mono >= fills_paused_until_;
+    return pending_.has_unsent() && fills_in_flight_.empty() && mono >= fills_paused_until_;
   }
   // `results` may be fewer than the fills. The others are sent again after a pause.
-  void OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record,
-                       MonoTime mono);
+  void OnFillsAnswered(absl::Span<const FillResult> results, uint64_t record, MonoTime mono);
 
   // --- Invalidations.
   Invalidation Invalidate(NamedCache& cache, std::string key);
   // `record` is nullopt after an error.
-  void OnInvalidationAnswered(const Invalidation& invalidation,
-                              std::optional<Position> record,
+  void OnInvalidationAnswered(const Invalidation& invalidation, std::optional<Position> record,
                               const std::optional<LogEnd>& end);
   bool has_invalidations() const { return !invalidations_.empty(); }
   // Returns some of those that must be sent again. Call OnInvalidationAnswered for each.
@@ -139,9 +133,7 @@ class CacheCore {
   void RemoveArrivedFills(const std::optional<LogEnd>& end);
   // Removes all that is no longer needed. Call it regularly, unless idle().
   void Sweep(const std::optional<LogEnd>& end, WallTime now);
-  bool idle() const {
-    return pending_.empty() && invalidations_.empty() && loads_.empty();
-  }
+  bool idle() const { return pending_.empty() && invalidations_.empty() && loads_.empty(); }
 
  private:
   // After failures of a key's loader, while there is a stale value.
@@ -158,24 +150,18 @@ class CacheCore {
     absl::Span<const uint64_t> tags = {};
   };
 
-  CacheDecision FindEntry(const KeyRead& read, uint64_t hash, Observation& seen,
-                          WallTime now);
+  CacheDecision FindEntry(const KeyRead& read, uint64_t hash, Observation& seen, WallTime now);
   bool HasChangedSince(const Marks& marks, uint64_t sequence) const;
-  bool IsCurrent(const LoadStamp& stamp, const Marks& marks,
-                 const Observation& seen) const;
-  void NoteChange(uint64_t hash) {
-    changed_at_[hash % changed_at_.size()] = ++sequence_;
-  }
+  bool IsCurrent(const LoadStamp& stamp, const Marks& marks, const Observation& seen) const;
+  void NoteChange(uint64_t hash) { changed_at_[hash % changed_at_.size()] = ++sequence_; }
   Backoff& BackoffOf(uint64_t hash);
-  void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits,
-               WallTime now);
+  void AddFill(const Load& load, SharedEntry entry, const CacheLimits& limits, WallTime now);
 
   uint64_t sequence_ = 1;  // orders loads, invalidations and changes
   PendingFills pending_;
   LocalInvalidations invalidations_;
-  std::map<std::string, std::shared_ptr<Load>, std::less<>>
-      loads_;                             // the newest of each key
-  std::map<uint64_t, Backoff> backoffs_;  // by the hash of the key
+  std::map<std::string, std::shared_ptr<Load>, std::less<>> loads_;  // the newest of each key
+  std::map<uint64_t, Backoff> backoffs_;                             // by the hash of the key
   // By hash: when a fill came or went, or an invalidation went. An observation from before that
   // time may lack what the core no longer has, or the tags of a new fill.
   std::array<uint64_t, 1024> changed_at_ = {};

@@ -19,9 +19,7 @@ constexpr absl::Duration kBackgroundTimeout = absl::Seconds(1);
 constexpr absl::Duration kClaimLength = absl::Seconds(2);
 constexpr absl::Duration kRenewalPeriod = absl::Milliseconds(500);
 
-KeyName InCacheDatabase(std::string_view key) {
-  return {key, {engine::kCacheDatabase}};
-}
+KeyName InCacheDatabase(std::string_view key) { return {key, {engine::kCacheDatabase}}; }
 
 }  // namespace
 
@@ -37,12 +35,10 @@ void CacheService::Stop() {
 
 // --- Names
 
-absl::StatusOr<std::shared_ptr<NamedCache>> CacheService::Register(
-    std::string_view name) {
+absl::StatusOr<std::shared_ptr<NamedCache>> CacheService::Register(std::string_view name) {
   if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
   const MutexLock lock(mu_);
-  if (const auto known = caches_.find(name); known != caches_.end())
-    return known->second;
+  if (const auto known = caches_.find(name); known != caches_.end()) return known->second;
   if (caches_.size() == kCachesMax) {
     // The core refers to a cache by its fills and invalidations. Each load has a caller or a loader.
     std::erase_if(caches_, [](const auto& each) {
@@ -54,11 +50,9 @@ absl::StatusOr<std::shared_ptr<NamedCache>> CacheService::Register(
   if (caches_.size() == kCachesMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("this process uses ", kCachesMax,
-                     " caches already; use fewer names, and tell entries apart "
-                     "by keys or tags"));
+                     " caches already; use fewer names, and tell entries apart by keys or tags"));
   }
-  return caches_.emplace(name, std::make_shared<NamedCache>(name))
-      .first->second;
+  return caches_.emplace(name, std::make_shared<NamedCache>(name)).first->second;
 }
 
 CacheStatus CacheService::StatusOf(const NamedCache& cache) const {
@@ -81,17 +75,14 @@ std::vector<CacheStatus> CacheService::status() const {
   return all;
 }
 
-absl::Status CacheService::ObserveForClient(const Command& read,
-                                            Outcome& outcome) {
-  const absl::StatusOr<std::vector<CacheQuery>> queries =
-      DecodeQueries(read.value);
+absl::Status CacheService::ObserveForClient(const Command& read, Outcome& outcome) {
+  const absl::StatusOr<std::vector<CacheQuery>> queries = DecodeQueries(read.value);
   if (!queries.ok()) return queries.status();
   absl::Status status = absl::CancelledError("the node is closing");
   WithBackend([&](CacheBackend& backend) {
     status = backend.limits().is_shared
                  ? absl::OkStatus()
-                 : absl::UnimplementedError(
-                       engine::CachesNotAllowedError().message());
+                 : absl::UnimplementedError(engine::CachesNotAllowedError().message());
     if (!status.ok()) return;
     const LogEnd end = backend.log_end().value();
     const WallTime now = backend.clock().Wall();
@@ -99,9 +90,7 @@ absl::Status CacheService::ObserveForClient(const Command& read,
     for (const CacheQuery& query : *queries) {
       const Observation seen = Observe(*backend.data(), end, query, now);
       const size_t bytes = outcome.tuple.size();
-      if (bytes > 0 &&
-          bytes + (seen.stored ? seen.stored->encoded_bytes() : 0) >
-              kObservedBytesMax)
+      if (bytes > 0 && bytes + (seen.stored ? seen.stored->encoded_bytes() : 0) > kObservedBytesMax)
         break;
       EncodeObservation(seen, outcome.tuple);
     }
@@ -137,8 +126,7 @@ void CacheService::Wake(uint64_t call) {
   std::function<void()> wake;
   {
     const MutexLock lock(mu_);
-    if (const auto found = calls_.find(call); found != calls_.end())
-      wake = found->second.wake;
+    if (const auto found = calls_.find(call); found != calls_.end()) wake = found->second.wake;
   }
   if (wake) wake();
 }
@@ -156,9 +144,10 @@ void CacheService::WakeAt(uint64_t call, MonoTime time) {
 
 // --- Loads
 
-absl::StatusOr<engine::CacheEntry> CacheService::MakeEntry(
-    const NamedCache& cache, const CacheOptions& options,
-    internal::LoadedEntry loaded, WallTime now) {
+absl::StatusOr<engine::CacheEntry> CacheService::MakeEntry(const NamedCache& cache,
+                                                           const CacheOptions& options,
+                                                           internal::LoadedEntry loaded,
+                                                           WallTime now) {
   double random = 0;
   if (options.jitter > 0) {
     const MutexLock lock(mu_);
@@ -173,8 +162,7 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
   const auto end_all = [&](const CacheLimits& limits, const Clock& clock) {
     for (size_t i = 0; i < loads.size(); ++i) {
       FinishOne(*loads[i], options,
-                loaded.ok() ? std::move((*loaded)[i])
-                            : internal::LoadedEntry{loaded.status()},
+                loaded.ok() ? std::move((*loaded)[i]) : internal::LoadedEntry{loaded.status()},
                 limits, clock);
     }
   };
@@ -182,10 +170,9 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
     const CacheLimits limits = backend.limits();
     end_all(limits, backend.clock());
     if (!limits.is_shared && !has_warned_.exchange(true)) {
-      backend.Warn(absl::StrCat(
-          engine::CachesNotAllowedError().message(),
-          ". Until then each process caches for itself, for ",
-          absl::FormatDuration(CacheCore::kUnsharedTtlMax), " at most"));
+      backend.Warn(absl::StrCat(engine::CachesNotAllowedError().message(),
+                                ". Until then each process caches for itself, for ",
+                                absl::FormatDuration(CacheCore::kUnsharedTtlMax), " at most"));
     }
     SendFills();
     ScheduleTick(backend.clock().Mono() + kSweepPeriod);
@@ -198,13 +185,11 @@ void CacheService::Finish(absl::Span<const std::shared_ptr<Load>> loads,
   for (size_t i = 0; !finished && i < loads.size(); ++i) Abandon(*loads[i]);
 }
 
-void CacheService::FinishOne(Load& load, const CacheOptions& options,
-                             internal::LoadedEntry loaded,
+void CacheService::FinishOne(Load& load, const CacheOptions& options, internal::LoadedEntry loaded,
                              const CacheLimits& limits, const Clock& clock) {
   const WallTime now = clock.Wall();
   const MonoTime mono = clock.Mono();
-  absl::StatusOr<engine::CacheEntry> entry =
-      MakeEntry(load.cache, options, std::move(loaded), now);
+  absl::StatusOr<engine::CacheEntry> entry = MakeEntry(load.cache, options, std::move(loaded), now);
   // Otherwise the fill ends the claim, so that nobody loads before the value is there.
   uint64_t unused_claim = 0;
   {
@@ -242,10 +227,8 @@ void CacheService::WakeCallersOf(Load& load) {
 
 // --- Claims
 
-void CacheService::Claim(const std::shared_ptr<Load>& load,
-                         std::function<void(bool)> done) {
-  if (!load->stamp.end.epoch || !backend_.limits().is_shared ||
-      !backend_.reaches_master())
+void CacheService::Claim(const std::shared_ptr<Load>& load, std::function<void(bool)> done) {
+  if (!load->stamp.end.epoch || !backend_.limits().is_shared || !backend_.reaches_master())
     return done(true);
   uint64_t owner = 0;
   {
@@ -259,20 +242,16 @@ void CacheService::Claim(const std::shared_ptr<Load>& load,
   ScheduleTick(backend_.clock().Mono() + kSweepPeriod);
 }
 
-void CacheService::SendClaim(const Load& load, uint64_t owner,
-                             absl::Duration length, bool renews,
+void CacheService::SendClaim(const Load& load, uint64_t owner, absl::Duration length, bool renews,
                              Done<Outcome> done) {
   const std::string claim = ClaimKeyOf(load.key);
-  internal::Request request({.rule = "cache.claim",
-                             .key = InCacheDatabase(claim),
-                             .timeout = kClaimTimeout},
-                            owner, load.stamp.end.index, length, renews);
+  internal::Request request(
+      {.rule = "cache.claim", .key = InCacheDatabase(claim), .timeout = kClaimTimeout}, owner,
+      load.stamp.end.index, length, renews);
   request.AddKey(InCacheDatabase(load.key));
   if (!done) done = [](const auto&) {};
   if (guard_.refuses()) return done(guard_.Refusal());
-  WithBackend([&](CacheBackend& backend) {
-    backend.Send(request.command(), std::move(done));
-  });
+  WithBackend([&](CacheBackend& backend) { backend.Send(request.command(), std::move(done)); });
 }
 
 // --- Fills
@@ -286,8 +265,8 @@ void CacheService::SendFills() {
   const std::optional<LogEnd> end = backend_.log_end();
   const MonoTime mono = backend_.clock().Mono();
   const size_t bytes_max = backend_.limits().batch_bytes_max;
-  const std::vector<Fill> fills = WithCore(
-      [&](CacheCore& core) { return core.TakeFills(bytes_max, end, mono); });
+  const std::vector<Fill> fills =
+      WithCore([&](CacheCore& core) { return core.TakeFills(bytes_max, end, mono); });
   if (fills.empty()) return;
 
   is_sending = true;
@@ -295,20 +274,17 @@ void CacheService::SendFills() {
     const WallTime now = backend_.clock().Wall();
     std::string bytes;
     for (const Fill& fill : fills) {
-      internal::TupleWriter(bytes).Add(
-          EncodedFill{fill.key, fill.entry->Encode(),
-                      fill.entry->cell_expiry().ms, fill.ends_claim, now.ms});
+      internal::TupleWriter(bytes).Add(EncodedFill{
+          fill.key, fill.entry->Encode(), fill.entry->cell_expiry().ms, fill.ends_claim, now.ms});
     }
     internal::Request request = FillsRequest(fills[0].stamp.end, bytes);
     request.command().timeout = kBackgroundTimeout;
-    backend_.Send(
-        request.command(), [self = shared_from_this(), count = fills.size()](
-                               const absl::StatusOr<Outcome>& outcome) {
-          HadMemory([&] {
-            self->WithBackend(
-                [&](CacheBackend&) { self->OnFillsAnswered(count, outcome); });
-          });
-        });
+    backend_.Send(request.command(), [self = shared_from_this(), count = fills.size()](
+                                         const absl::StatusOr<Outcome>& outcome) {
+      HadMemory([&] {
+        self->WithBackend([&](CacheBackend&) { self->OnFillsAnswered(count, outcome); });
+      });
+    });
   });
   is_sending = false;
   const bool has_more = WithCore([&](CacheCore& core) {
@@ -318,22 +294,19 @@ void CacheService::SendFills() {
   if (has_more) ScheduleTick(mono + absl::Milliseconds(1));
 }
 
-void CacheService::OnFillsAnswered(size_t count,
-                                   const absl::StatusOr<Outcome>& outcome) {
+void CacheService::OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome) {
   std::vector<FillResult> results;
   HadMemory([&] {
     if (outcome.ok()) results = outcome->As<std::vector<FillResult>>();
     // It would be in vain to send them again, and they would hold up the others.
-    if (absl::IsInvalidArgument(outcome.status()) ||
-        absl::IsPermissionDenied(outcome.status()) ||
+    if (absl::IsInvalidArgument(outcome.status()) || absl::IsPermissionDenied(outcome.status()) ||
         absl::IsFailedPrecondition(outcome.status()))
       results.assign(count, FillResult::kRefused);
   });
   const std::optional<LogEnd> end = backend_.log_end();
   const MonoTime mono = backend_.clock().Mono();
   WithCore([&](CacheCore& core) {
-    core.OnFillsAnswered(results, outcome.ok() ? outcome->receipt.index : 0,
-                         mono);
+    core.OnFillsAnswered(results, outcome.ok() ? outcome->receipt.index : 0, mono);
     core.RemoveArrivedFills(end);
   });
   SendFills();
@@ -341,12 +314,10 @@ void CacheService::OnFillsAnswered(size_t count,
 
 // --- Invalidations
 
-Invalidation CacheService::BeginInvalidation(NamedCache& cache,
-                                             std::string key) {
-  Invalidation begun = WithCore(
-      [&](CacheCore& core) { return core.Invalidate(cache, std::move(key)); });
-  WithBackend(
-      [&](CacheBackend& backend) { backend.NoteLocalInvalidation(begun.key); });
+Invalidation CacheService::BeginInvalidation(NamedCache& cache, std::string key) {
+  Invalidation begun =
+      WithCore([&](CacheCore& core) { return core.Invalidate(cache, std::move(key)); });
+  WithBackend([&](CacheBackend& backend) { backend.NoteLocalInvalidation(begun.key); });
   return begun;
 }
 
@@ -365,8 +336,7 @@ void CacheService::EndInvalidation(const Invalidation& invalidation,
 }
 
 void CacheService::Redeliver() {
-  if (!WithCore(std::mem_fn(&CacheCore::has_invalidations)) ||
-      !backend_.CheckDeliverable().ok())
+  if (!WithCore(std::mem_fn(&CacheCore::has_invalidations)) || !backend_.CheckDeliverable().ok())
     return;
   const auto batch = std::make_shared<std::vector<Invalidation>>();
   const size_t bytes_max = backend_.limits().batch_bytes_max;
@@ -377,25 +347,20 @@ void CacheService::Redeliver() {
     if (batch->empty()) return;
     timer_.is_redelivering = true;
   }
-  const auto done = [self = shared_from_this(),
-                     batch](const absl::StatusOr<Outcome>& outcome) {
+  const auto done = [self = shared_from_this(), batch](const absl::StatusOr<Outcome>& outcome) {
     {
       const MutexLock lock(self->mu_);
       self->timer_.is_redelivering = false;
     }
-    for (const Invalidation& each : *batch)
-      self->EndInvalidation(each, outcome);
-    if (outcome.ok())
-      self->WithBackend([&](CacheBackend&) { self->Redeliver(); });
+    for (const Invalidation& each : *batch) self->EndInvalidation(each, outcome);
+    if (outcome.ok()) self->WithBackend([&](CacheBackend&) { self->Redeliver(); });
   };
   const absl::Status begun = CatchOutOfMemory([&] {
-    internal::Request request(
-        {.rule = "cache.invalidate",
-         .key = InCacheDatabase(batch->front().key),
-         .ack = backend_.keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory,
-         .timeout = kBackgroundTimeout});
-    for (size_t i = 1; i < batch->size(); ++i)
-      request.AddKey(InCacheDatabase((*batch)[i].key));
+    internal::Request request({.rule = "cache.invalidate",
+                               .key = InCacheDatabase(batch->front().key),
+                               .ack = backend_.keeps_quorum_acks() ? Ack::kQuorum : Ack::kMemory,
+                               .timeout = kBackgroundTimeout});
+    for (size_t i = 1; i < batch->size(); ++i) request.AddKey(InCacheDatabase((*batch)[i].key));
     return backend_.Begin(request.command(), done).status();
   });
   if (!begun.ok()) done(begun);
@@ -407,11 +372,11 @@ void CacheService::ScheduleTick(MonoTime time) {
   const MutexLock lock(mu_);
   if (stopped_ || time >= timer_.at) return;
   // Under the lock, so that a failed allocation leaves no timer that never fires.
-  backend_.Post(time - backend_.clock().Mono(), [weak = weak_from_this(),
-                                                 timer = timer_.number + 1] {
-    if (const auto self = weak.lock())
-      self->WithBackend([&](CacheBackend&) { self->Tick(timer); });
-  });
+  backend_.Post(time - backend_.clock().Mono(),
+                [weak = weak_from_this(), timer = timer_.number + 1] {
+                  if (const auto self = weak.lock())
+                    self->WithBackend([&](CacheBackend&) { self->Tick(timer); });
+                });
   ++timer_.number;
   timer_.at = time;
 }
@@ -455,8 +420,7 @@ void CacheService::Sweep(MonoTime now) {
     core_.Sweep(end, wall);
     if (now >= timer_.renew_at) {
       timer_.renew_at = now + kRenewalPeriod;
-      for (const auto& load : core_.ClaimedLoads(now))
-        claims.emplace_back(load, load->claim);
+      for (const auto& load : core_.ClaimedLoads(now)) claims.emplace_back(load, load->claim);
     }
   }
   for (const auto& [load, owner] : claims)

@@ -91,19 +91,15 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   // and true in all other cases.
   void Claim(const std::shared_ptr<Load>& load, std::function<void(bool)> done);
   // These end the loads, and wake their callers. They do not throw.
-  void Finish(absl::Span<const std::shared_ptr<Load>> loads,
-              const CacheOptions& options,
+  void Finish(absl::Span<const std::shared_ptr<Load>> loads, const CacheOptions& options,
               absl::StatusOr<internal::LoadedEntries> loaded);
   void Abandon(Load& load);
 
   // --- Invalidations. The caller sends the write between the first two calls.
   Invalidation BeginInvalidation(NamedCache& cache, std::string key);
-  void EndInvalidation(const Invalidation& invalidation,
-                       const absl::StatusOr<Outcome>& outcome);
-  absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache,
-                                               const CacheOptions& options,
-                                               internal::LoadedEntry loaded,
-                                               WallTime now);
+  void EndInvalidation(const Invalidation& invalidation, const absl::StatusOr<Outcome>& outcome);
+  absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,
+                                               internal::LoadedEntry loaded, WallTime now);
 
  private:
   struct Call {
@@ -111,13 +107,12 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
     MonoTime wake_at = MonoTime::InfiniteFuture();
   };
 
-  void FinishOne(Load& load, const CacheOptions& options,
-                 internal::LoadedEntry loaded, const CacheLimits& limits,
-                 const Clock& clock);
+  void FinishOne(Load& load, const CacheOptions& options, internal::LoadedEntry loaded,
+                 const CacheLimits& limits, const Clock& clock);
   void WakeCallersOf(Load& load);
   uint64_t NextCallAfter(uint64_t call) const;  // 0: none
-  void SendClaim(const Load& load, uint64_t owner, absl::Duration length,
-                 bool renews, Done<Outcome> done);
+  void SendClaim(const Load& load, uint64_t owner, absl::Duration length, bool renews,
+                 Done<Outcome> done);
   void SendFills();
   void OnFillsAnswered(size_t count, const absl::StatusOr<Outcome>& outcome);
   void Redeliver();
@@ -134,8 +129,7 @@ class CacheService : public std::enable_shared_from_this<CacheService> {
   std::atomic<bool> stopped_{false};  // set under mu_
 
   mutable Mutex mu_;
-  std::map<std::string, std::shared_ptr<NamedCache>, std::less<>> caches_
-      ABSL_GUARDED_BY(mu_);
+  std::map<std::string, std::shared_ptr<NamedCache>, std::less<>> caches_ ABSL_GUARDED_BY(mu_);
   CacheCore core_ ABSL_GUARDED_BY(mu_);
   Random random_ ABSL_GUARDED_BY(mu_);
   std::map<uint64_t, Call> calls_ ABSL_GUARDED_BY(mu_);

@@ -19,8 +19,7 @@ class InvalidatingWrite {
   // `key` is one of kCacheDatabase.
   InvalidatingWrite(const CacheRef& ref, std::string_view key)
       : service_(ref.service),
-        invalidation_(
-            service_->BeginInvalidation(*ref.cache, std::string(key))) {}
+        invalidation_(service_->BeginInvalidation(*ref.cache, std::string(key))) {}
   ~InvalidatingWrite();
   InvalidatingWrite(const InvalidatingWrite&) = delete;
 

@@ -10,10 +10,8 @@
 namespace vigil {
 namespace {
 
-absl::Status CheckPeriod(const char* name, absl::Duration value,
-                         bool may_be_zero) {
-  if (value > absl::ZeroDuration() ||
-      (may_be_zero && value == absl::ZeroDuration()))
+absl::Status CheckPeriod(const char* name, absl::Duration value, bool may_be_zero) {
+  if (value > absl::ZeroDuration() || (may_be_zero && value == absl::ZeroDuration()))
     return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat(name, " is ", absl::FormatDuration(value),
@@ -24,12 +22,10 @@ absl::Status CheckPeriod(const char* name, absl::Duration value,
 
 absl::Status CheckCacheName(std::string_view name) {
   constexpr size_t kBytesMax = 128;
-  if (!name.empty() && name.size() <= kBytesMax &&
-      std::ranges::none_of(name, absl::ascii_iscntrl))
+  if (!name.empty() && name.size() <= kBytesMax && std::ranges::none_of(name, absl::ascii_iscntrl))
     return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      "the cache's name is '",
-      absl::CHexEscape(std::string(name.substr(0, kBytesMax))),
+      "the cache's name is '", absl::CHexEscape(std::string(name.substr(0, kBytesMax))),
       "'; allowed: 1 to ", kBytesMax, " bytes, without control characters"));
 }
 
@@ -39,21 +35,18 @@ absl::Status CheckCacheOptions(const CacheOptions& options) {
     valid.Update(absl::InvalidArgumentError(
         absl::StrCat("jitter is ", options.jitter, "; allowed: 0 to 1")));
   }
-  valid.Update(CheckPeriod("stale_while_revalidate",
-                           options.stale_while_revalidate, true));
+  valid.Update(CheckPeriod("stale_while_revalidate", options.stale_while_revalidate, true));
   valid.Update(CheckPeriod("stale_if_error", options.stale_if_error, true));
   valid.Update(CheckPeriod("not_found_ttl", options.not_found_ttl, true));
   valid.Update(CheckPeriod("timeout", options.timeout, false));
-  valid.Update(
-      CheckPeriod("abandon_load_after", options.abandon_load_after, false));
+  valid.Update(CheckPeriod("abandon_load_after", options.abandon_load_after, false));
   return valid;
 }
 
 absl::Status CheckEntryOptions(const CacheEntryOptions& options) {
   if (options.tags.size() > CacheEntryOptions::kMaxTags) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the entry has ", options.tags.size(),
-                     " tags; allowed: ", CacheEntryOptions::kMaxTags));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the entry has ", options.tags.size(), " tags; allowed: ", CacheEntryOptions::kMaxTags));
   }
   if (!options.ttl) return absl::OkStatus();
   return CheckPeriod("the entry's ttl", *options.ttl, true);
@@ -61,45 +54,36 @@ absl::Status CheckEntryOptions(const CacheEntryOptions& options) {
 
 WallTime After(WallTime now, absl::Duration period) {
   WallTime end;
-  if (__builtin_add_overflow(now.ms, absl::ToInt64Milliseconds(period),
-                             &end.ms))
+  if (__builtin_add_overflow(now.ms, absl::ToInt64Milliseconds(period), &end.ms))
     return engine::CacheEntry::kNever;
   return end;
 }
 
-WallTime StaleUntil(const engine::CacheEntry& entry,
-                    const CacheOptions& options) {
-  return After(entry.fresh_until, std::max(options.stale_while_revalidate,
-                                           options.stale_if_error));
+WallTime StaleUntil(const engine::CacheEntry& entry, const CacheOptions& options) {
+  return After(entry.fresh_until, std::max(options.stale_while_revalidate, options.stale_if_error));
 }
 
-absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache,
-                                             const CacheOptions& options,
-                                             internal::LoadedEntry loaded,
-                                             WallTime now, double random) {
+absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,
+                                             internal::LoadedEntry loaded, WallTime now,
+                                             double random) {
   const bool found = loaded.value.ok();
-  if (!found && !absl::IsNotFound(loaded.value.status()))
-    return loaded.value.status();
+  if (!found && !absl::IsNotFound(loaded.value.status())) return loaded.value.status();
   if (absl::Status s = CheckEntryOptions(loaded.options); !s.ok()) return s;
 
   engine::CacheEntry entry;
-  absl::Duration ttl =
-      loaded.options.ttl.value_or(found ? options.ttl : options.not_found_ttl);
+  absl::Duration ttl = loaded.options.ttl.value_or(found ? options.ttl : options.not_found_ttl);
   if (options.jitter > 0) ttl *= 1 - options.jitter * random;
   entry.fresh_until = entry.expires_at = After(now, ttl);
   if (found) {
     entry.value = *std::move(loaded.value);
-    if (ttl > absl::ZeroDuration())
-      entry.expires_at = StaleUntil(entry, options);
+    if (ttl > absl::ZeroDuration()) entry.expires_at = StaleUntil(entry, options);
   } else {
     entry.kind = engine::CacheEntry::Kind::kNotFound;
     entry.value = std::string(loaded.value.status().message());
   }
   for (const std::string& tag : loaded.options.tags) {
     entry.tags.push_back(
-        engine::MarkId::Of(
-            engine::CacheKeyOf(cache.name(), engine::CacheScope::kTag, tag))
-            .hash);
+        engine::MarkId::Of(engine::CacheKeyOf(cache.name(), engine::CacheScope::kTag, tag)).hash);
   }
   return entry;
 }

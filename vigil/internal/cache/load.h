@@ -35,13 +35,11 @@ struct Load {
   const std::string key;  // in kCacheDatabase
   const LoadStamp stamp;
   const MonoTime began_at;
-  const MonoTime hung_at;  // from then on no caller joins it
-  const WallTime
-      stale_until;  // when the value that it replaces expires; zero: there is none
+  const MonoTime hung_at;      // from then on no caller joins it
+  const WallTime stale_until;  // when the value that it replaces expires; zero: there is none
 
   // The rest belongs to CacheCore.
-  uint64_t claim =
-      0;  // unless 0, the owner of its claim (CacheOptions::once_per_group)
+  uint64_t claim = 0;  // unless 0, the owner of its claim (CacheOptions::once_per_group)
   std::set<uint64_t> callers = {};
   bool ended = false;
   // Set when it ends, unless it was abandoned. Then its callers look for the key again.
@@ -57,15 +55,13 @@ absl::Status CheckEntryOptions(const CacheEntryOptions& options);
 WallTime After(WallTime now, absl::Duration period);
 
 // Returns the time up to which a caller with these options may get `entry` as a stale value.
-WallTime StaleUntil(const engine::CacheEntry& entry,
-                    const CacheOptions& options);
+WallTime StaleUntil(const engine::CacheEntry& entry, const CacheOptions& options);
 
 // Returns the entry for a value or a kNotFound, without its position; or else the error of the
 // loader. An entry that is not to be cached expires `now`. `random` is uniform in [0, 1).
-absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache,
-                                             const CacheOptions& options,
-                                             internal::LoadedEntry loaded,
-                                             WallTime now, double random);
+absl::StatusOr<engine::CacheEntry> MakeEntry(const NamedCache& cache, const CacheOptions& options,
+                                             internal::LoadedEntry loaded, WallTime now,
+                                             double random);
 
 }  // namespace vigil
 

@@ -19,8 +19,7 @@ struct LoaderRun {
     for (const auto& load : loads) ref->service->Abandon(*load);
   }
   void End(absl::StatusOr<internal::LoadedEntries> loaded) {
-    if (!has_ended.exchange(true))
-      ref->service->Finish(loads, ref->options, std::move(loaded));
+    if (!has_ended.exchange(true)) ref->service->Finish(loads, ref->options, std::move(loaded));
   }
 
   std::shared_ptr<const CacheRef> ref;
@@ -33,24 +32,21 @@ struct LoaderRun {
 constinit thread_local const LoaderRun* innermost_loader = nullptr;
 
 absl::Status LoaderThrew(const char* what) {
-  return absl::UnknownError(
-      absl::StrCat("the loader threw an exception: ", what));
+  return absl::UnknownError(absl::StrCat("the loader threw an exception: ", what));
 }
 
 }  // namespace
 
-void RunLoader(const internal::CacheLoader& loader,
-               std::shared_ptr<const CacheRef> ref,
+void RunLoader(const internal::CacheLoader& loader, std::shared_ptr<const CacheRef> ref,
                std::vector<std::shared_ptr<Load>> loads) {
   const auto run = std::make_shared<LoaderRun>();
   run->ref = std::move(ref);
   run->loads = std::move(loads);
   for (const auto& load : run->loads)
     run->keys.push_back(load->key.substr(load->cache.entry_prefix.size()));
-  Done<internal::LoadedEntries> loaded =
-      [run](absl::StatusOr<internal::LoadedEntries> entries) {
-        run->End(std::move(entries));
-      };
+  Done<internal::LoadedEntries> loaded = [run](absl::StatusOr<internal::LoadedEntries> entries) {
+    run->End(std::move(entries));
+  };
 
   run->outer = std::exchange(innermost_loader, run.get());
   const absl::Cleanup leave = [&] { innermost_loader = run->outer; };
@@ -66,8 +62,7 @@ void RunLoader(const internal::CacheLoader& loader,
 }
 
 bool IsInLoaderOf(const NamedCache& cache, std::string_view key) {
-  for (const LoaderRun* run = innermost_loader; run != nullptr;
-       run = run->outer) {
+  for (const LoaderRun* run = innermost_loader; run != nullptr; run = run->outer) {
     if (run->ref->cache.get() != &cache || run->has_ended) continue;
     for (const auto& load : run->loads) {
       if (load->key == key) return true;

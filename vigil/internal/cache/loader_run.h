@@ -22,8 +22,7 @@ struct CacheRef {
 };
 
 // Calls `loader` on this thread. What the loader throws becomes the error of the loads.
-void RunLoader(const internal::CacheLoader& loader,
-               std::shared_ptr<const CacheRef> ref,
+void RunLoader(const internal::CacheLoader& loader, std::shared_ptr<const CacheRef> ref,
                std::vector<std::shared_ptr<Load>> loads);
 
 // Whether this thread is in a loader of `key`, which is a key of kCacheDatabase.

@@ -12,28 +12,23 @@ constexpr size_t kMarkBucketBytesMax = 320;
 
 }  // namespace
 
-void LocalInvalidations::Add(NamedCache& cache,
-                             const Invalidation& invalidation) {
+void LocalInvalidations::Add(NamedCache& cache, const Invalidation& invalidation) {
   Put(cache, invalidation);
 }
 
-LocalInvalidations::Items::iterator LocalInvalidations::Put(
-    NamedCache& cache, const Invalidation& invalidation) {
+LocalInvalidations::Items::iterator LocalInvalidations::Put(NamedCache& cache,
+                                                            const Invalidation& invalidation) {
   const auto [it, is_new] = items_.try_emplace(
-      {engine::MarkId::Of(invalidation.key).hash, invalidation.key},
-      Item{&cache});
+      {engine::MarkId::Of(invalidation.key).hash, invalidation.key}, Item{&cache});
   cache.local_invalidations += is_new;
   it->second.sequence = std::max(it->second.sequence, invalidation.sequence);
   it->second.state = State::kSending;
   return it;
 }
 
-void LocalInvalidations::OnAnswer(const Invalidation& invalidation,
-                                  std::optional<Position> record,
-                                  const std::optional<LogEnd>& end,
-                                  Removed removed) {
-  const auto it = items_.find(
-      {engine::MarkId::Of(invalidation.key).hash, invalidation.key});
+void LocalInvalidations::OnAnswer(const Invalidation& invalidation, std::optional<Position> record,
+                                  const std::optional<LogEnd>& end, Removed removed) {
+  const auto it = items_.find({engine::MarkId::Of(invalidation.key).hash, invalidation.key});
   if (it == items_.end() || it->second.sequence != invalidation.sequence ||
       it->second.state != State::kSending)
     return;
@@ -63,16 +58,14 @@ void LocalInvalidations::OnLogEnd(const LogEnd& end, Removed removed) {
       it = Remove(it);
       continue;
     }
-    const bool has_moved_on = end.epoch && end.epoch != item.record.epoch &&
-                              end.epoch != item.followed;
-    if (item.state == State::kDelivered && has_moved_on)
-      Keep(it, State::kUndelivered);
+    const bool has_moved_on =
+        end.epoch && end.epoch != item.record.epoch && end.epoch != item.followed;
+    if (item.state == State::kDelivered && has_moved_on) Keep(it, State::kUndelivered);
     ++it;
   }
 }
 
-std::vector<Invalidation> LocalInvalidations::TakeUndelivered(
-    size_t bytes_max) {
+std::vector<Invalidation> LocalInvalidations::TakeUndelivered(size_t bytes_max) {
   std::vector<Invalidation> taken;
   std::vector<Item*> items;
   size_t bytes = 0;
@@ -88,18 +81,16 @@ std::vector<Invalidation> LocalInvalidations::TakeUndelivered(
   return taken;
 }
 
-bool LocalInvalidations::AnyOf(
-    uint64_t hash, absl::FunctionRef<bool(const Item&)> test) const {
-  for (auto it = items_.lower_bound({hash, {}});
-       it != items_.end() && it->first.first == hash; ++it) {
+bool LocalInvalidations::AnyOf(uint64_t hash, absl::FunctionRef<bool(const Item&)> test) const {
+  for (auto it = items_.lower_bound({hash, {}}); it != items_.end() && it->first.first == hash;
+       ++it) {
     if (test(it->second)) return true;
   }
   return false;
 }
 
 bool LocalInvalidations::IsLaterThan(uint64_t hash, uint64_t sequence) const {
-  return AnyOf(hash,
-               [&](const Item& item) { return item.sequence > sequence; });
+  return AnyOf(hash, [&](const Item& item) { return item.sequence > sequence; });
 }
 
 bool LocalInvalidations::IsMissingAt(uint64_t hash, const LogEnd& end) const {
@@ -116,11 +107,9 @@ void LocalInvalidations::Keep(Items::iterator it, State state) {
       has_failed - std::exchange(item.has_failed, has_failed);
 }
 
-LocalInvalidations::Items::iterator LocalInvalidations::Remove(
-    Items::iterator it) {
+LocalInvalidations::Items::iterator LocalInvalidations::Remove(Items::iterator it) {
   const Item& item = it->second;
-  if (item.is_kept)
-    kept_bytes_ -= kInvalidationOverheadBytes + it->first.second.size();
+  if (item.is_kept) kept_bytes_ -= kInvalidationOverheadBytes + it->first.second.size();
   item.cache->status.undelivered_invalidations -= item.has_failed;
   --item.cache->local_invalidations;
   return items_.erase(it);
@@ -134,8 +123,7 @@ void LocalInvalidations::Collapse() {
       ++it;
       continue;
     }
-    Keep(Put(cache, {cache.clear_key, it->second.sequence}),
-         State::kUndelivered);
+    Keep(Put(cache, {cache.clear_key, it->second.sequence}), State::kUndelivered);
     it = Remove(it);
   }
 }

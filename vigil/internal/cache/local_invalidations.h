@@ -43,8 +43,7 @@ class LocalInvalidations {
   void Add(NamedCache& cache, const Invalidation& invalidation);
   // `record` is that of the write, if it has reached its Ack. `end` is the end of this node's log;
   // a client has none, and reads from the master. Does nothing if a later one has replaced it.
-  void OnAnswer(const Invalidation& invalidation,
-                std::optional<Position> record,
+  void OnAnswer(const Invalidation& invalidation, std::optional<Position> record,
                 const std::optional<LogEnd>& end, Removed removed);
   void OnLogEnd(const LogEnd& end, Removed removed);
   // Returns as many as fit into a record of `bytes_max`, but at least one if there is any. Call
@@ -61,8 +60,7 @@ class LocalInvalidations {
   enum class State { kSending, kUndelivered, kDelivered };
   struct Item {
     bool IsIn(const LogEnd& end) const {
-      return state == State::kDelivered && end.epoch == record.epoch &&
-             end.index >= record.index;
+      return state == State::kDelivered && end.epoch == record.epoch && end.index >= record.index;
     }
 
     NamedCache* cache = nullptr;
@@ -71,8 +69,7 @@ class LocalInvalidations {
     bool is_kept = false;  // it has outlived its call
     bool has_failed = false;
     Position record = {};  // if kDelivered
-    Epoch followed =
-        {};  // likewise: the earlier epoch that this node was still in
+    Epoch followed = {};   // likewise: the earlier epoch that this node was still in
   };
   // By hash and key.
   using Items = std::map<std::pair<uint64_t, std::string>, Item>;

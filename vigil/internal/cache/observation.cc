@@ -8,23 +8,21 @@ namespace vigil {
 namespace {
 
 auto NumbersOf(MaybeConst<Observation> auto& seen) {
-  return std::tie(seen.end.lineage.value, seen.end.epoch.number,
-                  seen.end.epoch.leader.value, seen.end.index, seen.last_mark,
-                  seen.last_tag_mark);
+  return std::tie(seen.end.lineage.value, seen.end.epoch.number, seen.end.epoch.leader.value,
+                  seen.end.index, seen.last_mark, seen.last_tag_mark);
 }
 
 }  // namespace
 
-Observation Observe(const engine::CacheReader& data, const LogEnd& end,
-                    const CacheQuery& query, WallTime now) {
+Observation Observe(const engine::CacheReader& data, const LogEnd& end, const CacheQuery& query,
+                    WallTime now) {
   using engine::MarkId;
-  const MarkId cache = MarkId::Of(engine::CacheKeyOf(
-      engine::CacheNameIn(query.key), engine::CacheScope::kCache));
-  return {
-      .end = end,
-      .last_mark = std::max(data.Mark(MarkId::Of(query.key)), data.Mark(cache)),
-      .last_tag_mark = data.MarkOfTags(query.tags),
-      .stored = data.Find(query.key, cache.hash, now)};
+  const MarkId cache =
+      MarkId::Of(engine::CacheKeyOf(engine::CacheNameIn(query.key), engine::CacheScope::kCache));
+  return {.end = end,
+          .last_mark = std::max(data.Mark(MarkId::Of(query.key)), data.Mark(cache)),
+          .last_tag_mark = data.MarkOfTags(query.tags),
+          .stored = data.Find(query.key, cache.hash, now)};
 }
 
 std::string EncodeQueries(absl::Span<const CacheQuery> queries) {
@@ -43,12 +41,10 @@ absl::StatusOr<std::vector<CacheQuery>> DecodeQueries(std::string_view bytes) {
 void EncodeObservation(const Observation& seen, internal::ByteBuffer& result) {
   internal::TupleWriter<> out(result);
   out.Add(NumbersOf(seen), seen.stored.has_value());
-  if (seen.stored)
-    out.Add(seen.stored->Encode(), seen.stored->cell_expiry().ms);
+  if (seen.stored) out.Add(seen.stored->Encode(), seen.stored->cell_expiry().ms);
 }
 
-absl::StatusOr<std::vector<Observation>> DecodeObservations(
-    std::string_view bytes) {
+absl::StatusOr<std::vector<Observation>> DecodeObservations(std::string_view bytes) {
   std::vector<Observation> observations;
   internal::TupleReader in(bytes);
   while (!in.done()) {
@@ -58,8 +54,7 @@ absl::StatusOr<std::vector<Observation>> DecodeObservations(
     if (!in.More()) continue;
     const std::string_view cell = in.String();
     engine::CacheEntry entry;
-    if (const auto value =
-            entry.DecodeHeader({.value = cell, .expires_at = {in.Integer()}})) {
+    if (const auto value = entry.DecodeHeader({.value = cell, .expires_at = {in.Integer()}})) {
       entry.value = *value;
       seen.stored = std::move(entry);
     }

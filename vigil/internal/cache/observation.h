@@ -46,8 +46,8 @@ struct Observation {
 };
 
 // `end` must have been read before this call.
-Observation Observe(const engine::CacheReader& data, const LogEnd& end,
-                    const CacheQuery& query, WallTime now);
+Observation Observe(const engine::CacheReader& data, const LogEnd& end, const CacheQuery& query,
+                    WallTime now);
 
 // The engine has no such rule. So a master of version 0.4 answers with kInvalidArgument.
 inline constexpr internal::RuleId kObserveRule = "cache.observe";
@@ -57,8 +57,7 @@ inline constexpr internal::RuleId kObserveRule = "cache.observe";
 std::string EncodeQueries(absl::Span<const CacheQuery> queries);
 absl::StatusOr<std::vector<CacheQuery>> DecodeQueries(std::string_view bytes);
 void EncodeObservation(const Observation& seen, internal::ByteBuffer& result);
-absl::StatusOr<std::vector<Observation>> DecodeObservations(
-    std::string_view bytes);
+absl::StatusOr<std::vector<Observation>> DecodeObservations(std::string_view bytes);
 
 }  // namespace vigil
 

@@ -23,8 +23,7 @@ void PendingFills::Add(Fill fill, bool is_local, size_t bytes_max) {
     if (earlier->second->fill.stamp.sequence > sequence) return;
     Remove(earlier->second, /*counts_as_dropped=*/false);
   }
-  const size_t bytes =
-      kFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
+  const size_t bytes = kFillOverheadBytes + fill.key.size() + fill.entry->encoded_bytes();
   while (!slots_.empty() && bytes_ + bytes > bytes_max)
     Remove(slots_.begin(), /*counts_as_dropped=*/true);
 
@@ -50,8 +49,7 @@ void PendingFills::VisitUnsent(absl::FunctionRef<Visit(const Fill&)> visit) {
 
 void PendingFills::KeepLocal(uint64_t sequence) { unsent_.erase(sequence); }
 
-void PendingFills::AwaitRecord(uint64_t sequence, uint64_t record,
-                               bool is_stored) {
+void PendingFills::AwaitRecord(uint64_t sequence, uint64_t record, bool is_stored) {
   const auto found = unsent_.extract(sequence);
   if (found.empty()) return;
   awaiting_.emplace(std::pair(record, sequence), found.mapped());
@@ -59,8 +57,7 @@ void PendingFills::AwaitRecord(uint64_t sequence, uint64_t record,
   found.mapped()->is_stored = is_stored;
 }
 
-void PendingFills::RemoveUpTo(uint64_t index,
-                              absl::FunctionRef<void(const Fill&)> removed) {
+void PendingFills::RemoveUpTo(uint64_t index, absl::FunctionRef<void(const Fill&)> removed) {
   while (!awaiting_.empty() && awaiting_.begin()->first.first <= index) {
     const Slots::iterator slot = awaiting_.begin()->second;
     removed(slot->fill);
@@ -68,8 +65,7 @@ void PendingFills::RemoveUpTo(uint64_t index,
   }
 }
 
-void PendingFills::RemoveWhile(
-    absl::FunctionRef<bool(const Fill&)> is_useless) {
+void PendingFills::RemoveWhile(absl::FunctionRef<bool(const Fill&)> is_useless) {
   while (!slots_.empty() && is_useless(slots_.front().fill))
     Remove(slots_.begin(), /*counts_as_dropped=*/true);
 }

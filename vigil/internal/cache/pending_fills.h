@@ -69,9 +69,7 @@ class PendingFills {
   };
   using Slots = std::list<Slot>;
   struct SeededHash {
-    size_t operator()(std::string_view key) const {
-      return engine::HashKey(0, key, seed);
-    }
+    size_t operator()(std::string_view key) const { return engine::HashKey(0, key, seed); }
     uint64_t seed;
   };
 

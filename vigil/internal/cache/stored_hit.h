@@ -16,8 +16,8 @@ namespace vigil {
 // Returns whether `key` has a fresh value in `data`, and `parse` has taken that value with `index`.
 // `data` is CacheBackend::data().
 [[gnu::always_inline]] inline bool TryStoredHit(
-    const CacheRef& ref, const engine::CacheReader* data, std::string_view key,
-    size_t index, absl::FunctionRef<internal::UntypedCache::Parse> parse) {
+    const CacheRef& ref, const engine::CacheReader* data, std::string_view key, size_t index,
+    absl::FunctionRef<internal::UntypedCache::Parse> parse) {
   NamedCache& cache = *ref.cache;
   // Asked first: an invalidation goes from the core only after the data have it.
   if (data == nullptr || cache.local_invalidations != 0) return false;
@@ -25,10 +25,9 @@ namespace vigil {
   stored_key.append(key);
   CacheBackend& backend = ref.service->backend();
   const WallTime now = backend.clock().Wall();
-  std::optional<engine::CacheEntry> entry =
-      data->Find(stored_key.view(), cache.hash, now);
-  if (!entry || entry->kind != engine::CacheEntry::Kind::kValue ||
-      entry->fresh_until <= now || !ParsesAsValue(parse, index, entry->value))
+  std::optional<engine::CacheEntry> entry = data->Find(stored_key.view(), cache.hash, now);
+  if (!entry || entry->kind != engine::CacheEntry::Kind::kValue || entry->fresh_until <= now ||
+      !ParsesAsValue(parse, index, entry->value))
     return false;
   cache.answers.Add(NamedCache::kHit);
   backend.NoteHit(stored_key.view());

@@ -12,27 +12,21 @@ namespace vigil {
 
 // What the copies of a Cache share.
 struct CacheHandle {
-  absl::Status Check() const {
-    return guard.refuses() ? guard.Refusal() : valid;
-  }
+  absl::Status Check() const { return guard.refuses() ? guard.Refusal() : valid; }
   bool TryHit(std::string_view key, size_t index,
               absl::FunctionRef<internal::UntypedCache::Parse> parse) const;
   // Returns the call for the keys that are no such hits; null if all are.
-  absl::StatusOr<std::shared_ptr<CacheCall>> CallFor(
-      absl::Span<const std::string_view> keys,
-      CacheCall::Request request) const;
+  absl::StatusOr<std::shared_ptr<CacheCall>> CallFor(absl::Span<const std::string_view> keys,
+                                                     CacheCall::Request request) const;
   absl::Status Miss(std::string_view key, CacheCall::Request request) const;
 
   Ack ResolveAck() const;
   // The command of a Set. kInvalidArgument: the entry cannot be stored.
-  absl::StatusOr<SharedCommand> SetCommand(const KeyName& key,
-                                           internal::LoadedEntry loaded) const;
+  absl::StatusOr<SharedCommand> SetCommand(const KeyName& key, internal::LoadedEntry loaded) const;
   SharedCommand InvalidateCommand(const KeyName& key) const;
   // Both invalidate `key` in this process, and then send the command, if there is one.
-  absl::StatusOr<Receipt> Write(const KeyName& key,
-                                absl::StatusOr<SharedCommand> command) const;
-  AsyncOperation BeginWrite(const KeyName& key,
-                            absl::StatusOr<SharedCommand> command,
+  absl::StatusOr<Receipt> Write(const KeyName& key, absl::StatusOr<SharedCommand> command) const;
+  AsyncOperation BeginWrite(const KeyName& key, absl::StatusOr<SharedCommand> command,
                             Done<Receipt> done) const;
 
   Store& store;
@@ -46,25 +40,22 @@ struct CacheHandle {
 
 namespace {
 
-absl::Status InvalidateIn(Transaction& transaction, std::string_view name,
-                          const CacheKey& key, Ack ack) {
+absl::Status InvalidateIn(Transaction& transaction, std::string_view name, const CacheKey& key,
+                          Ack ack) {
   if (absl::Status s = CheckCacheName(name); !s.ok()) return s;
   Outcome outcome;
-  return internal::Access::Execute(transaction,
-                                   {.rule = "cache.invalidate",
-                                    .key = key,
-                                    .ack = ack,
-                                    .timeout = WriteOptions().timeout},
-                                   outcome);
+  return internal::Access::Execute(
+      transaction,
+      {.rule = "cache.invalidate", .key = key, .ack = ack, .timeout = WriteOptions().timeout},
+      outcome);
 }
 
 }  // namespace
 
 // --- Reads
 
-bool CacheHandle::TryHit(
-    std::string_view key, size_t index,
-    absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
+bool CacheHandle::TryHit(std::string_view key, size_t index,
+                         absl::FunctionRef<internal::UntypedCache::Parse> parse) const {
   return TryStoredHit(*ref, data, key, index, parse);
 }
 
@@ -82,8 +73,8 @@ absl::StatusOr<std::shared_ptr<CacheCall>> CacheHandle::CallFor(
   return call;
 }
 
-[[gnu::noinline]] absl::Status CacheHandle::Miss(
-    std::string_view key, CacheCall::Request request) const {
+[[gnu::noinline]] absl::Status CacheHandle::Miss(std::string_view key,
+                                                 CacheCall::Request request) const {
   CacheCall call(ref, std::move(request));
   if (absl::Status s = call.AddKey(0, key); !s.ok()) return s;
   return call.Run();
@@ -104,12 +95,12 @@ SharedCommand CacheHandle::InvalidateCommand(const KeyName& key) const {
                       .timeout = ref->options.timeout});
 }
 
-absl::StatusOr<SharedCommand> CacheHandle::SetCommand(
-    const KeyName& key, internal::LoadedEntry loaded) const {
+absl::StatusOr<SharedCommand> CacheHandle::SetCommand(const KeyName& key,
+                                                      internal::LoadedEntry loaded) const {
   if (!loaded.value.ok()) return loaded.value.status();
   const WallTime now = ref->service->backend().clock().Wall();
-  absl::StatusOr<engine::CacheEntry> entry = ref->service->MakeEntry(
-      *ref->cache, ref->options, std::move(loaded), now);
+  absl::StatusOr<engine::CacheEntry> entry =
+      ref->service->MakeEntry(*ref->cache, ref->options, std::move(loaded), now);
   if (!entry.ok()) return entry.status();
   if (entry->expires_at <= now) return InvalidateCommand(key);
   entry->position = engine::kOwnIndex;
@@ -123,37 +114,32 @@ absl::StatusOr<SharedCommand> CacheHandle::SetCommand(
                          .command());
 }
 
-absl::StatusOr<Receipt> CacheHandle::Write(
-    const KeyName& key, absl::StatusOr<SharedCommand> command) const {
+absl::StatusOr<Receipt> CacheHandle::Write(const KeyName& key,
+                                           absl::StatusOr<SharedCommand> command) const {
   CacheService& service = *ref->service;
-  if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok())
-    return s;
+  if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok()) return s;
   InvalidatingWrite write(*ref, key.name);
-  absl::Status sent =
-      command.ok() ? service.backend().CheckDeliverable() : command.status();
+  absl::Status sent = command.ok() ? service.backend().CheckDeliverable() : command.status();
   Outcome outcome;
   if (sent.ok()) sent = internal::Access::Execute(store, **command, outcome);
   if (!sent.ok()) return write.End(sent);
   return write.End(std::move(outcome));
 }
 
-AsyncOperation CacheHandle::BeginWrite(const KeyName& key,
-                                       absl::StatusOr<SharedCommand> command,
+AsyncOperation CacheHandle::BeginWrite(const KeyName& key, absl::StatusOr<SharedCommand> command,
                                        Done<Receipt> done) const {
   CacheService& service = *ref->service;
   if (absl::Status s = service.backend().limits().CheckKey(key.name); !s.ok())
     return OperationOf(s);
-  auto end =
-      [write = std::make_shared<InvalidatingWrite>(*ref, key.name),
-       done = std::move(done)](const absl::StatusOr<Outcome>& outcome) mutable {
-        absl::StatusOr<Receipt> result = write->End(outcome);
-        if (done) done(std::move(result));
-      };
+  auto end = [write = std::make_shared<InvalidatingWrite>(*ref, key.name),
+              done = std::move(done)](const absl::StatusOr<Outcome>& outcome) mutable {
+    absl::StatusOr<Receipt> result = write->End(outcome);
+    if (done) done(std::move(result));
+  };
   const absl::Status may_send =
       command.ok() ? service.backend().CheckDeliverable() : command.status();
   if (may_send.ok()) return service.backend().Begin(**command, std::move(end));
-  const absl::StatusOr<HookedAsync::Answer> answer =
-      Hooks(store.async()).Accept(std::move(end));
+  const absl::StatusOr<HookedAsync::Answer> answer = Hooks(store.async()).Accept(std::move(end));
   if (answer.ok()) (*answer)(may_send);
   return OperationOf(answer.status());
 }
@@ -182,37 +168,31 @@ absl::Status CacheInTransaction::Clear() const {
 
 namespace internal {
 
-UntypedCache::UntypedCache(Store& store, std::string_view name,
-                           const CacheOptions& options) {
+UntypedCache::UntypedCache(Store& store, std::string_view name, const CacheOptions& options) {
   const std::shared_ptr<CacheService> service = Hooks(store.async()).caches();
-  const auto handle = std::make_shared<CacheHandle>(
-      CacheHandle{store, std::string(name), service->guard()});
+  const auto handle =
+      std::make_shared<CacheHandle>(CacheHandle{store, std::string(name), service->guard()});
   handle_ = handle;
   // In a forked child the service's lock may be held for good.
-  handle->valid = handle->guard.forked() ? handle->guard.Refusal()
-                                         : CheckCacheOptions(options);
+  handle->valid = handle->guard.forked() ? handle->guard.Refusal() : CheckCacheOptions(options);
   if (!handle->valid.ok()) return;
-  const absl::StatusOr<std::shared_ptr<NamedCache>> cache =
-      service->Register(name);
+  const absl::StatusOr<std::shared_ptr<NamedCache>> cache = service->Register(name);
   handle->valid = cache.status();
   if (!cache.ok()) return;
-  handle->ref =
-      std::make_shared<const CacheRef>(CacheRef{service, *cache, options});
+  handle->ref = std::make_shared<const CacheRef>(CacheRef{service, *cache, options});
   handle->data = service->backend().data();
 }
 
 [[gnu::flatten]] absl::Status UntypedCache::Get(
     std::string_view key, absl::FunctionRef<Parse> parse,
-    absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader)
-    const {
+    absl::FunctionRef<absl::StatusOr<std::string>(CacheEntryOptions&)> loader) const {
   if (handle_->guard.refuses() || !handle_->valid.ok()) return handle_->Check();
   if (handle_->TryHit(key, 0, parse)) return absl::OkStatus();
-  return handle_->Miss(
-      key, {parse, [loader](const auto&, Done<LoadedEntries> loaded) {
-              LoadedEntries entries(1);
-              entries[0].value = loader(entries[0].options);
-              loaded(std::move(entries));
-            }});
+  return handle_->Miss(key, {parse, [loader](const auto&, Done<LoadedEntries> loaded) {
+                               LoadedEntries entries(1);
+                               entries[0].value = loader(entries[0].options);
+                               loaded(std::move(entries));
+                             }});
 }
 
 absl::Status UntypedCache::GetIfPresent(std::string_view key,
@@ -222,22 +202,19 @@ absl::Status UntypedCache::GetIfPresent(std::string_view key,
   return handle_->Miss(key, {parse});
 }
 
-absl::Status UntypedCache::GetMany(Items<std::string_view> keys,
-                                   absl::FunctionRef<Parse> parse,
+absl::Status UntypedCache::GetMany(Items<std::string_view> keys, absl::FunctionRef<Parse> parse,
                                    CacheLoader loader) const {
   if (absl::Status s = handle_->Check(); !s.ok()) return s;
-  const auto call =
-      handle_->CallFor(keys, {parse, std::move(loader), /*many=*/true});
+  const auto call = handle_->CallFor(keys, {parse, std::move(loader), /*many=*/true});
   return call.ok() && *call != nullptr ? (*call)->Run() : call.status();
 }
 
-AsyncOperation UntypedCache::BeginGet(
-    const std::vector<std::string>& keys, bool many, std::function<Parse> parse,
-    CacheLoader loader, absl::AnyInvocable<void(absl::Status)> done) const {
+AsyncOperation UntypedCache::BeginGet(const std::vector<std::string>& keys, bool many,
+                                      std::function<Parse> parse, CacheLoader loader,
+                                      absl::AnyInvocable<void(absl::Status)> done) const {
   if (absl::Status s = handle_->Check(); !s.ok()) return OperationOf(s);
   const std::vector<std::string_view> views(keys.begin(), keys.end());
-  const auto call =
-      handle_->CallFor(views, {std::move(parse), std::move(loader), many});
+  const auto call = handle_->CallFor(views, {std::move(parse), std::move(loader), many});
   absl::StatusOr<HookedAsync::Answer> answer =
       Hooks(handle_->store.async()).Accept(std::move(done));
   if (!answer.ok()) return OperationOf(answer.status());
@@ -249,8 +226,7 @@ AsyncOperation UntypedCache::BeginGet(
   return OperationOf(*call, 0);
 }
 
-absl::StatusOr<Receipt> UntypedCache::Set(std::string_view key,
-                                          LoadedEntry entry) const {
+absl::StatusOr<Receipt> UntypedCache::Set(std::string_view key, LoadedEntry entry) const {
   if (absl::Status s = handle_->Check(); !s.ok()) return s;
   const CacheKey name = CacheKey::OfEntry(handle_->name, key);
   return handle_->Write(name, handle_->SetCommand(name, std::move(entry)));
@@ -261,26 +237,22 @@ absl::StatusOr<Receipt> UntypedCache::Invalidate(const CacheKey& key) const {
   return handle_->Write(key, handle_->InvalidateCommand(key));
 }
 
-Deferred<Receipt> UntypedCache::DeferSet(std::string_view key,
-                                         LoadedEntry entry) const {
+Deferred<Receipt> UntypedCache::DeferSet(std::string_view key, LoadedEntry entry) const {
   return [handle = handle_, name = CacheKey::OfEntry(handle_->name, key),
           entry = std::move(entry)](Done<Receipt> done) {
     if (absl::Status s = handle->Check(); !s.ok()) return OperationOf(s);
-    return handle->BeginWrite(name, handle->SetCommand(name, entry),
-                              std::move(done));
+    return handle->BeginWrite(name, handle->SetCommand(name, entry), std::move(done));
   };
 }
 
 Deferred<Receipt> UntypedCache::DeferInvalidate(const CacheKey& key) const {
   return [handle = handle_, key](Done<Receipt> done) {
     if (absl::Status s = handle->Check(); !s.ok()) return OperationOf(s);
-    return handle->BeginWrite(key, handle->InvalidateCommand(key),
-                              std::move(done));
+    return handle->BeginWrite(key, handle->InvalidateCommand(key), std::move(done));
   };
 }
 
-absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(
-    std::string_view key) const {
+absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(std::string_view key) const {
   if (absl::Status s = handle_->Check(); !s.ok()) return s;
   const CacheRef& ref = *handle_->ref;
   CacheBackend& backend = ref.service->backend();
@@ -292,21 +264,16 @@ absl::StatusOr<UntypedCache::Peeked> UntypedCache::Peek(
   CacheDecision found{CacheDecision::kObserveAgain};
   while (found.kind == CacheDecision::kObserveAgain) {
     ref.service->WithCore([&](CacheCore& core) { core.Prepare(read); });
-    Observation seen =
-        Observe(*handle_->data, backend.log_end().value(), read.query, now);
-    found = ref.service->WithCore([&](CacheCore& core) {
-      return core.Decide(read, std::move(seen), now, {});
-    });
+    Observation seen = Observe(*handle_->data, backend.log_end().value(), read.query, now);
+    found = ref.service->WithCore(
+        [&](CacheCore& core) { return core.Decide(read, std::move(seen), now, {}); });
   }
-  if (found.kind != CacheDecision::kFresh ||
-      found.entry->kind != engine::CacheEntry::Kind::kValue)
+  if (found.kind != CacheDecision::kFresh || found.entry->kind != engine::CacheEntry::Kind::kValue)
     return absl::NotFoundError("");
   backend.NoteHit(read.query.key);
   // A pending fill can become invalid without any change of a stored entry.
   return Peeked{found.entry->value,
-                absl::Milliseconds(found.is_pending
-                                       ? 0
-                                       : found.entry->fresh_until.ms - now.ms)};
+                absl::Milliseconds(found.is_pending ? 0 : found.entry->fresh_until.ms - now.ms)};
 }
 
 void UntypedCache::CountAnswers(uint64_t hits, uint64_t misses) const {
@@ -315,26 +282,24 @@ void UntypedCache::CountAnswers(uint64_t hits, uint64_t misses) const {
   handle_->ref->cache->answers.Add(NamedCache::kMiss, misses);
 }
 
-Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(
-    std::string_view key, int64_t kind, int64_t number,
-    std::string_view value) const {
+Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(std::string_view key, int64_t kind,
+                                                          int64_t number,
+                                                          std::string_view value) const {
   return [cache = *this, entry = CacheKey::OfEntry(name(), key), kind, number,
           bytes = std::string(value)](Done<Updated> done) {
     const CacheHandle& handle = *cache.handle_;
     if (absl::Status s = handle.Check(); !s.ok()) return OperationOf(s);
     CacheBackend& backend = handle.ref->service->backend();
     const KeyName name = entry;
-    if (absl::Status s = backend.limits().CheckKey(name.name); !s.ok())
-      return OperationOf(s);
+    if (absl::Status s = backend.limits().CheckKey(name.name); !s.ok()) return OperationOf(s);
     std::shared_ptr<InvalidatingWrite> deletion;
     if (kind == static_cast<int64_t>(engine::CacheUpdateKind::kDelete))
       deletion = std::make_shared<InvalidatingWrite>(*handle.ref, name.name);
-    if (absl::Status s = backend.CheckDeliverable(); !s.ok())
-      return OperationOf(s);
+    if (absl::Status s = backend.CheckDeliverable(); !s.ok()) return OperationOf(s);
     // The master would decide by a value that this node knows to be invalid.
     if (!deletion && cache.status().undelivered_invalidations > 0)
-      return OperationOf(absl::UnavailableError(
-          "this node has yet to deliver invalidations of the cache"));
+      return OperationOf(
+          absl::UnavailableError("this node has yet to deliver invalidations of the cache"));
     Request request({.rule = "cache.update",
                      .key = entry,
                      .value = bytes,
@@ -342,14 +307,13 @@ Deferred<UntypedCache::Updated> UntypedCache::DeferUpdate(
                      .timeout = handle.ref->options.timeout},
                     kind, number);
     request.AddKey(CacheKey::OfCache(handle.name));
-    return backend.Begin(
-        request.command(), [deletion, done = std::move(done)](
-                               const absl::StatusOr<Outcome>& outcome) mutable {
-          if (deletion) deletion->End(outcome).IgnoreError();
-          if (!outcome.ok()) return done(outcome.status());
-          TupleReader result(outcome->tuple.view());
-          done(Updated{outcome->receipt, result.Bool(), result.Integer()});
-        });
+    return backend.Begin(request.command(), [deletion, done = std::move(done)](
+                                                const absl::StatusOr<Outcome>& outcome) mutable {
+      if (deletion) deletion->End(outcome).IgnoreError();
+      if (!outcome.ok()) return done(outcome.status());
+      TupleReader result(outcome->tuple.view());
+      done(Updated{outcome->receipt, result.Bool(), result.Integer()});
+    });
   };
 }
 
@@ -357,13 +321,11 @@ const std::string& UntypedCache::name() const { return handle_->name; }
 
 // An invalid cache must not let a transaction go on with a weaker Ack.
 Ack UntypedCache::ack() const {
-  return handle_->valid.ok() && !handle_->guard.forked() ? handle_->ResolveAck()
-                                                         : Ack::kQuorum;
+  return handle_->valid.ok() && !handle_->guard.forked() ? handle_->ResolveAck() : Ack::kQuorum;
 }
 
 CacheStatus UntypedCache::status() const {
-  if (!handle_->valid.ok() || handle_->guard.forked())
-    return {.name = handle_->name};
+  if (!handle_->valid.ok() || handle_->guard.forked()) return {.name = handle_->name};
   return handle_->ref->service->StatusOf(*handle_->ref->cache);
 }
 

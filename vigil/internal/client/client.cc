@@ -33,37 +33,29 @@ class ClientImpl final : public Client {
     if (guard_.forked()) return;
     exit_hook_.Preempt([this] {
       // A callback has called exit(), which destroys a static owner of the client.
-      if (parts_->callbacks().executor().IsCurrentThread())
-        return parts_->Close();
+      if (parts_->callbacks().executor().IsCurrentThread()) return parts_->Close();
       parts_->async().closing.request_stop();
       parts_->callbacks().closing().Publish();
       delete parts_;
     });
   }
 
-  absl::StatusOr<Value> Get(std::string_view key,
-                            const ReadOptions& options) const override {
-    return Ask({}, admin::GetRequest{std::string(key), options.database},
-               &admin::GetReply::value);
+  absl::StatusOr<Value> Get(std::string_view key, const ReadOptions& options) const override {
+    return Ask({}, admin::GetRequest{std::string(key), options.database}, &admin::GetReply::value);
   }
-  absl::StatusOr<FreshValue> Get(std::string_view key,
-                                 const Freshness& freshness,
-                                 const ReadOptions& options,
-                                 Duration timeout) const override {
-    auto reply =
-        Call({.or_any = true},
-             admin::GetRequest{std::string(key), options.database, freshness},
-             timeout);
+  absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
+                                 const ReadOptions& options, Duration timeout) const override {
+    auto reply = Call({.or_any = true},
+                      admin::GetRequest{std::string(key), options.database, freshness}, timeout);
     if (!reply.ok()) return reply.status();
     return FreshValue{std::move(reply->value), reply->point};
   }
   absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
                                  const ReadOptions& options) const override {
-    const auto reply = Call({},
-                            admin::GetManyRequest{std::vector<std::string>(
-                                                      keys.begin(), keys.end()),
-                                                  options.database},
-                            timeout_);
+    const auto reply = Call(
+        {},
+        admin::GetManyRequest{std::vector<std::string>(keys.begin(), keys.end()), options.database},
+        timeout_);
     if (!reply.ok()) return reply.status();
     std::map<std::string_view, ValueView> found;
     for (const auto& [key, value] : reply->found)
@@ -75,44 +67,36 @@ class ClientImpl final : public Client {
     }
     return values;
   }
-  absl::StatusOr<std::string> GetRange(
-      std::string_view key, uint64_t offset, uint64_t length,
-      const ReadOptions& options) const override {
-    auto reply =
-        Call({},
-             admin::GetRequest{
-                 std::string(key), options.database, {}, offset, length},
-             timeout_);
+  absl::StatusOr<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
+                                       const ReadOptions& options) const override {
+    auto reply = Call({}, admin::GetRequest{std::string(key), options.database, {}, offset, length},
+                      timeout_);
     if (!reply.ok()) return reply.status();
     return std::move(reply->value.data);
   }
-  absl::StatusOr<bool> Exists(std::string_view key,
-                              const ReadOptions& options) const override {
+  absl::StatusOr<bool> Exists(std::string_view key, const ReadOptions& options) const override {
     const absl::Status found = Inspect(key, options).status();
     if (found.ok() || absl::IsNotFound(found)) return found.ok();
     return found;
   }
-  absl::StatusOr<KeyInfo> Inspect(std::string_view key,
-                                  const ReadOptions& options) const override {
+  absl::StatusOr<KeyInfo> Inspect(std::string_view key, const ReadOptions& options) const override {
     return Ask({}, admin::InspectRequest{std::string(key), options.database},
                &admin::InspectReply::info);
   }
-  absl::StatusOr<absl::Duration> TimeToLive(
-      std::string_view key, const ReadOptions& options) const override {
+  absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
+                                            const ReadOptions& options) const override {
     return Ask({}, admin::InspectRequest{std::string(key), options.database},
                &admin::InspectReply::time_to_live);
   }
   absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override {
-    return Ask({}, admin::KeyCountRequest{options.database},
-               &admin::KeyCountReply::keys);
+    return Ask({}, admin::KeyCountRequest{options.database}, &admin::KeyCountReply::keys);
   }
-  absl::Status Scan(const ScanOptions& options,
-                    const std::function<bool(const std::vector<std::string>&)>&
-                        visit) const override {
+  absl::Status Scan(
+      const ScanOptions& options,
+      const std::function<bool(const std::vector<std::string>&)>& visit) const override {
     for (admin::ScanRequest request{options};;) {
       const auto reply = Call({}, request, timeout_);
-      if (!reply.ok() || !visit(reply->page.keys) || reply->page.cursor == 0)
-        return reply.status();
+      if (!reply.ok() || !visit(reply->page.keys) || reply->page.cursor == 0) return reply.status();
       request.options.cursor = reply->page.cursor;
       request.run = reply->run;
     }
@@ -126,40 +110,32 @@ class ClientImpl final : public Client {
     return parts_->Update(keys, body, options);
   }
   // A poll that does not wait checks the options, and says when "now" is.
-  absl::StatusOr<Subscription> Watch(
-      const WatchOptions& options,
-      std::function<void(const ChangeBatch&)> callback) override {
-    const auto reply =
-        Call({}, admin::ChangesRequest{.watches = {options}},
-             std::max<absl::Duration>(options.timeout, timeout_));
+  absl::StatusOr<Subscription> Watch(const WatchOptions& options,
+                                     std::function<void(const ChangeBatch&)> callback) override {
+    const auto reply = Call({}, admin::ChangesRequest{.watches = {options}},
+                            std::max<absl::Duration>(options.timeout, timeout_));
     if (!reply.ok()) return reply.status();
-    if (reply->batches.empty())
-      return absl::InternalError("the master named no position");
-    return parts_->watches().Add(options, reply->batches[0].position,
-                                 std::move(callback));
+    if (reply->batches.empty()) return absl::InternalError("the master named no position");
+    return parts_->watches().Add(options, reply->batches[0].position, std::move(callback));
   }
-  absl::StatusOr<Subscription> Subscribe(
-      std::string_view channel,
-      std::function<void(std::string_view)> callback) override {
+  absl::StatusOr<Subscription> Subscribe(std::string_view channel,
+                                         std::function<void(std::string_view)> callback) override {
     const std::string name(channel);
     // The callback may end its subscription in the middle of a batch.
     const auto ended = std::make_shared<std::atomic<bool>>(false);
-    absl::StatusOr<Subscription> watch = Watch(
-        {.prefix = name,
-         .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
-        [parts = parts_, name, ended,
-         call = std::move(callback)](const ChangeBatch& batch) {
-          for (const Change& message : batch.changes) {
-            if (message.key == name && !*ended)
-              parts->callbacks().Run("Subscribe", [&] { call(message.value); });
-          }
-        });
+    absl::StatusOr<Subscription> watch =
+        Watch({.prefix = name, .kinds = static_cast<uint32_t>(ChangeKind::kPublished)},
+              [parts = parts_, name, ended, call = std::move(callback)](const ChangeBatch& batch) {
+                for (const Change& message : batch.changes) {
+                  if (message.key == name && !*ended)
+                    parts->callbacks().Run("Subscribe", [&] { call(message.value); });
+                }
+              });
     if (!watch.ok()) return watch;
-    return Subscription(
-        [ended, inner = std::make_shared<Subscription>(*std::move(watch))] {
-          *ended = true;
-          inner->Cancel();
-        });
+    return Subscription([ended, inner = std::make_shared<Subscription>(*std::move(watch))] {
+      *ended = true;
+      inner->Cancel();
+    });
   }
   Subscription OnClose(std::function<void()> listener) override {
     if (guard_.refuses()) return {};
@@ -176,14 +152,12 @@ class ClientImpl final : public Client {
   absl::StatusOr<NodeStatus> status(const std::string& node) const override {
     return Call({node}, admin::StatusRequest{}, timeout_);
   }
-  absl::StatusOr<std::vector<Event>> RecentEvents(
-      const std::string& node) const override {
+  absl::StatusOr<std::vector<Event>> RecentEvents(const std::string& node) const override {
     return Ask({node}, admin::PollRequest{}, &admin::PollReply::events);
   }
   absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
       const std::string& node) const override {
-    return Ask({node}, admin::ListDroppedRequest{},
-               &admin::ListDroppedReply::files);
+    return Ask({node}, admin::ListDroppedRequest{}, &admin::ListDroppedReply::files);
   }
   Admin& admin(const std::string& node) override {
     // In a child the lock may be held for good, and every Admin refuses alike.
@@ -201,16 +175,13 @@ class ClientImpl final : public Client {
     absl::Status AddMember(const std::string& name, Duration timeout) override {
       return ChangeMembers({MembersChange::kAddMember, name}, timeout);
     }
-    absl::Status AddReadReplica(const std::string& name,
-                                Duration timeout) override {
+    absl::Status AddReadReplica(const std::string& name, Duration timeout) override {
       return ChangeMembers({MembersChange::kAddReadReplica, name}, timeout);
     }
-    absl::Status RemoveMember(const std::string& name,
-                              Duration timeout) override {
+    absl::Status RemoveMember(const std::string& name, Duration timeout) override {
       return ChangeMembers({MembersChange::kRemove, name}, timeout);
     }
-    absl::Status ReplaceMember(const std::string& name,
-                               const std::string& newcomer,
+    absl::Status ReplaceMember(const std::string& name, const std::string& newcomer,
                                Duration timeout) override {
       return ChangeMembers({MembersChange::kReplace, name, newcomer}, timeout);
     }
@@ -221,16 +192,12 @@ class ClientImpl final : public Client {
     absl::Status FinishUpgrade(Duration timeout) override {
       return ChangeMembers({MembersChange::kFinishUpgrade}, timeout);
     }
-    absl::Status Failover(const std::string& target,
-                          Duration timeout) override {
-      return client_.Call({node_}, admin::FailoverRequest{target}, timeout)
-          .status();
+    absl::Status Failover(const std::string& target, Duration timeout) override {
+      return client_.Call({node_}, admin::FailoverRequest{target}, timeout).status();
     }
-    absl::StatusOr<RecoveryReport> Recover(
-        const RecoverOptions& options) override {
-      return client_.Call(
-          {node_}, admin::RecoverRequest{options.dry_run, options.confirmed},
-          options.timeout);
+    absl::StatusOr<RecoveryReport> Recover(const RecoverOptions& options) override {
+      return client_.Call({node_}, admin::RecoverRequest{options.dry_run, options.confirmed},
+                          options.timeout);
     }
     absl::StatusOr<CheckReport> Check(const TaskOptions& options) override {
       if (options.cancel.stop_possible()) {
@@ -239,31 +206,25 @@ class ClientImpl final : public Client {
       }
       return client_.Call({node_}, admin::CheckRequest{}, options.timeout);
     }
-    absl::Status Backup(const std::string& dir,
-                        const TaskOptions& options) override {
+    absl::Status Backup(const std::string& dir, const TaskOptions& options) override {
       if (options.cancel.stop_possible()) {
         return absl::InvalidArgumentError(
             "cancel is set, but a client cannot cancel a backup; use timeout");
       }
-      return client_.Call({node_}, admin::BackupRequest{dir}, options.timeout)
-          .status();
+      return client_.Call({node_}, admin::BackupRequest{dir}, options.timeout).status();
     }
     absl::Status ConfigSet(const OptionTexts& options) override {
-      return client_
-          .Call({node_}, admin::SetOptionsRequest{options}, client_.timeout_)
-          .status();
+      return client_.Call({node_}, admin::SetOptionsRequest{options}, client_.timeout_).status();
     }
     absl::StatusOr<OptionTexts> ConfigGet() const override {
       const absl::StatusOr<OptionTexts> sent =
-          client_.Ask({node_}, admin::GetOptionsRequest{},
-                      &admin::GetOptionsReply::options);
+          client_.Ask({node_}, admin::GetOptionsRequest{}, &admin::GetOptionsReply::options);
       if (!sent.ok()) return sent.status();
       return WithCurrentNames(*sent);
     }
 
    private:
-    absl::Status ChangeMembers(const admin::ChangeMembersRequest& request,
-                               absl::Duration timeout) {
+    absl::Status ChangeMembers(const admin::ChangeMembersRequest& request, absl::Duration timeout) {
       return client_.Call({node_}, request, timeout).status();
     }
 
@@ -271,14 +232,12 @@ class ClientImpl final : public Client {
     const std::string node_;
   };
 
-  absl::Status ExecuteCommand(const Command& command,
-                              Outcome& outcome) override {
+  absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override {
     if (guard_.refuses()) return guard_.Refusal();
     return TakeOutcome(parts_->Execute(command), outcome);
   }
   template <typename Request>
-  absl::StatusOr<typename Request::Reply> Call(const CallTarget& target,
-                                               const Request& request,
+  absl::StatusOr<typename Request::Reply> Call(const CallTarget& target, const Request& request,
                                                absl::Duration timeout) const {
     if (guard_.refuses()) return guard_.Refusal();
     absl::StatusOr<admin::Reply> reply = parts_->Call(target, request, timeout);
@@ -288,8 +247,7 @@ class ClientImpl final : public Client {
 
   // One member of the reply, within the client's time-out.
   template <typename Request, typename T, typename Reply>
-  absl::StatusOr<T> Ask(const CallTarget& target, const Request& request,
-                        T Reply::*member) const {
+  absl::StatusOr<T> Ask(const CallTarget& target, const Request& request, T Reply::*member) const {
     auto reply = Call(target, request, timeout_);
     if (!reply.ok()) return reply.status();
     return std::move((*reply).*member);
@@ -306,25 +264,24 @@ class ClientImpl final : public Client {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Client>> Client::Connect(
-    const ClientOptions& options, Duration wait) {
+absl::StatusOr<std::unique_ptr<Client>> Client::Connect(const ClientOptions& options,
+                                                        Duration wait) {
   return ConnectOn(/*runtime=*/nullptr, options, wait);
 }
 
-absl::StatusOr<std::unique_ptr<Client>> ConnectOn(
-    std::shared_ptr<ClientRuntime> runtime, const ClientOptions& options,
-    Duration wait) {
+absl::StatusOr<std::unique_ptr<Client>> ConnectOn(std::shared_ptr<ClientRuntime> runtime,
+                                                  const ClientOptions& options, Duration wait) {
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   absl::StatusOr<replication::Security> security = SecurityOf(options);
   if (!security.ok()) return security.status();
   const auto on = ClientRuntime::OrNew(std::move(runtime), options.addresses);
   if (!on.ok()) return on.status();
-  return ConnectOver(MakeGrpcClientNetwork(*on, *std::move(security)), options,
-                     wait);
+  return ConnectOver(MakeGrpcClientNetwork(*on, *std::move(security)), options, wait);
 }
 
-absl::StatusOr<std::unique_ptr<Client>> ConnectOver(
-    ClientNetwork network, const ClientOptions& options, absl::Duration wait) {
+absl::StatusOr<std::unique_ptr<Client>> ConnectOver(ClientNetwork network,
+                                                    const ClientOptions& options,
+                                                    absl::Duration wait) {
   auto parts = std::make_unique<ClientParts>(options, std::move(network));
   absl::Status started = parts->poller().Start();
   if (started.ok() && wait > absl::ZeroDuration())

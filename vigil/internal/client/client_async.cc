@@ -17,8 +17,8 @@ struct PooledCall final : Cancellable {
 
 }  // namespace
 
-ClientAsync::ClientAsync(ClientParts& parts, Executor& callbacks,
-                         const Clock& clock, Ack default_ack)
+ClientAsync::ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& clock,
+                         Ack default_ack)
     : HookedAsync(default_ack),
       parts_(parts),
       answers_([] { return AckProgress{}; }, no_disk_, &callbacks, clock,
@@ -26,19 +26,17 @@ ClientAsync::ClientAsync(ClientParts& parts, Executor& callbacks,
 
 template <typename Result>
 AsyncOperation ClientAsync::Post(
-    std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call,
-    Done<Result> done, AckDelivery delivery) {
-  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())
-    return OperationOf(s);
+    std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call, Done<Result> done,
+    AckDelivery delivery) {
+  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok()) return OperationOf(s);
   const auto state = std::make_shared<PooledCall>();
   const auto answer = answers_.Answering(std::move(done), delivery);
-  const absl::Status posted =
-      pool_.TryPost([=, call = std::move(call)]() mutable {
-        absl::StatusOr<Result> result = WaitCancelled();
-        if (!state->cancelled) result = call(state->cancelled);
-        call = nullptr;  // what it holds ends before the answer
-        answer(std::move(result));
-      });
+  const absl::Status posted = pool_.TryPost([=, call = std::move(call)]() mutable {
+    absl::StatusOr<Result> result = WaitCancelled();
+    if (!state->cancelled) result = call(state->cancelled);
+    call = nullptr;  // what it holds ends before the answer
+    answer(std::move(result));
+  });
   if (!posted.ok()) answer(posted);
   return OperationOf(state, 0);
 }
@@ -46,51 +44,38 @@ AsyncOperation ClientAsync::Post(
 AsyncOperation ClientAsync::Begin(const Command& command, Done<Outcome> done,
                                   AckDelivery delivery) {
   if (command.kind == Command::Kind::kRead) {
-    return Post<Outcome>([this, copy = CopyCommand(command)](
-                             const auto&) { return parts_.Read(*copy); },
-                         std::move(done), delivery);
+    return Post<Outcome>(
+        [this, copy = CopyCommand(command)](const auto&) { return parts_.Read(*copy); },
+        std::move(done), delivery);
   }
-  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())
-    return OperationOf(s);
-  return parts_.BeginWrite(command,
-                           answers_.Answering(std::move(done), delivery));
+  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok()) return OperationOf(s);
+  return parts_.BeginWrite(command, answers_.Answering(std::move(done), delivery));
 }
 
-std::shared_ptr<CacheService> ClientAsync::caches() const {
-  return parts_.caches();
-}
+std::shared_ptr<CacheService> ClientAsync::caches() const { return parts_.caches(); }
 
 AsyncOperation ClientAsync::BeginAwait(const CallStep& step, Done<bool> done,
                                        AckDelivery delivery) {
-  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok())
-    return OperationOf(s);
+  if (absl::Status s = answers_.AcquirePermit(delivery); !s.ok()) return OperationOf(s);
   return OperationOf(parts_.waits(),
-                     parts_.waits()->Begin(
-                         step, answers_.Answering(std::move(done), delivery)));
+                     parts_.waits()->Begin(step, answers_.Answering(std::move(done), delivery)));
 }
 
 AsyncOperation ClientAsync::BeginUpdate(Items<KeyName> keys, Body body,
-                                        const TransactOptions& options,
-                                        Done<Receipt> done) {
+                                        const TransactOptions& options, Done<Receipt> done) {
   std::vector<admin::NamedKey> names;
-  for (const KeyName& key : keys)
-    names.push_back({std::string(key.name), key.database});
-  auto update =
-      [this, names, options, body = std::make_shared<Body>(std::move(body))](
-          const std::atomic<bool>& cancelled) -> absl::StatusOr<Receipt> {
+  for (const KeyName& key : keys) names.push_back({std::string(key.name), key.database});
+  auto update = [this, names, options, body = std::make_shared<Body>(std::move(body))](
+                    const std::atomic<bool>& cancelled) -> absl::StatusOr<Receipt> {
     if (!*body) return absl::InvalidArgumentError("the body is empty");
     std::vector<KeyName> declared;
-    for (const auto& [name, database] : names)
-      declared.push_back({name, {database}});
+    for (const auto& [name, database] : names) declared.push_back({name, {database}});
     return parts_.Update(
         declared,
-        [&](Transaction& t) {
-          return cancelled ? WaitCancelled() : RunCatching(*body, t);
-        },
+        [&](Transaction& t) { return cancelled ? WaitCancelled() : RunCatching(*body, t); },
         options);
   };
-  return Post<Receipt>(std::move(update), std::move(done),
-                       AckDelivery::kPosted);
+  return Post<Receipt>(std::move(update), std::move(done), AckDelivery::kPosted);
 }
 
 }  // namespace vigil

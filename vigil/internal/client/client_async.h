@@ -20,18 +20,13 @@ class ClientParts;
 
 class ClientAsync final : public HookedAsync {
  public:
-  ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& clock,
-              Ack default_ack);
+  ClientAsync(ClientParts& parts, Executor& callbacks, const Clock& clock, Ack default_ack);
 
-  AsyncOperation Begin(const Command& command, Done<Outcome> done,
-                       AckDelivery delivery) override;
-  AsyncOperation BeginAwait(const CallStep& step, Done<bool> done,
-                            AckDelivery delivery) override;
-  AsyncOperation BeginUpdate(Items<KeyName> keys, Body body,
-                             const TransactOptions& options,
+  AsyncOperation Begin(const Command& command, Done<Outcome> done, AckDelivery delivery) override;
+  AsyncOperation BeginAwait(const CallStep& step, Done<bool> done, AckDelivery delivery) override;
+  AsyncOperation BeginUpdate(Items<KeyName> keys, Body body, const TransactOptions& options,
                              Done<Receipt> done) override;
-  absl::StatusOr<Answer> Accept(
-      absl::AnyInvocable<void(absl::Status)> done) override {
+  absl::StatusOr<Answer> Accept(absl::AnyInvocable<void(absl::Status)> done) override {
     if (absl::Status s = answers_.AcquirePermit(); !s.ok()) return s;
     return Answer(answers_.Answering(std::move(done)));
   }
@@ -42,9 +37,7 @@ class ClientAsync final : public HookedAsync {
   }
 
   // For a task that blocks. Errors: as Executor::TryPost.
-  absl::Status RunOnPool(std::function<void()> task) {
-    return pool_.TryPost(std::move(task));
-  }
+  absl::Status RunOnPool(std::function<void()> task) { return pool_.TryPost(std::move(task)); }
 
   // Returns when every call has been answered. REQUIRES: the parts are closed.
   void Stop() { answers_.Stop(); }
@@ -57,9 +50,8 @@ class ClientAsync final : public HookedAsync {
   }
   // Runs call(whether it was cancelled) on a thread of the pool.
   template <typename Result>
-  AsyncOperation Post(
-      std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call,
-      Done<Result> done, AckDelivery delivery);
+  AsyncOperation Post(std::function<absl::StatusOr<Result>(const std::atomic<bool>&)> call,
+                      Done<Result> done, AckDelivery delivery);
 
   ClientParts& parts_;
   Signal no_disk_;

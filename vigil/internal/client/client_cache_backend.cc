@@ -28,23 +28,19 @@ CacheLimits ClientCacheBackend::limits() const {
   return limits;
 }
 
-void ClientCacheBackend::Warn(const std::string& text) {
-  parts_.callbacks().Warn(text);
-}
+void ClientCacheBackend::Warn(const std::string& text) { parts_.callbacks().Warn(text); }
 
-void ClientCacheBackend::Post(absl::Duration delay,
-                              std::function<void()> task) {
+void ClientCacheBackend::Post(absl::Duration delay, std::function<void()> task) {
   parts_.callbacks().PostAfter(delay, std::move(task));
 }
 
-void ClientCacheBackend::Observe(absl::Span<const CacheQuery> queries,
-                                 bool may_block, Observed done) {
+void ClientCacheBackend::Observe(absl::Span<const CacheQuery> queries, bool may_block,
+                                 Observed done) {
   if (!MayAsk()) return done({queries.size(), WithoutMaster()});
   if (may_block) return done(AskMaster(queries));
   struct Task {
     void Answer(std::vector<Observation> seen) {
-      if (!is_answered.exchange(true))
-        std::exchange(done, nullptr)(std::move(seen));
+      if (!is_answered.exchange(true)) std::exchange(done, nullptr)(std::move(seen));
     }
 
     std::vector<CacheQuery> queries;
@@ -60,28 +56,24 @@ void ClientCacheBackend::Observe(absl::Span<const CacheQuery> queries,
   });
   parts_.async()
       .RunOnPool([this, task] {
-        if (!task->is_answered)
-          HadMemory([&] { task->Answer(AskMaster(task->queries)); });
+        if (!task->is_answered) HadMemory([&] { task->Answer(AskMaster(task->queries)); });
       })
       .IgnoreError();
 }
 
-std::vector<Observation> ClientCacheBackend::AskMaster(
-    absl::Span<const CacheQuery> queries) {
+std::vector<Observation> ClientCacheBackend::AskMaster(absl::Span<const CacheQuery> queries) {
   std::vector<Observation> seen;
   absl::Status asked;
   while (asked.ok() && seen.size() < queries.size())
     asked = AskOnce(queries.subspan(seen.size()), seen);
   // A master of version 0.4 answers with kInvalidArgument.
-  if (asked.ok() || absl::IsInvalidArgument(asked) ||
-      absl::IsUnimplemented(asked))
+  if (asked.ok() || absl::IsInvalidArgument(asked) || absl::IsUnimplemented(asked))
     is_shared_ = asked.ok();
   if (!asked.ok()) ask_again_ns_ = (clock_.Mono() + kObserveTimeout).ns;
   const bool was_cut_off = is_cut_off_.exchange(!asked.ok());
   if (!was_cut_off && !asked.ok() && is_shared_ && !absl::IsCancelled(asked))
-    Warn(absl::StrCat(
-        "the caches of this client work without the group for now: ",
-        asked.message()));
+    Warn(absl::StrCat("the caches of this client work without the group for now: ",
+                      asked.message()));
   seen.resize(queries.size(), WithoutMaster());
   return seen;
 }
@@ -89,19 +81,16 @@ std::vector<Observation> ClientCacheBackend::AskMaster(
 absl::Status ClientCacheBackend::AskOnce(absl::Span<const CacheQuery> queries,
                                          std::vector<Observation>& seen) {
   size_t count = 0;
-  for (size_t bytes = 0; count < queries.size() && bytes < kQueriesBytesMax;
-       ++count)
+  for (size_t bytes = 0; count < queries.size() && bytes < kQueriesBytesMax; ++count)
     bytes += 8 + queries[count].key.size() + 11 * queries[count].tags.size();
   const std::string encoded = EncodeQueries(queries.first(count));
-  const absl::StatusOr<admin::Reply> reply =
-      parts_.Call({},
-                  admin::QueryRequest{CopyCommand({.kind = Command::Kind::kRead,
-                                                   .rule = kObserveRule,
-                                                   .value = encoded})},
-                  kObserveTimeout);
+  const absl::StatusOr<admin::Reply> reply = parts_.Call(
+      {},
+      admin::QueryRequest{
+          CopyCommand({.kind = Command::Kind::kRead, .rule = kObserveRule, .value = encoded})},
+      kObserveTimeout);
   if (!reply.ok()) return reply.status();
-  auto answered =
-      DecodeObservations(std::get<admin::QueryReply>(*reply).result);
+  auto answered = DecodeObservations(std::get<admin::QueryReply>(*reply).result);
   if (!answered.ok()) return answered.status();
   if (answered->empty() || answered->size() > count)
     return absl::InternalError("the master's answer does not fit the request");
@@ -115,8 +104,8 @@ bool ClientCacheBackend::MayAsk() {
   if (!is_cut_off_) return true;
   const MonoTime now = clock_.Mono();
   int64_t due = ask_again_ns_;
-  return now.ns >= due && ask_again_ns_.compare_exchange_strong(
-                              due, (now + 2 * kObserveTimeout).ns);
+  return now.ns >= due &&
+         ask_again_ns_.compare_exchange_strong(due, (now + 2 * kObserveTimeout).ns);
 }
 
 absl::Status ClientCacheBackend::CheckDeliverable() const {
@@ -131,8 +120,7 @@ void ClientCacheBackend::Send(const Command& command, Done<Outcome> done) {
   parts_.BeginWrite(command, std::move(done)).status().IgnoreError();
 }
 
-AsyncOperation ClientCacheBackend::Begin(const Command& command,
-                                         Done<Outcome> done) {
+AsyncOperation ClientCacheBackend::Begin(const Command& command, Done<Outcome> done) {
   return parts_.async().Execute(command, std::move(done), AckDelivery::kPosted);
 }
 

@@ -29,8 +29,7 @@ class ClientCacheBackend final : public CacheBackend {
   const engine::CacheReader* data() const override { return nullptr; }
   std::optional<LogEnd> log_end() const override { return std::nullopt; }
   void NoteHit(std::string_view) override {}
-  void Observe(absl::Span<const CacheQuery> queries, bool may_block,
-               Observed done) override;
+  void Observe(absl::Span<const CacheQuery> queries, bool may_block, Observed done) override;
 
   bool reaches_master() const override { return !is_cut_off_; }
   absl::Status CheckDeliverable() const override;
@@ -44,8 +43,7 @@ class ClientCacheBackend final : public CacheBackend {
  private:
   // Blocks.
   std::vector<Observation> AskMaster(absl::Span<const CacheQuery> queries);
-  absl::Status AskOnce(absl::Span<const CacheQuery> queries,
-                       std::vector<Observation>& seen);
+  absl::Status AskOnce(absl::Span<const CacheQuery> queries, std::vector<Observation>& seen);
   // Whether this caller may wait for the master.
   bool MayAsk();
   Observation WithoutMaster() const { return {.end = {.index = contacts_}}; }

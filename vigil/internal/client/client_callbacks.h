@@ -28,15 +28,14 @@ namespace vigil {
 class ClientCallbacks {
  public:
   // `shared`: an executor with one thread, in place of its own.
-  explicit ClientCallbacks(const ClientOptions& options,
-                           std::shared_ptr<Executor> shared = nullptr)
+  explicit ClientCallbacks(const ClientOptions& options, std::shared_ptr<Executor> shared = nullptr)
       : on_topology_(options.on_topology),
         on_event_(options.on_event),
         reporter_(Options{.logger = options.logger}),
         is_shared_(shared != nullptr),
         executor_(shared ? std::move(shared)
-                         : std::make_shared<Executor>(ExecutorOptions{
-                               .exceptions = reporter_.exceptions()})) {}
+                         : std::make_shared<Executor>(
+                               ExecutorOptions{.exceptions = reporter_.exceptions()})) {}
   ~ClientCallbacks() { gate_->Close(); }
 
   // Each may repeat what was passed before; only what is new is delivered.
@@ -61,18 +60,14 @@ class ClientCallbacks {
     MutexLock lock(mu_);
     const std::string& node = reply.report.name;
     // What happened before a node's first answer is history.
-    Cursor& cursor =
-        cursors_.try_emplace(node, Cursor{reply.run, reply.next_event})
-            .first->second;
+    Cursor& cursor = cursors_.try_emplace(node, Cursor{reply.run, reply.next_event}).first->second;
     if (cursor.run != reply.run) cursor = {reply.run, 0};
     uint64_t number = reply.next_event - reply.events.size();
     for (Event event : reply.events) {
       if (number++ < cursor.next_event) continue;
       if (executor_->waiting() >= EventFeed::kEventsMax) return;
       event.missed = number - 1 - std::exchange(cursor.next_event, number);
-      Post([this, node, event] {
-        Run("on_event", [&] { on_event_(node, event); });
-      });
+      Post([this, node, event] { Run("on_event", [&] { on_event_(node, event); }); });
     }
   }
 
@@ -124,8 +119,7 @@ class ClientCallbacks {
   CloseFeed closing_{reporter_.exceptions()};
   Mutex mu_;
   Topology topology_ ABSL_GUARDED_BY(mu_);
-  bool posted_ ABSL_GUARDED_BY(mu_) =
-      false;  // a delivery of it has not begun yet
+  bool posted_ ABSL_GUARDED_BY(mu_) = false;  // a delivery of it has not begun yet
   // By name: a node may answer at two addresses.
   std::map<std::string, Cursor> cursors_ ABSL_GUARDED_BY(mu_);
   const std::shared_ptr<CallbackGate> gate_ = std::make_shared<CallbackGate>();

@@ -19,13 +19,13 @@ struct ClientNetwork {
   std::unique_ptr<admin::AdminTransport> to_nodes;
   std::unique_ptr<ForwardTransport> to_master;
   std::shared_ptr<Scheduler> scheduler;
-  std::shared_ptr<Executor> callbacks =
-      nullptr;  // null: the client has its own
+  std::shared_ptr<Executor> callbacks = nullptr;  // null: the client has its own
 };
 
 // Implements Client::Connect, with any network. REQUIRES: the options are valid.
-absl::StatusOr<std::unique_ptr<Client>> ConnectOver(
-    ClientNetwork network, const ClientOptions& options, absl::Duration wait);
+absl::StatusOr<std::unique_ptr<Client>> ConnectOver(ClientNetwork network,
+                                                    const ClientOptions& options,
+                                                    absl::Duration wait);
 
 }  // namespace vigil
 

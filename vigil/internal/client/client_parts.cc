@@ -25,9 +25,8 @@ constexpr size_t kWritesBytesMax = 64 << 20;  // that are under way
 
 absl::Status CheckTimeout(absl::Duration timeout) {
   if (timeout <= absl::ZeroDuration()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("timeout is ", absl::FormatDuration(timeout),
-                     "; allowed for a client: more than 0"));
+    return absl::InvalidArgumentError(absl::StrCat("timeout is ", absl::FormatDuration(timeout),
+                                                   "; allowed for a client: more than 0"));
   }
   return absl::OkStatus();
 }
@@ -37,37 +36,32 @@ ForwarderOptions MakeForwarderOptions() {
           .seed = RandomFromSystem(),
           .command_bytes_max = [] { return CommandBytesMax({}); },
           // No answer comes with a log.
-          .core = {.bytes_max = kWritesBytesMax,
-                   .repeat_after = absl::InfiniteDuration()}};
+          .core = {.bytes_max = kWritesBytesMax, .repeat_after = absl::InfiniteDuration()}};
 }
 
 }  // namespace
 
-ClientNetwork MakeGrpcClientNetwork(
-    const std::shared_ptr<ClientRuntime>& runtime,
-    replication::Security security) {
-  const auto credentials =
-      std::make_shared<replication::Credentials>(std::move(security));
+ClientNetwork MakeGrpcClientNetwork(const std::shared_ptr<ClientRuntime>& runtime,
+                                    replication::Security security) {
+  const auto credentials = std::make_shared<replication::Credentials>(std::move(security));
   replication::GrpcLoop& loop = runtime->network.loop();
   const size_t bytes_max = MastersMessageBytesMax();
   struct Carrier {
     std::shared_ptr<ClientRuntime> runtime;
     std::shared_ptr<replication::Credentials> credentials;
   };
-  return {
-      .carrier = std::make_shared<Carrier>(Carrier{runtime, credentials}),
-      .to_nodes = admin::MakeGrpcAdminTransport(loop, *credentials, bytes_max),
-      .to_master = MakeGrpcForwardTransport(loop, *credentials, bytes_max),
-      .scheduler = {runtime, &runtime->scheduler},
-      .callbacks = runtime->callbacks};
+  return {.carrier = std::make_shared<Carrier>(Carrier{runtime, credentials}),
+          .to_nodes = admin::MakeGrpcAdminTransport(loop, *credentials, bytes_max),
+          .to_master = MakeGrpcForwardTransport(loop, *credentials, bytes_max),
+          .scheduler = {runtime, &runtime->scheduler},
+          .callbacks = runtime->callbacks};
 }
 
 ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
     : timeout_(options.timeout),
       network_(std::move(network)),
-      forwarder_(std::make_shared<Forwarder>(
-          MakeForwarderOptions(), *network_.to_master,
-          /*replica=*/nullptr, /*own_server=*/nullptr, clock_)),
+      forwarder_(std::make_shared<Forwarder>(MakeForwarderOptions(), *network_.to_master,
+                                             /*replica=*/nullptr, /*own_server=*/nullptr, clock_)),
       callbacks_(options, network_.callbacks),
       poller_(options, *network_.to_nodes, *network_.scheduler, callbacks_,
               [this](std::optional<ForwardRoute> route) {
@@ -75,8 +69,7 @@ ClientParts::ClientParts(const ClientOptions& options, ClientNetwork network)
                 waits_->SetMaster(route ? route->address : "");
                 forwarder_->SetRoute(std::move(route));
               }),
-      caches_(
-          std::make_shared<CacheService>(cache_backend_, RandomFromSystem())),
+      caches_(std::make_shared<CacheService>(cache_backend_, RandomFromSystem())),
       async_(*this, callbacks_.executor(), clock_, options.default_ack) {}
 
 ClientParts::~ClientParts() {
@@ -93,8 +86,7 @@ void ClientParts::Close() {
   waits_->Stop();
   network_.to_nodes->Close();
   network_.to_master->Close();
-  caches_
-      ->Stop();  // last: it waits for the reads that have just been cancelled
+  caches_->Stop();  // last: it waits for the reads that have just been cancelled
 }
 
 void ClientParts::Halt() {
@@ -105,32 +97,28 @@ void ClientParts::Halt() {
     async_.Stop();
     return absl::OkStatus();
   };
-  BlockingTask::Begin("vigil-end", "the end of the client", Limit::In(timeout_),
-                      stop)
+  BlockingTask::Begin("vigil-end", "the end of the client", Limit::In(timeout_), stop)
       ->Await()
       .IgnoreError();
 }
 
 absl::StatusOr<Outcome> ClientParts::Execute(const Command& command) {
   const bool reads = command.kind == Command::Kind::kRead;
-  if (command.wait <= absl::ZeroDuration())
-    return reads ? Read(command) : Write(command);
+  if (command.wait <= absl::ZeroDuration()) return reads ? Read(command) : Write(command);
   return WaitLoop::Run(
-      command, clock_,
-      [this](const Command& attempt) { return Execute(attempt); },
+      command, clock_, [this](const Command& attempt) { return Execute(attempt); },
       [&](const WaitStep& step) {
         OneShot<absl::StatusOr<bool>> again;
-        waits_->Begin(step.For(CopyCommand(command)),
-                      [&](auto ready) { again.Set(ready); });
+        waits_->Begin(step.For(CopyCommand(command)), [&](auto ready) { again.Set(ready); });
         return again.Get();
       });
 }
 
 absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
   if (BytesOf(command) > admin::kRequestBytesMax) {
-    return engine::TooLargeError(absl::StrCat(
-        "the arguments have ", BytesOf(command),
-        " bytes; allowed for a client's read: ", admin::kRequestBytesMax));
+    return engine::TooLargeError(
+        absl::StrCat("the arguments have ", BytesOf(command),
+                     " bytes; allowed for a client's read: ", admin::kRequestBytesMax));
   }
   absl::StatusOr<admin::Reply> reply =
       Call({}, admin::QueryRequest{CopyCommand(command)}, timeout_);
@@ -140,44 +128,35 @@ absl::StatusOr<Outcome> ClientParts::Read(const Command& command) {
   return outcome;
 }
 
-AsyncOperation ClientParts::BeginWrite(const Command& command,
-                                       Forwarder::Done done) {
+AsyncOperation ClientParts::BeginWrite(const Command& command, Forwarder::Done done) {
   absl::Status valid = CheckTimeout(command.timeout);
-  if (const uint64_t most = poller_.command_bytes_max();
-      most != 0 && BytesOf(command) > most) {
+  if (const uint64_t most = poller_.command_bytes_max(); most != 0 && BytesOf(command) > most) {
     valid.Update(engine::TooLargeError(
-        absl::StrCat("the write has ", BytesOf(command),
-                     " bytes; allowed in this group: ", most)));
+        absl::StrCat("the write has ", BytesOf(command), " bytes; allowed in this group: ", most)));
   }
   if (!valid.ok()) {
     done(valid);
     return {};
   }
   bool may_invalidate = false;
-  ForEachKey(command, [&](const KeyName& key) {
-    may_invalidate |= key.database == engine::kCacheDatabase;
-  });
+  ForEachKey(command,
+             [&](const KeyName& key) { may_invalidate |= key.database == engine::kCacheDatabase; });
   if (may_invalidate) {
-    done = [this,
-            inner = std::move(done)](absl::StatusOr<Outcome> outcome) mutable {
+    done = [this, inner = std::move(done)](absl::StatusOr<Outcome> outcome) mutable {
       if (outcome.ok()) cache_backend_.OnInvalidated();
       inner(std::move(outcome));
     };
   }
-  return OperationOf(
-      forwarder_, forwarder_->Begin(command, OnFull::kWait, std::move(done)));
+  return OperationOf(forwarder_, forwarder_->Begin(command, OnFull::kWait, std::move(done)));
 }
 
 absl::StatusOr<Outcome> ClientParts::Write(const Command& command) {
   OneShot<absl::StatusOr<Outcome>> outcome;
-  BeginWrite(command, [&](auto answer) { outcome.Set(std::move(answer)); })
-      .status()
-      .IgnoreError();
+  BeginWrite(command, [&](auto answer) { outcome.Set(std::move(answer)); }).status().IgnoreError();
   return std::move(outcome.Get());
 }
 
-absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,
-                                            Transaction::Body body,
+absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys, Transaction::Body body,
                                             TransactOptions options) {
   if (absl::Status s = CheckTimeout(options.timeout); !s.ok()) return s;
   options.ack = AckOf(options, async_.Resolve(Ack::kDefault));
@@ -193,10 +172,7 @@ absl::StatusOr<Receipt> ClientParts::Update(Items<KeyName> keys,
         confirmed = options.read_only && proposal.ok() && !proposal->stale;
         return proposal;
       },
-      [&](const Command& batch) {
-        return confirmed ? Outcome{} : Write(batch);
-      },
-      clock_, deadline);
+      [&](const Command& batch) { return confirmed ? Outcome{} : Write(batch); }, clock_, deadline);
 }
 
 absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
@@ -205,11 +181,9 @@ absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
   const bool changes = admin::MethodOf(request).access == admin::Access::kAdmin;
   const MonoTime begun = clock_.Mono();
   const MonoTime deadline = begun + std::min(timeout, absl::Hours(24));
-  const MonoTime last_try =
-      changes ? std::min(deadline, begun + timeout_) : deadline;
+  const MonoTime last_try = changes ? std::min(deadline, begun + timeout_) : deadline;
   for (;; absl::SleepFor(kRetryPause)) {
-    const absl::StatusOr<std::string> address =
-        poller_.AwaitAddress(target, last_try);
+    const absl::StatusOr<std::string> address = poller_.AwaitAddress(target, last_try);
     if (!address.ok()) return address.status();
     admin::RpcResult result = CallOnce(target, *address, request, deadline);
     if (result.reply.ok()) return std::move(result.reply);
@@ -218,35 +192,27 @@ absl::StatusOr<admin::Reply> ClientParts::Call(const CallTarget& target,
     // kCancelled: the node is closing.
     const bool lost = fate == Fate::kLost || absl::IsCancelled(error);
     if (lost && changes) {
-      return absl::DeadlineExceededError(
-          absl::StrCat(*address, " did not answer, so the outcome is unknown (",
-                       error.message(), ")"));
+      return absl::DeadlineExceededError(absl::StrCat(
+          *address, " did not answer, so the outcome is unknown (", error.message(), ")"));
     }
-    const bool again =
-        lost || fate != Fate::kAnswered ||
-        (target.name.empty() && ReasonOf(error) == Reason::kNotMaster) ||
-        (!changes && absl::IsUnavailable(error));
-    if (!again || absl::IsUnauthenticated(error) ||
-        absl::IsUnimplemented(error))
-      return error;
+    const bool again = lost || fate != Fate::kAnswered ||
+                       (target.name.empty() && ReasonOf(error) == Reason::kNotMaster) ||
+                       (!changes && absl::IsUnavailable(error));
+    if (!again || absl::IsUnauthenticated(error) || absl::IsUnimplemented(error)) return error;
     if (clock_.Mono() + 2 * kRetryPause >= last_try)
-      return absl::UnavailableError(
-          absl::StrCat(*address, ": ", error.message()));
+      return absl::UnavailableError(absl::StrCat(*address, ": ", error.message()));
   }
 }
 
 // A frozen node keeps its connections, so only the polls can tell that a wait for
 // it is in vain.
-admin::RpcResult ClientParts::CallOnce(const CallTarget& target,
-                                       const std::string& address,
-                                       const admin::Request& request,
-                                       MonoTime deadline) {
+admin::RpcResult ClientParts::CallOnce(const CallTarget& target, const std::string& address,
+                                       const admin::Request& request, MonoTime deadline) {
   const auto result = std::make_shared<OneShot<admin::RpcResult>>();
-  const uint64_t call = network_.to_nodes->Call(
-      address, request, deadline - clock_.Mono(),
-      [result](admin::RpcResult ended) { result->Set(std::move(ended)); });
-  if (call == 0)
-    return {Fate::kNotSent, absl::UnavailableError("the client is closing")};
+  const uint64_t call =
+      network_.to_nodes->Call(address, request, deadline - clock_.Mono(),
+                              [result](admin::RpcResult ended) { result->Set(std::move(ended)); });
+  if (call == 0) return {Fate::kNotSent, absl::UnavailableError("the client is closing")};
   // A read follows a failover. A change may be what causes it.
   const bool follows = admin::MethodOf(request).access != admin::Access::kAdmin;
   while (!result->Await(Limit::In(kRetryPause))) {

@@ -35,9 +35,8 @@
 
 namespace vigil {
 
-ClientNetwork MakeGrpcClientNetwork(
-    const std::shared_ptr<ClientRuntime>& runtime,
-    replication::Security security);
+ClientNetwork MakeGrpcClientNetwork(const std::shared_ptr<ClientRuntime>& runtime,
+                                    replication::Security security);
 
 class ClientParts {
  public:
@@ -58,8 +57,7 @@ class ClientParts {
                                  TransactOptions options);
   // Sends the request again while that is safe and may help: a change only if it is
   // certain that nothing was changed.
-  absl::StatusOr<admin::Reply> Call(const CallTarget& target,
-                                    const admin::Request& request,
+  absl::StatusOr<admin::Reply> Call(const CallTarget& target, const admin::Request& request,
                                     absl::Duration timeout);
 
   ClientAsync& async() { return async_; }
@@ -71,8 +69,7 @@ class ClientParts {
 
  private:
   absl::StatusOr<Outcome> Write(const Command& command);
-  admin::RpcResult CallOnce(const CallTarget& target,
-                            const std::string& address,
+  admin::RpcResult CallOnce(const CallTarget& target, const std::string& address,
                             const admin::Request& request, MonoTime deadline);
 
   const absl::Duration timeout_;

@@ -7,24 +7,21 @@
 namespace vigil {
 
 absl::StatusOr<std::shared_ptr<ClientRuntime>> ClientRuntime::OrNew(
-    std::shared_ptr<ClientRuntime> given,
-    const std::vector<std::string>& addresses) {
+    std::shared_ptr<ClientRuntime> given, const std::vector<std::string>& addresses) {
   if (given && given->origin.forked()) return OpenedBeforeFork();
   if (given) return given;
   // No more than a node without a disk needs.
-  if (absl::Status s = CheckHeadroomToOpen({.join = addresses}); !s.ok())
-    return s;
-  return std::shared_ptr<ClientRuntime>(new ClientRuntime,
-                                        [](ClientRuntime* own) {
-                                          if (!own->origin.forked()) delete own;
-                                        });
+  if (absl::Status s = CheckHeadroomToOpen({.join = addresses}); !s.ok()) return s;
+  return std::shared_ptr<ClientRuntime>(new ClientRuntime, [](ClientRuntime* own) {
+    if (!own->origin.forked()) delete own;
+  });
 }
 
 absl::StatusOr<std::shared_ptr<ClientRuntime>> StartClientRuntime() {
   auto runtime = ClientRuntime::OrNew(nullptr, {"any node"});
   if (runtime.ok())
-    (*runtime)->callbacks = std::make_shared<Executor>(
-        ExecutorOptions{.exceptions = ExceptionsWithoutNode()});
+    (*runtime)->callbacks =
+        std::make_shared<Executor>(ExecutorOptions{.exceptions = ExceptionsWithoutNode()});
   return runtime;
 }
 

@@ -21,8 +21,7 @@ struct ClientRuntime {
   // `given`, or if that is null a new one that is fit to call `addresses`.
   // Errors as for CheckHeadroomToOpen.
   static absl::StatusOr<std::shared_ptr<ClientRuntime>> OrNew(
-      std::shared_ptr<ClientRuntime> given,
-      const std::vector<std::string>& addresses);
+      std::shared_ptr<ClientRuntime> given, const std::vector<std::string>& addresses);
 
   const ForkDetector origin;
   replication::GrpcServer network;  // only its loop: it does not listen

@@ -22,8 +22,7 @@ uint64_t ClientWaits::Begin(const CallStep& step, Done done) {
   {
     const MutexLock lock(mu_);
     if ((begun = stopped_ ? WaitCancelled() : worker_.Hold()).ok()) {
-      const MonoTime due =
-          step.kind == CallStep::kPause ? step.until : MonoTime{};
+      const MonoTime due = step.kind == CallStep::kPause ? step.until : MonoTime{};
       waits_.emplace(++numbers_, Wait{step, std::move(done), due});
       worker_.Wake();
       return numbers_;
@@ -67,8 +66,7 @@ MonoTime ClientWaits::Run() {
     const MutexLock lock(mu_);
     for (auto it = waits_.begin(); it != waits_.end();) {
       auto& [number, wait] = *it++;
-      if (!wait.answer && wait.call == 0 && wait.due <= now)
-        Poll(number, wait, now);
+      if (!wait.answer && wait.call == 0 && wait.due <= now) Poll(number, wait, now);
       if (!wait.answer && wait.call == 0) next = std::min(next, wait.due);
       if (!wait.answer) continue;
       if (wait.call != 0) transport_.Cancel(wait.call);
@@ -88,27 +86,22 @@ void ClientWaits::Poll(uint64_t number, Wait& wait, MonoTime now) {
   if (step.kind == CallStep::kPause) {
     wait.answer = true;
   } else if (master_.empty()) {
-    if (now >= step.until)
-      wait.answer = absl::UnavailableError("no master was found in time");
+    if (now >= step.until) wait.answer = absl::UnavailableError("no master was found in time");
   } else {
     const bool is_long = long_polls_ < kLongPollsMax;
-    const absl::Duration time =
-        std::clamp(is_long ? step.until - now : absl::Duration(),
-                   absl::ZeroDuration(), admin::kAwaitMax);
-    admin::Request request = admin::AwaitRequest<admin::Access::kWrite>{
-        step.command, time, now - step.since};
+    const absl::Duration time = std::clamp(is_long ? step.until - now : absl::Duration(),
+                                           absl::ZeroDuration(), admin::kAwaitMax);
+    admin::Request request =
+        admin::AwaitRequest<admin::Access::kWrite>{step.command, time, now - step.since};
     if (step.command->kind == Command::Kind::kRead)
-      request = admin::AwaitRequest<admin::Access::kRead>{step.command, time,
-                                                          now - step.since};
-    wait.call = transport_.Call(
-        master_, std::move(request), time + timeout_,
-        std::bind_front(&ClientWaits::OnAnswer, this, number, is_long));
+      request = admin::AwaitRequest<admin::Access::kRead>{step.command, time, now - step.since};
+    wait.call = transport_.Call(master_, std::move(request), time + timeout_,
+                                std::bind_front(&ClientWaits::OnAnswer, this, number, is_long));
     long_polls_ += is_long && wait.call != 0;
   }
 }
 
-void ClientWaits::OnAnswer(uint64_t number, bool was_long,
-                           const admin::RpcResult& result) {
+void ClientWaits::OnAnswer(uint64_t number, bool was_long, const admin::RpcResult& result) {
   const MonoTime now = SystemClock().Mono();
   const MutexLock lock(mu_);
   long_polls_ -= was_long;

@@ -42,8 +42,7 @@ class ClientWaits final : public Cancellable {
   };
 
   MonoTime Run();
-  void Poll(uint64_t number, Wait& wait, MonoTime now)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Poll(uint64_t number, Wait& wait, MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void OnAnswer(uint64_t number, bool was_long, const admin::RpcResult& result);
 
   admin::AdminTransport& transport_;

@@ -28,8 +28,7 @@ struct ClientWatches::Watcher {
 };
 
 absl::StatusOr<Subscription> ClientWatches::Add(const WatchOptions& options,
-                                                const LogPosition& start,
-                                                Callback callback) {
+                                                const LogPosition& start, Callback callback) {
   const auto added = std::make_shared<Watcher>();
   added->next = options;
   added->next.from_local_data = false;
@@ -44,9 +43,8 @@ absl::StatusOr<Subscription> ClientWatches::Add(const WatchOptions& options,
   MutexLock lock(mu_);
   std::erase_if(watchers_, [](const auto& each) { return each->ended(); });
   if (watchers_.size() >= ChangePoll::kWatchesMax) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("this client has ", watchers_.size(),
-                     " watches and subscriptions already; end one first"));
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "this client has ", watchers_.size(), " watches and subscriptions already; end one first"));
   }
   watchers_.push_back(added);
   if (!options.initial) OnNewFollower();
@@ -92,12 +90,10 @@ void ClientWatches::Begin(Poll& poll) {
   poll.call = transport_.Call(
       master_, request, request.wait + kChangesTransferMax,
       [this, &poll, asked](admin::RpcResult result) {
-        const absl::Duration pause =
-            result.reply.ok() ? absl::ZeroDuration() : kChangesRetryPause;
-        callbacks_.PostAfter(
-            pause, [this, &poll, asked, reply = std::move(result.reply)] {
-              OnAnswer(poll, asked, reply);
-            });
+        const absl::Duration pause = result.reply.ok() ? absl::ZeroDuration() : kChangesRetryPause;
+        callbacks_.PostAfter(pause, [this, &poll, asked, reply = std::move(result.reply)] {
+          OnAnswer(poll, asked, reply);
+        });
       });
 }
 
@@ -108,19 +104,16 @@ void ClientWatches::OnAnswer(Poll& poll, const Watchers& asked,
     if (!Advance(asked[i], batch)) return;
     // The callback of a Subscribe cannot be told.
     if (!batch.status.ok())
-      callbacks_.Warn("a watch or subscription has ended: " +
-                      batch.status.ToString());
+      callbacks_.Warn("a watch or subscription has ended: " + batch.status.ToString());
     callbacks_.Run("Watch", [&] { asked[i]->listener.Call(batch); });
   };
   const absl::Status& error = reply.status();
-  const bool refused = absl::IsUnauthenticated(error) ||
-                       absl::IsPermissionDenied(error) ||
+  const bool refused = absl::IsUnauthenticated(error) || absl::IsPermissionDenied(error) ||
                        absl::IsInvalidArgument(error);
   poll.refusals = refused ? poll.refusals + 1 : 0;
   if (reply.ok()) {
     const auto& batches = std::get<admin::ChangesReply>(*reply).batches;
-    for (size_t i = 0; i < asked.size() && i < batches.size(); ++i)
-      deliver(i, batches[i]);
+    for (size_t i = 0; i < asked.size() && i < batches.size(); ++i) deliver(i, batches[i]);
   } else if (poll.refusals >= kRefusalsMax) {
     ChangeBatch last;
     last.status = error;
@@ -134,8 +127,7 @@ void ClientWatches::OnAnswer(Poll& poll, const Watchers& asked,
   BeginPolls();
 }
 
-bool ClientWatches::Advance(const std::shared_ptr<Watcher>& watcher,
-                            const ChangeBatch& batch) {
+bool ClientWatches::Advance(const std::shared_ptr<Watcher>& watcher, const ChangeBatch& batch) {
   if (!batch.status.ok()) return !watcher->failed.exchange(true);
   MutexLock lock(mu_);
   WatchOptions& next = watcher->next;

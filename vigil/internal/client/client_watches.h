@@ -41,8 +41,8 @@ class ClientWatches {
       : transport_(transport), callbacks_(callbacks) {}
 
   // REQUIRES: a master has accepted the options, and named this `start` for them.
-  absl::StatusOr<Subscription> Add(const WatchOptions& options,
-                                   const LogPosition& start, Callback callback);
+  absl::StatusOr<Subscription> Add(const WatchOptions& options, const LogPosition& start,
+                                   Callback callback);
   // Empty: none is known. Does not block.
   void SetMaster(const std::string& address);
 
@@ -61,11 +61,9 @@ class ClientWatches {
   void OnNewFollower() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void BeginPolls() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Begin(Poll& poll) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void OnAnswer(Poll& poll, const Watchers& asked,
-                const absl::StatusOr<admin::Reply>& reply);
+  void OnAnswer(Poll& poll, const Watchers& asked, const absl::StatusOr<admin::Reply>& reply);
   // Returns whether the batch is for the application.
-  bool Advance(const std::shared_ptr<Watcher>& watcher,
-               const ChangeBatch& batch);
+  bool Advance(const std::shared_ptr<Watcher>& watcher, const ChangeBatch& batch);
 
   admin::AdminTransport& transport_;
   ClientCallbacks& callbacks_;

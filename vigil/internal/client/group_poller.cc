@@ -20,9 +20,8 @@ absl::Status ClientClosed() {
 
 }  // namespace
 
-GroupPoller::GroupPoller(const ClientOptions& options,
-                         admin::AdminTransport& transport, Scheduler& scheduler,
-                         ClientCallbacks& callbacks, OnRoute on_route)
+GroupPoller::GroupPoller(const ClientOptions& options, admin::AdminTransport& transport,
+                         Scheduler& scheduler, ClientCallbacks& callbacks, OnRoute on_route)
     : transport_(transport),
       callbacks_(callbacks),
       on_route_(std::move(on_route)),
@@ -53,26 +52,22 @@ MonoTime GroupPoller::BeginPolls() {
       if (!poll.under_way) next = std::min(next, poll.due);
     }
     for (const auto& [address, poll] : polls_) {
-      if (!poll.under_way && std::ranges::count(addresses, address) == 0)
-        gone.push_back(address);
+      if (!poll.under_way && std::ranges::count(addresses, address) == 0) gone.push_back(address);
     }
     for (const std::string& address : gone) polls_.erase(address);
   }
   for (const std::string& address : gone) transport_.Disconnect(address);
   for (const auto& each : due) {
     const auto& [address, request] = each;
-    transport_.Call(address, request,
-                    kAnswerTimeMax + (request.run == 0 ? absl::ZeroDuration()
-                                                       : request.kWaitMax),
-                    [this, at = each.first](admin::RpcResult result) {
-                      OnAnswer(at, std::move(result));
-                    });
+    transport_.Call(
+        address, request,
+        kAnswerTimeMax + (request.run == 0 ? absl::ZeroDuration() : request.kWaitMax),
+        [this, at = each.first](admin::RpcResult result) { OnAnswer(at, std::move(result)); });
   }
   return next;
 }
 
-void GroupPoller::OnAnswer(const std::string& address,
-                           admin::RpcResult result) {
+void GroupPoller::OnAnswer(const std::string& address, admin::RpcResult result) {
   MutexLock lock(mu_);
   if (stopped_) return;
   Poll& poll = polls_[address];
@@ -86,10 +81,8 @@ void GroupPoller::OnAnswer(const std::string& address,
     }
   } else {
     const absl::Status& why = result.reply.status();
-    const bool refused =
-        absl::IsUnauthenticated(why) || absl::IsUnimplemented(why);
-    view_.OnFailure(address,
-                    refused ? why : absl::UnavailableError(why.message()),
+    const bool refused = absl::IsUnauthenticated(why) || absl::IsUnimplemented(why);
+    view_.OnFailure(address, refused ? why : absl::UnavailableError(why.message()),
                     result.tentative);
   }
   on_route_(view_.route());
@@ -107,8 +100,7 @@ absl::Status GroupPoller::AwaitAnswer(MonoTime deadline) {
   }
 }
 
-absl::StatusOr<std::string> GroupPoller::AwaitAddress(const CallTarget& target,
-                                                      MonoTime deadline) {
+absl::StatusOr<std::string> GroupPoller::AwaitAddress(const CallTarget& target, MonoTime deadline) {
   MutexLock lock(mu_);
   for (bool in_time = true;; in_time = changed_.WaitUntil(mu_, deadline)) {
     if (stopped_) return ClientClosed();

@@ -29,9 +29,8 @@ class GroupPoller {
  public:
   using OnRoute = std::function<void(std::optional<ForwardRoute>)>;
 
-  GroupPoller(const ClientOptions& options, admin::AdminTransport& transport,
-              Scheduler& scheduler, ClientCallbacks& callbacks,
-              OnRoute on_route);
+  GroupPoller(const ClientOptions& options, admin::AdminTransport& transport, Scheduler& scheduler,
+              ClientCallbacks& callbacks, OnRoute on_route);
 
   // kResourceExhausted: there is no thread.
   absl::Status Start() { return job_.Start(); }
@@ -41,8 +40,7 @@ class GroupPoller {
   // Waits until a node has answered, or all addresses have failed.
   absl::Status AwaitAnswer(MonoTime deadline);
   // The address of `target`; waits for one if that is of any use.
-  absl::StatusOr<std::string> AwaitAddress(const CallTarget& target,
-                                           MonoTime deadline);
+  absl::StatusOr<std::string> AwaitAddress(const CallTarget& target, MonoTime deadline);
   bool HasFailed(const std::string& address) const;  // at its last poll
   Topology topology() const;
   uint64_t command_bytes_max() const;

@@ -16,9 +16,8 @@ const TopologyNode* Topology::Find(std::string_view name) const {
 
 bool Differs(const Topology& a, const Topology& b) {
   const auto same = [](const TopologyNode& x, const TopologyNode& y) {
-    return x.name == y.name && x.address == y.address && x.kind == y.kind &&
-           x.labels == y.labels && x.version == y.version &&
-           x.reachable.code() == y.reachable.code() &&
+    return x.name == y.name && x.address == y.address && x.kind == y.kind && x.labels == y.labels &&
+           x.version == y.version && x.reachable.code() == y.reachable.code() &&
            x.sdown_count == y.sdown_count && x.ready == y.ready;
   };
   return a.master != b.master || a.epoch != b.epoch ||
@@ -35,24 +34,19 @@ bool GroupView::OnReport(const std::string& address, admin::NodeReport report) {
   const auto it = peers_.find(address);
   if (it == peers_.end()) return false;
   if (group_.empty()) group_ = report.group;
-  std::string why =
-      replication::ProtocolRefusal(static_cast<uint32_t>(report.protocol));
+  std::string why = replication::ProtocolRefusal(static_cast<uint32_t>(report.protocol));
   if (report.group != group_)
-    why = absl::StrCat("it belongs to the group '", report.group, "', not to '",
-                       group_, "'");
+    why = absl::StrCat("it belongs to the group '", report.group, "', not to '", group_, "'");
   if (!why.empty()) {
     OnFailure(address, absl::FailedPreconditionError(why));
     return false;
   }
-  it->second = {.reachable = absl::OkStatus(),
-                .asked = true,
-                .report = std::move(report)};
+  it->second = {.reachable = absl::OkStatus(), .asked = true, .report = std::move(report)};
   ChooseBest();
   return true;
 }
 
-void GroupView::OnFailure(const std::string& address, absl::Status why,
-                          bool tentative) {
+void GroupView::OnFailure(const std::string& address, absl::Status why, bool tentative) {
   const auto it = peers_.find(address);
   if (it == peers_.end()) return;
   it->second.reachable = std::move(why);
@@ -64,14 +58,12 @@ void GroupView::ChooseBest() {
   const auto rank = [this](const Peer& peer) {
     const admin::NodeReport& report = *peer.report;
     const bool names_master = !report.master.empty();
-    return std::tuple(names_master && HasMajority(report), names_master,
-                      report.epoch, peer.reachable.ok(),
-                      report.master == report.name, report.members_version);
+    return std::tuple(names_master && HasMajority(report), names_master, report.epoch,
+                      peer.reachable.ok(), report.master == report.name, report.members_version);
   };
   const Peer* best = nullptr;
   for (const auto& [address, peer] : peers_) {
-    if (peer.report && (best == nullptr || rank(peer) > rank(*best)))
-      best = &peer;
+    if (peer.report && (best == nullptr || rank(peer) > rank(*best))) best = &peer;
   }
   if (best == nullptr) return;
   best_ = *best->report;
@@ -93,8 +85,8 @@ bool GroupView::HasMajority(const admin::NodeReport& report) const {
     ++voters;
     agreeing += std::ranges::any_of(peers_, [&](const auto& each) {
       const auto& [reachable, asked, other] = each.second;
-      return reachable.ok() && other->name == member.name &&
-             other->master == report.master && other->epoch == report.epoch;
+      return reachable.ok() && other->name == member.name && other->master == report.master &&
+             other->epoch == report.epoch;
     });
   }
   return 2 * agreeing > voters;
@@ -103,10 +95,8 @@ bool GroupView::HasMajority(const admin::NodeReport& report) const {
 std::vector<MemberStatus> GroupView::Nodes() const {
   std::vector<MemberStatus> nodes = best_.members;
   const auto add = [&](const std::string& name, const std::string& address) {
-    if (!name.empty() &&
-        std::ranges::count(nodes, name, &MemberStatus::name) == 0)
-      nodes.push_back(
-          {.name = name, .address = address, .kind = MemberKind::kNewcomer});
+    if (!name.empty() && std::ranges::count(nodes, name, &MemberStatus::name) == 0)
+      nodes.push_back({.name = name, .address = address, .kind = MemberKind::kNewcomer});
   };
   add(best_.master, best_.master_address);  // a node that joins knows it first
   for (const auto& [address, peer] : peers_) {
@@ -117,8 +107,7 @@ std::vector<MemberStatus> GroupView::Nodes() const {
   return nodes;
 }
 
-GroupView::Peers::const_iterator GroupView::Find(
-    const std::string& name) const {
+GroupView::Peers::const_iterator GroupView::Find(const std::string& name) const {
   const auto answers = [&](const Peers::value_type& each) {
     return each.second.reachable.ok() && each.second.report->name == name;
   };
@@ -134,12 +123,10 @@ GroupView::Peers::const_iterator GroupView::Find(
 GroupView::Peers::const_iterator GroupView::BestInReach() const {
   const auto best = std::ranges::max_element(peers_, {}, [](const auto& each) {
     const auto& [reachable, asked, report] = each.second;
-    return reachable.ok()
-               ? std::tuple(true, report->ready, report->members_version)
-               : std::tuple(false, false, uint64_t{0});
+    return reachable.ok() ? std::tuple(true, report->ready, report->members_version)
+                          : std::tuple(false, false, uint64_t{0});
   });
-  return best != peers_.end() && best->second.reachable.ok() ? best
-                                                             : peers_.end();
+  return best != peers_.end() && best->second.reachable.ok() ? best : peers_.end();
 }
 
 std::vector<std::string> GroupView::addresses() const {
@@ -154,18 +141,15 @@ bool GroupView::HasFailed(const std::string& address) const {
 }
 
 bool GroupView::asked_all() const {
-  return std::ranges::all_of(
-      peers_, [](const auto& each) { return each.second.asked; });
+  return std::ranges::all_of(peers_, [](const auto& each) { return each.second.asked; });
 }
 
-uint64_t GroupView::command_bytes_max() const {
-  return best_.command_bytes_max;
-}
+uint64_t GroupView::command_bytes_max() const { return best_.command_bytes_max; }
 
 bool GroupView::refuses_quorum_acks() const {
   for (const auto& [address, peer] : peers_) {
-    if (peer.report && peer.report->leads &&
-        peer.report->name == best_.master && peer.report->epoch == best_.epoch)
+    if (peer.report && peer.report->leads && peer.report->name == best_.master &&
+        peer.report->epoch == best_.epoch)
       return peer.report->refuses_quorum_acks;
   }
   return best_.refuses_quorum_acks;
@@ -176,8 +160,7 @@ bool GroupView::lacks_quorum() const {
   const absl::StatusOr<std::string> master = Choose({}).address;
   if (refuses_quorum_acks()) return !master.ok();
   // The master may reach members that this client cannot reach, as through a tunnel.
-  if (master.ok() && peers_.at(*master).report->unavailable_reason.empty())
-    return false;
+  if (master.ok() && peers_.at(*master).report->unavailable_reason.empty()) return false;
   int voters = 0;
   int answering = 0;
   for (const MemberStatus& member : best_.members) {
@@ -206,13 +189,12 @@ Topology GroupView::topology() const {
     const admin::NodeReport& report = *peers_.at(*choice.address).report;
     answering.push_back(&report);
     // A node may be ready in a group of its own, or under a former master.
-    to.nodes.back().ready = report.ready && report.epoch == best_.epoch &&
-                            report.epoch_leader == best_.epoch_leader;
+    to.nodes.back().ready =
+        report.ready && report.epoch == best_.epoch && report.epoch_leader == best_.epoch_leader;
   }
   for (TopologyNode& node : to.nodes) {
     for (const admin::NodeReport* report : answering)
-      node.sdown_count +=
-          static_cast<int>(std::ranges::count(report->sdown, node.name));
+      node.sdown_count += static_cast<int>(std::ranges::count(report->sdown, node.name));
   }
   return to;
 }
@@ -220,45 +202,37 @@ Topology GroupView::topology() const {
 std::optional<ForwardRoute> GroupView::route() const {
   const auto master = Find(best_.master);
   if (master == peers_.end()) return std::nullopt;
-  return ForwardRoute{.epoch = {best_.epoch, {best_.epoch_leader}},
-                      .address = master->first};
+  return ForwardRoute{.epoch = {best_.epoch, {best_.epoch_leader}}, .address = master->first};
 }
 
 GroupView::Choice GroupView::Choose(const CallTarget& target) const {
   const bool named = !target.name.empty();
   const std::string& name = named ? target.name : best_.master;
   const auto it = Find(name);
-  const bool answers = it != peers_.end() && it->second.reachable.ok() &&
-                       it->second.report->name == name;
+  const bool answers =
+      it != peers_.end() && it->second.reachable.ok() && it->second.report->name == name;
   // Replicas go on naming a master that has restarted, perhaps without its data.
   if (answers && (named || it->second.report->leads)) return {it->first};
-  if (const auto any = BestInReach(); target.or_any && any != peers_.end())
-    return {any->first};
+  if (const auto any = BestInReach(); target.or_any && any != peers_.end()) return {any->first};
   if (answers) {
-    return {absl::UnavailableError(
-                absl::StrCat("'", name, "' is no longer the master: ",
-                             it->second.report->unavailable_reason)),
+    return {absl::UnavailableError(absl::StrCat(
+                "'", name, "' is no longer the master: ", it->second.report->unavailable_reason)),
             true};
   }
   if (it != peers_.end()) {
     const absl::Status& why = it->second.reachable;
-    return {absl::Status(absl::IsUnauthenticated(why)
-                             ? why.code()
-                             : absl::StatusCode::kUnavailable,
-                         absl::StrCat(named ? "'" : "the master '", name,
-                                      "' at ", it->first, " is not in reach: ",
-                                      why.ok() ? "another node answers there"
-                                               : why.message())),
+    return {absl::Status(absl::IsUnauthenticated(why) ? why.code() : absl::StatusCode::kUnavailable,
+                         absl::StrCat(named ? "'" : "the master '", name, "' at ", it->first,
+                                      " is not in reach: ",
+                                      why.ok() ? "another node answers there" : why.message())),
             !named || !it->second.asked};
   }
-  if (absl::Status nobody = NobodyAnswers(); !nobody.ok())
-    return {std::move(nobody), true};
+  if (absl::Status nobody = NobodyAnswers(); !nobody.ok()) return {std::move(nobody), true};
   if (!named)
-    return {absl::UnavailableError(absl::StrCat("the group has no master: ",
-                                                best_.unavailable_reason)),
-            true};
-  return {
-      absl::NotFoundError(absl::StrCat("the group has no node '", name, "'"))};
+    return {
+        absl::UnavailableError(absl::StrCat("the group has no master: ", best_.unavailable_reason)),
+        true};
+  return {absl::NotFoundError(absl::StrCat("the group has no node '", name, "'"))};
 }
 
 // OK if somebody does. A refusal says more than silence, so it comes first.
@@ -272,11 +246,9 @@ absl::Status GroupView::NobodyAnswers() const {
     if (first == nullptr || (silent(*first) && !silent(each))) first = &each;
   }
   const absl::Status& why = first->second.reachable;
-  if (absl::IsUnauthenticated(why) || absl::IsUnimplemented(why))
-    return why;  // has the address
-  return {why.code(),
-          absl::StrCat(peers_.size() > 1 ? "no node is in reach; " : "",
-                       first->first, ": ", why.message())};
+  if (absl::IsUnauthenticated(why) || absl::IsUnimplemented(why)) return why;  // has the address
+  return {why.code(), absl::StrCat(peers_.size() > 1 ? "no node is in reach; " : "", first->first,
+                                   ": ", why.message())};
 }
 
 }  // namespace vigil

@@ -47,8 +47,7 @@ class GroupView {
   // False: the report is of another group, and counts as a failure.
   bool OnReport(const std::string& address, admin::NodeReport report);
   // `tentative`: as in admin::RpcResult.
-  void OnFailure(const std::string& address, absl::Status why,
-                 bool tentative = false);
+  void OnFailure(const std::string& address, absl::Status why, bool tentative = false);
 
   // The seeds, and the addresses of the present members.
   std::vector<std::string> addresses() const;

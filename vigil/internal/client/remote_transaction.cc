@@ -10,40 +10,34 @@
 
 namespace vigil {
 
-RemoteTransaction::RemoteTransaction(Items<KeyName> keys,
-                                     const TransactOptions& options,
+RemoteTransaction::RemoteTransaction(Items<KeyName> keys, const TransactOptions& options,
                                      CallMaster call)
     : RunningTransaction(options), options_(options), call_(call) {
-  for (const KeyName& key : keys)
-    keys_.push_back({std::string(key.name), key.database});
+  for (const KeyName& key : keys) keys_.push_back({std::string(key.name), key.database});
 }
 
 absl::StatusOr<Proposal> RemoteTransaction::Run(Body body) && {
   // The body rarely reads a recipe's key, and must not depend on it.
   std::vector<admin::NamedKey> reads = keys_;
   std::erase_if(reads, [](auto& key) {
-    return key.database == kProtectedDatabase ||
-           key.database == engine::kCacheDatabase;
+    return key.database == kProtectedDatabase || key.database == engine::kCacheDatabase;
   });
   if (!Step({.reads = reads})) return failure_;
   const absl::Status verdict = body(*this);
   const bool stale = absl::IsAborted(failure_);
   if (!stale && !failure_.ok()) return failure_;
   if (!stale && !misuse().ok()) return misuse();
-  return Proposal{
-      std::move(last_.proposal), last_.now, last_.point, verdict, ack(), stale};
+  return Proposal{std::move(last_.proposal), last_.now, last_.point, verdict, ack(), stale};
 }
 
-absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(
-    const admin::DryRunRequest& request) {
+absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(const admin::DryRunRequest& request) {
   size_t bytes = request.proposal.size();
   if (request.step != nullptr) bytes += BytesOf(*request.step);
   for (const admin::NamedKey& key : keys_) bytes += sizeof key + key.key.size();
   if (bytes > admin::kRequestBytesMax) {
-    return engine::TooLargeError(
-        absl::StrCat("the keys and writes of the transaction have ", bytes,
-                     " bytes; allowed for a client: ", admin::kRequestBytesMax,
-                     ". Nothing was applied; use a Batch or a procedure"));
+    return engine::TooLargeError(absl::StrCat(
+        "the keys and writes of the transaction have ", bytes, " bytes; allowed for a client: ",
+        admin::kRequestBytesMax, ". Nothing was applied; use a Batch or a procedure"));
   }
   absl::StatusOr<admin::Reply> answer = call_(request);
   if (!answer.ok()) return answer.status();
@@ -51,9 +45,9 @@ absl::StatusOr<admin::DryRunReply> RemoteTransaction::Ask(
   if (reply.found.size() != request.reads.size())
     return absl::InternalError("the master's answer is incomplete");
   // After a failover or a swap, equal versions prove nothing.
-  if (request.now && (EpochOf(reply.point) != EpochOf(last_.point) ||
-                      reply.point.index < last_.point.index ||
-                      reply.swapped_at != last_.swapped_at)) {
+  if (request.now &&
+      (EpochOf(reply.point) != EpochOf(last_.point) || reply.point.index < last_.point.index ||
+       reply.swapped_at != last_.swapped_at)) {
     return absl::AbortedError("the master or the databases have changed");
   }
   return std::move(reply);
@@ -74,40 +68,36 @@ bool RemoteTransaction::Step(admin::DryRunRequest request) {
   return true;
 }
 
-RemoteTransaction::Fetched& RemoteTransaction::Fetch(
-    std::string_view key, const ReadOptions& options) {
+RemoteTransaction::Fetched& RemoteTransaction::Fetch(std::string_view key,
+                                                     const ReadOptions& options) {
   const admin::NamedKey name{std::string(key), options.database};
   if (!fetched_.contains(name)) Step({.reads = {name}});
   return fetched_[name];
 }
 
-std::optional<ValueView> RemoteTransaction::Find(std::string_view key,
-                                                 const ReadOptions& options) {
+std::optional<ValueView> RemoteTransaction::Find(std::string_view key, const ReadOptions& options) {
   auto& [found, viewed] = Fetch(key, options);
   if (!found.info) return std::nullopt;
   if (viewed != found.data) viewed = found.data;
-  return ValueView{viewed, found.info->version, found.info->expires_at,
-                   found.info->type};
+  return ValueView{viewed, found.info->version, found.info->expires_at, found.info->type};
 }
 
-std::optional<std::string> RemoteTransaction::GetRange(
-    std::string_view key, uint64_t offset, uint64_t length,
-    const ReadOptions& options) {
+std::optional<std::string> RemoteTransaction::GetRange(std::string_view key, uint64_t offset,
+                                                       uint64_t length,
+                                                       const ReadOptions& options) {
   const auto& [info, data] = Fetch(key, options).key;
   if (!info) return std::nullopt;
   if (info->type != ValueType::kString) Fail(engine::WrongTypeError());
   return data.substr(std::min<uint64_t>(offset, data.size()), length);
 }
 
-absl::Status RemoteTransaction::ExecuteCommand(const Command& command,
-                                               Outcome& outcome) {
+absl::Status RemoteTransaction::ExecuteCommand(const Command& command, Outcome& outcome) {
   if (absl::Status s = Admit(command); !s.ok()) return s;
   const bool writes = command.kind != Command::Kind::kRead;
   if (writes && options_.read_only) {
     return engine::WithReason(
         Reason::kReadOnly,
-        absl::FailedPreconditionError(
-            "the transaction is read_only; nothing was applied"));
+        absl::FailedPreconditionError("the transaction is read_only; nothing was applied"));
   }
   // What it writes comes back with it, so that no later read of that can fail.
   admin::DryRunRequest request{.step = CopyCommand(command)};
@@ -116,8 +106,7 @@ absl::Status RemoteTransaction::ExecuteCommand(const Command& command,
       request.reads.push_back({std::string(key.name), key.database});
   });
   if (!Step(std::move(request))) return failure_;
-  if (!last_.refusal.ok())
-    return engine::WithReason(engine::ToReason(last_.reason), last_.refusal);
+  if (!last_.refusal.ok()) return engine::WithReason(engine::ToReason(last_.reason), last_.refusal);
   outcome.tuple.assign(last_.outcome);
   return absl::OkStatus();
 }

@@ -32,21 +32,16 @@ namespace vigil {
 
 class RemoteTransaction final : public RunningTransaction {
  public:
-  using CallMaster =
-      absl::FunctionRef<absl::StatusOr<admin::Reply>(const admin::Request&)>;
+  using CallMaster = absl::FunctionRef<absl::StatusOr<admin::Reply>(const admin::Request&)>;
 
-  RemoteTransaction(Items<KeyName> keys, const TransactOptions& options,
-                    CallMaster call);
+  RemoteTransaction(Items<KeyName> keys, const TransactOptions& options, CallMaster call);
   absl::StatusOr<Proposal> Run(Body body) &&;
 
   absl::Time now() override { return last_.now; }
-  std::optional<ValueView> Find(std::string_view key,
-                                const ReadOptions& options) override;
-  std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
-                                      uint64_t length,
+  std::optional<ValueView> Find(std::string_view key, const ReadOptions& options) override;
+  std::optional<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
                                       const ReadOptions& options) override;
-  std::optional<KeyInfo> Inspect(std::string_view key,
-                                 const ReadOptions& options) override {
+  std::optional<KeyInfo> Inspect(std::string_view key, const ReadOptions& options) override {
     return Fetch(key, options).key.info;
   }
 
@@ -55,9 +50,7 @@ class RemoteTransaction final : public RunningTransaction {
     return Refuse<std::string>();
   }
   uint64_t KeyCount(const ReadOptions&) override { return Refuse<uint64_t>(); }
-  WatchedKey Watch(std::string_view, const ReadOptions&) override {
-    return Refuse<WatchedKey>();
-  }
+  WatchedKey Watch(std::string_view, const ReadOptions&) override { return Refuse<WatchedKey>(); }
   bool Changed(const WatchedKey&) override { return Refuse<bool>(); }
 
  private:
@@ -66,8 +59,7 @@ class RemoteTransaction final : public RunningTransaction {
     std::string viewed;  // what Find has last returned
   };
 
-  absl::Status ExecuteCommand(const Command& command,
-                              Outcome& outcome) override;
+  absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override;
   Fetched& Fetch(std::string_view key, const ReadOptions& options);
   // Returns false if the run has failed, now or before.
   bool Step(admin::DryRunRequest request);

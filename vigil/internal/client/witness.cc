@@ -17,10 +17,8 @@ namespace vigil {
 namespace {
 
 sentinel::Options CoreOptionsOf(const WitnessOptions& options) {
-  const NodeId id{(options.name.empty()
-                       ? RandomFromSystem()
-                       : std::hash<std::string>()(options.name)) |
-                  1};
+  const NodeId id{
+      (options.name.empty() ? RandomFromSystem() : std::hash<std::string>()(options.name)) | 1};
   return {.group = options.group,
           .name = sentinel::kWitnessPrefix + ToString(id),
           .id = id,
@@ -29,11 +27,9 @@ sentinel::Options CoreOptionsOf(const WitnessOptions& options) {
           .down_after = options.down_after};
 }
 
-absl::StatusOr<replication::Security> SecurityOfWitness(
-    const WitnessOptions& options) {
-  const ClientOptions as_client{.addresses = options.addresses,
-                                .secret = options.secret,
-                                .tls = options.tls};
+absl::StatusOr<replication::Security> SecurityOfWitness(const WitnessOptions& options) {
+  const ClientOptions as_client{
+      .addresses = options.addresses, .secret = options.secret, .tls = options.tls};
   if (absl::Status s = ValidateWitness(options); !s.ok()) return s;
   if (absl::Status s = as_client.Validate(); !s.ok()) return s;
   return SecurityOf(as_client);
@@ -83,10 +79,8 @@ class WitnessImpl final : public Witness {
 
   absl::Status SetOptions(const WitnessOptions& options) override {
     if (origin_.forked()) return OpenedBeforeFork();
-    if (options.group != parts_->given.group ||
-        options.name != parts_->given.name)
-      return absl::InvalidArgumentError(
-          "the group and the name of a witness cannot change");
+    if (options.group != parts_->given.group || options.name != parts_->given.name)
+      return absl::InvalidArgumentError("the group and the name of a witness cannot change");
     auto security = SecurityOfWitness(options);
     if (!security.ok()) return security.status();
     parts_->credentials.Replace(*std::move(security));
@@ -96,8 +90,8 @@ class WitnessImpl final : public Witness {
 
   void Refresh() override { Put(sentinel::PingsAsked{}); }
   void ForceFailover(uint64_t epoch) override {
-    Put(sentinel::FailoverAsked{
-        .deadline = parts_->clock.Mono() + absl::Seconds(15), .epoch = epoch});
+    Put(sentinel::FailoverAsked{.deadline = parts_->clock.Mono() + absl::Seconds(15),
+                                .epoch = epoch});
   }
 
  private:
@@ -105,8 +99,7 @@ class WitnessImpl final : public Witness {
     if (!origin_.forked()) parts_->loop.Put(std::move(event));
   }
 
-  WitnessParts* const
-      parts_;  // owned, but freed neither in a child nor at exit
+  WitnessParts* const parts_;  // owned, but freed neither in a child nor at exit
   const ForkDetector origin_;
   ExitHook exit_hook_;
 };
@@ -117,19 +110,17 @@ std::string WitnessSecret(const std::string& members_secret) {
   return replication::WitnessSecretOf(members_secret);
 }
 
-absl::StatusOr<std::unique_ptr<Witness>> Witness::Start(
-    const WitnessOptions& options) {
+absl::StatusOr<std::unique_ptr<Witness>> Witness::Start(const WitnessOptions& options) {
   return StartWitnessOn(/*runtime=*/nullptr, options);
 }
 
-absl::StatusOr<std::unique_ptr<Witness>> StartWitnessOn(
-    std::shared_ptr<ClientRuntime> runtime, const WitnessOptions& options) {
+absl::StatusOr<std::unique_ptr<Witness>> StartWitnessOn(std::shared_ptr<ClientRuntime> runtime,
+                                                        const WitnessOptions& options) {
   auto security = SecurityOfWitness(options);
   if (!security.ok()) return security.status();
   const auto on = ClientRuntime::OrNew(std::move(runtime), options.addresses);
   if (!on.ok()) return on.status();
-  auto parts =
-      std::make_unique<WitnessParts>(*on, options, *std::move(security));
+  auto parts = std::make_unique<WitnessParts>(*on, options, *std::move(security));
   if (absl::Status s = parts->loop.Start(); !s.ok()) return s;
   return std::make_unique<WitnessImpl>(std::move(parts));
 }

@@ -20,12 +20,10 @@ namespace vigil {
 namespace {
 
 // What every node has. Its threads are listed in vigil/README.md.
-constexpr Footprint kNodeFootprint = {
-    .descriptors = 1, .threads = 3, .heap_bytes = 16 << 20};
+constexpr Footprint kNodeFootprint = {.descriptors = 1, .threads = 3, .heap_bytes = 16 << 20};
 
 bool UsesNetwork(const Options& options) {
-  return !options.members.empty() || !options.join.empty() ||
-         !options.listen.empty();
+  return !options.members.empty() || !options.join.empty() || !options.listen.empty();
 }
 
 Footprint NetworkFootprint(const Options& options) {
@@ -34,9 +32,8 @@ Footprint NetworkFootprint(const Options& options) {
   // Pollers, the resolver and listening sockets; three connections to each node
   // and three from it. Eight threads for the network, the sentinel and
   // forwarded writes, and one that feeds each replica.
-  return {.descriptors = 10 + 6 * nodes,
-          .threads = grpc_threads + 8 + nodes,
-          .heap_bytes = 32 << 20};
+  return {
+      .descriptors = 10 + 6 * nodes, .threads = grpc_threads + 8 + nodes, .heap_bytes = 32 << 20};
 }
 
 void operator+=(Footprint& sum, const Footprint& more) {
@@ -58,8 +55,8 @@ size_t ArenaBytes(size_t threads) {
 
 // The memory is not touched, so this costs none.
 bool CanMap(size_t bytes, int protection) {
-  void* const memory = mmap(nullptr, bytes, protection,
-                            MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+  void* const memory =
+      mmap(nullptr, bytes, protection, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (memory == MAP_FAILED) return false;
   munmap(memory, bytes);
   return true;
@@ -78,28 +75,24 @@ absl::Status ClaimGrpc() {
   static const ForkDetector first_use;
   if (!first_use.forked()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "a node with an address was opened before fork(), and gRPC does not work "
-      "in the child; fork before the first Open, or exec in the child");
+      "a node with an address was opened before fork(), and gRPC does not work in the child; fork "
+      "before the first Open, or exec in the child");
 }
 
 // Returns the lowest memory limit of this process' cgroup and its ancestors; UINT64_MAX if there
 // is none. In a container the cgroup's own folder may be mounted in place of the root.
 uint64_t CgroupMemoryLimit(const std::string& root) {
   uint64_t lowest = UINT64_MAX;
-  const std::string lines =
-      ReadWholeFile(root + "/proc/self/cgroup").value_or("");
+  const std::string lines = ReadWholeFile(root + "/proc/self/cgroup").value_or("");
   for (const absl::string_view line : absl::StrSplit(lines, '\n')) {
     // "0::/path" in version 2, and "7:memory:/path" in version 1.
-    const std::vector<std::string> parts =
-        absl::StrSplit(line, absl::MaxSplits(':', 2));
-    if (parts.size() != 3 || (!parts[1].empty() && parts[1] != "memory"))
-      continue;
-    const char* const file =
-        parts[1].empty() ? "memory.max" : "memory.limit_in_bytes";
+    const std::vector<std::string> parts = absl::StrSplit(line, absl::MaxSplits(':', 2));
+    if (parts.size() != 3 || (!parts[1].empty() && parts[1] != "memory")) continue;
+    const char* const file = parts[1].empty() ? "memory.max" : "memory.limit_in_bytes";
     for (std::string path = parts[2] + "/"; path.starts_with('/');) {
       path.resize(path.rfind('/'));
-      const auto text = ReadWholeFile(
-          absl::StrCat(root, "/sys/fs/cgroup/", parts[1], path, "/", file));
+      const auto text =
+          ReadWholeFile(absl::StrCat(root, "/sys/fs/cgroup/", parts[1], path, "/", file));
       if (uint64_t limit = 0; text && absl::SimpleAtoi(*text, &limit))
         lowest = std::min(lowest, limit);
     }
@@ -110,26 +103,21 @@ uint64_t CgroupMemoryLimit(const std::string& root) {
 }  // namespace
 
 absl::Status CheckHeadroom(const Footprint& needed) {
-  if (const size_t free = FreeDescriptors(needed.descriptors);
-      free < needed.descriptors) {
+  if (const size_t free = FreeDescriptors(needed.descriptors); free < needed.descriptors) {
     return Lacks(needed.descriptors, " file descriptors, and only ", free,
                  " are free; raise ulimit -n");
   }
-  const size_t writable =
-      needed.heap_bytes + needed.threads * Thread::StackBytes();
+  const size_t writable = needed.heap_bytes + needed.threads * Thread::StackBytes();
   const size_t reserved = writable + ArenaBytes(needed.threads);
   if (!CanMap(reserved, PROT_NONE)) {
     return Lacks(reserved >> 20,
-                 " MiB of address space; raise ulimit -v, or lower "
-                 "MALLOC_ARENA_MAX and ulimit -s");
+                 " MiB of address space; raise ulimit -v, or lower MALLOC_ARENA_MAX and ulimit -s");
   }
   if (!CanMap(writable, PROT_READ | PROT_WRITE)) {
     return Lacks(writable >> 20,
-                 " MiB for stacks and buffers; raise ulimit -d, or lower "
-                 "ulimit -s");
+                 " MiB for stacks and buffers; raise ulimit -d, or lower ulimit -s");
   }
-  if (const size_t free = Thread::Available(needed.threads);
-      free < needed.threads) {
+  if (const size_t free = Thread::Available(needed.threads); free < needed.threads) {
     return Lacks(needed.threads, " threads, and only ", free,
                  " can be started; raise ulimit -u, or pids.max of the cgroup");
   }
@@ -144,25 +132,19 @@ absl::Status CheckHeadroomToOpen(const Options& options) {
   return UsesNetwork(options) ? ClaimGrpc() : absl::OkStatus();
 }
 
-std::string WarningOfSmallContainer(const Options& options,
-                                    const std::string& root) {
-  if (options.is_private() || !options.data_dir.empty() ||
-      options.max_memory == 0)
-    return "";
+std::string WarningOfSmallContainer(const Options& options, const std::string& root) {
+  if (options.is_private() || !options.data_dir.empty() || options.max_memory == 0) return "";
   // In MiB, which cannot overflow. Each data set has its log, and the present one has up to a
   // quarter of holes. The rest is for the code and the network's buffers.
   const uint64_t data = options.max_memory >> 20;
-  const uint64_t needed =
-      2 * (data + (LogMemoryBytes(options) >> 20)) + data / 4 + 32;
+  const uint64_t needed = 2 * (data + (LogMemoryBytes(options) >> 20)) + data / 4 + 32;
   const uint64_t limit = CgroupMemoryLimit(root);
   if (limit == UINT64_MAX || limit >> 20 >= needed) return "";
   return absl::StrCat(
-      "this process may use ", limit >> 20,
-      " MiB of memory, but a full sync needs up to ", needed,
-      " MiB: a replica without a disk keeps its old data until "
-      "it has copied all of its master's. Unless this node stays alone, raise "
-      "the memory limit of its container, lower its own limit (max_memory), or "
-      "let it store its data on a disk");
+      "this process may use ", limit >> 20, " MiB of memory, but a full sync needs up to ", needed,
+      " MiB: a replica without a disk keeps its old data until it has copied all of its master's. "
+      "Unless this node stays alone, raise the memory limit of its container, lower its own limit "
+      "(max_memory), or let it store its data on a disk");
 }
 
 }  // namespace vigil

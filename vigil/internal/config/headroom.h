@@ -38,8 +38,7 @@ absl::Status CheckHeadroomToOpen(const Options& options);
 // A member without a data_dir holds two data sets during a full sync. Returns a warning if the
 // memory limit of this process' cgroup is too low for that, and otherwise an empty string.
 // Tests give a `root` that has proc/ and sys/.
-std::string WarningOfSmallContainer(const Options& options,
-                                    const std::string& root = "");
+std::string WarningOfSmallContainer(const Options& options, const std::string& root = "");
 
 }  // namespace vigil
 

@@ -26,8 +26,7 @@ replication::Configuration ToConfiguration(const Options& options) {
 }
 
 replication::GroupLimits ToLimits(const Options& options) {
-  return {static_cast<uint64_t>(options.databases), options.max_key_bytes,
-          options.max_value_bytes};
+  return {static_cast<uint64_t>(options.databases), options.max_key_bytes, options.max_value_bytes};
 }
 
 size_t LogMemoryBytes(const Options& options) {
@@ -45,8 +44,7 @@ size_t LogMemoryBytes(const Options& options) {
 size_t SendWindowBytes(const Options& options) {
   using replication::SendWindow;
   if (options.max_memory == 0) return SendWindow::kBytesMax;
-  return std::clamp(options.max_memory / 256, SendWindow::kBytesMin,
-                    SendWindow::kBytesMax);
+  return std::clamp(options.max_memory / 256, SendWindow::kBytesMin, SendWindow::kBytesMax);
 }
 
 // Writes beyond it are refused, so a small log must not make it small.
@@ -106,9 +104,7 @@ size_t CommandBytesMax(const engine::WriteLimits& limits) {
   return limits.record_bytes_max + engine::SnapshotIterator::kBeyondMax;
 }
 
-size_t MastersMessageBytesMax() {
-  return engine::kRecordBytesMax + MessageBytesMax({});
-}
+size_t MastersMessageBytesMax() { return engine::kRecordBytesMax + MessageBytesMax({}); }
 
 sentinel::Options MakeSentinelOptions(const Options& options,
                                       const replication::MemberPort& member) {
@@ -125,10 +121,9 @@ sentinel::Options MakeSentinelOptions(const Options& options,
   to.down_after = options.sentinel.down_after;
   to.failover_timeout = options.sentinel.failover_timeout;
   to.fast_fail = options.sentinel.fast_fail;
-  to.unclean_election_after = options.sentinel.unclean_election_after.value_or(
-      absl::InfiniteDuration());
-  to.takeover_after =
-      options.sentinel.takeover_after.value_or(absl::InfiniteDuration());
+  to.unclean_election_after =
+      options.sentinel.unclean_election_after.value_or(absl::InfiniteDuration());
+  to.takeover_after = options.sentinel.takeover_after.value_or(absl::InfiniteDuration());
   to.seed = RandomFromSystem();
   return to;
 }

@@ -27,8 +27,7 @@ std::string AddressOf(const Options& options, std::string_view name);
 // The port of an address: "host:port", or "unix:/path", which has none.
 inline std::optional<int> PortOf(std::string_view address) {
   const size_t colon = address.rfind(':');
-  if (colon == std::string_view::npos || address.starts_with("unix:"))
-    return std::nullopt;
+  if (colon == std::string_view::npos || address.starts_with("unix:")) return std::nullopt;
   const char* const end = address.data() + address.size();
   int port = 0;
   const auto parsed = std::from_chars(address.data() + colon + 1, end, port);

@@ -15,27 +15,24 @@ namespace vigil {
 namespace {
 
 // Does not check the contents. kInvalidArgument names the option, after `prefix`.
-absl::StatusOr<replication::TlsMaterial> ReadTlsFiles(
-    const TlsOptions& tls, const std::string& prefix) {
-  replication::TlsMaterial material{tls.certificate_pem, tls.key_pem,
-                                    tls.ca_pem};
+absl::StatusOr<replication::TlsMaterial> ReadTlsFiles(const TlsOptions& tls,
+                                                      const std::string& prefix) {
+  replication::TlsMaterial material{tls.certificate_pem, tls.key_pem, tls.ca_pem};
   for (const auto& [option, file, pem] :
-       {std::tuple("certificate_file", tls.certificate_file,
-                   &material.certificate),
+       {std::tuple("certificate_file", tls.certificate_file, &material.certificate),
         {"key_file", tls.key_file, &material.key},
         {"ca_file", tls.ca_file, &material.authority},
-        {"client_certificate_file", tls.client_certificate_file,
-         &material.client_certificate},
+        {"client_certificate_file", tls.client_certificate_file, &material.client_certificate},
         {"client_key_file", tls.client_key_file, &material.client_key}}) {
     if (file.empty()) continue;
     *pem = ReadWholeFile(file).value_or("");
     if (pem->empty())
-      return absl::InvalidArgumentError(absl::StrCat(
-          prefix, option, " is '", file, "', which cannot be read"));
+      return absl::InvalidArgumentError(
+          absl::StrCat(prefix, option, " is '", file, "', which cannot be read"));
   }
   std::error_code error;  // as for OpenSSL, a missing folder is an empty one
-  for (std::filesystem::directory_iterator each(tls.ca_directory, error), end;
-       each != end; each.increment(error)) {
+  for (std::filesystem::directory_iterator each(tls.ca_directory, error), end; each != end;
+       each.increment(error)) {
     if (fnmatch("????????.[0-9]", each->path().filename().c_str(), 0) == 0)
       material.authority += "\n" + ReadWholeFile(each->path()).value_or("");
   }
@@ -55,9 +52,8 @@ std::string AbsolutePath(const std::string& path) {
 SecurityOptions WithAbsolutePaths(SecurityOptions security) {
   if (!security.tls) return security;
   TlsOptions& tls = *security.tls;
-  for (std::string* file :
-       {&tls.certificate_file, &tls.key_file, &tls.ca_file,
-        &tls.client_certificate_file, &tls.client_key_file, &tls.ca_directory})
+  for (std::string* file : {&tls.certificate_file, &tls.key_file, &tls.ca_file,
+                            &tls.client_certificate_file, &tls.client_key_file, &tls.ca_directory})
     *file = AbsolutePath(*file);
   return security;
 }
@@ -72,17 +68,15 @@ Options WithAbsolutePaths(Options options) {
 absl::StatusOr<replication::TlsMaterial> CertificatesOf(const TlsOptions& tls) {
   auto material = ReadTlsFiles(tls, "security.tls.");
   if (!material.ok()) return material;
-  const absl::Status fits =
-      replication::CheckMaterial(*material, tls.client_certificates);
+  const absl::Status fits = replication::CheckMaterial(*material, tls.client_certificates);
   if (fits.ok()) return material;
   const std::string& file = tls.certificate_file;
-  return absl::InvalidArgumentError(absl::StrCat(
-      "security.tls", file.empty() ? "" : ".certificate_file '" + file + "'",
-      ": ", fits.message()));
+  return absl::InvalidArgumentError(
+      absl::StrCat("security.tls", file.empty() ? "" : ".certificate_file '" + file + "'", ": ",
+                   fits.message()));
 }
 
-absl::StatusOr<replication::Security> SecurityOf(
-    const SecurityOptions& options) {
+absl::StatusOr<replication::Security> SecurityOf(const SecurityOptions& options) {
   using replication::Access;
   static_assert(static_cast<Access>(ClientAccess::kAdmin) == Access::kAdmin);
   replication::Security security{.secrets = options.secrets};
@@ -109,8 +103,7 @@ absl::StatusOr<replication::Security> SecurityOf(const ClientOptions& options) {
   const replication::TlsMaterial material = read->ForDialling();
   security.material = material;
   security.tls = true;
-  security.client_certificates =
-      !material.certificate.empty() || !material.key.empty();
+  security.client_certificates = !material.certificate.empty() || !material.key.empty();
   security.check_host = tls.check_host;
   security.tls_is_optional = tls.optional;
   const absl::Status fits = replication::CheckClientMaterial(material);

@@ -22,8 +22,7 @@ Options WithAbsolutePaths(Options options);
 
 // How a node, or a client or witness, proves itself. kInvalidArgument: the
 // certificates cannot be read, or do not fit together.
-absl::StatusOr<replication::Security> SecurityOf(
-    const SecurityOptions& options);
+absl::StatusOr<replication::Security> SecurityOf(const SecurityOptions& options);
 absl::StatusOr<replication::Security> SecurityOf(const ClientOptions& options);
 // Of a node's, only the certificates.
 absl::StatusOr<replication::TlsMaterial> CertificatesOf(const TlsOptions& tls);

@@ -39,14 +39,12 @@ OptionTexts FormatOptions(const Options& options) {
   Options shown = options;  // with the defaults that hold
   shown.eviction = options.eviction_policy();
   shown.isolation_timeout = MakeReplicationOptions(options).isolation_timeout;
-  for (auto* never :
-       {&shown.sentinel.unclean_election_after, &shown.sentinel.takeover_after})
+  for (auto* never : {&shown.sentinel.unclean_election_after, &shown.sentinel.takeover_after})
     *never = never->value_or(absl::InfiniteDuration());
   OptionChanges unused;
   OptionTexts texts;
-  ForEachOption(shown, unused, [&](const auto& row) {
-    texts[row.name()] = option_text::Format(row.member);
-  });
+  ForEachOption(shown, unused,
+                [&](const auto& row) { texts[row.name()] = option_text::Format(row.member); });
   return texts;
 }
 
@@ -59,16 +57,14 @@ absl::StatusOr<OptionChanges> ParseOptions(const OptionTexts& texts) {
     if (!row.change) return;
     const std::string& name = live.emplace_back(row.name());
     if (texts.contains(name))
-      parsed[name] = option_text::Parse(texts.at(name),
-                                        row.change->emplace(row.Placeholder()));
+      parsed[name] = option_text::Parse(texts.at(name), row.change->emplace(row.Placeholder()));
   });
   for (const auto& [name, text] : texts) {
     if (!parsed.contains(name)) {
       return absl::InvalidArgumentError(absl::StrCat(
           "'", name,
-          FormatOptions({}).contains(name)
-              ? "' changes only when the node is opened again"
-              : "' is not an option",
+          FormatOptions({}).contains(name) ? "' changes only when the node is opened again"
+                                           : "' is not an option",
           "; these change at run time: ", absl::StrJoin(live, ", ")));
     }
     if (const option_text::Allowed& allowed = parsed.at(name)) {

@@ -6,24 +6,21 @@ namespace vigil {
 namespace {
 
 Origin OriginOf(Lineage lineage) {
-  const auto tag =
-      static_cast<Origin>(lineage.value & replication::kLineageTagMask);
-  return tag == Origin::kOwnDump || tag == Origin::kBackup ? tag
-                                                           : Origin::kEmpty;
+  const auto tag = static_cast<Origin>(lineage.value & replication::kLineageTagMask);
+  return tag == Origin::kOwnDump || tag == Origin::kBackup ? tag : Origin::kEmpty;
 }
 
 }  // namespace
 
 NodeFacts ToNodeFacts(const replication::MemberView& view) {
   const replication::Configuration& group = view.configuration;
-  NodeFacts facts{
-      .name = view.name,
-      .address = view.address,
-      .id = view.id.value,
-      .votes = group.Find(view.id) != nullptr,
-      .listed = group.Names(view.id),
-      .promotable = view.priority > 0 && view.healthy && !view.old_copy,
-      .position = {view.position.epoch.number, view.position.index}};
+  NodeFacts facts{.name = view.name,
+                  .address = view.address,
+                  .id = view.id.value,
+                  .votes = group.Find(view.id) != nullptr,
+                  .listed = group.Names(view.id),
+                  .promotable = view.priority > 0 && view.healthy && !view.old_copy,
+                  .position = {view.position.epoch.number, view.position.index}};
   if (view.role == replication::Role::kMaster) {
     facts.master = view.name;
     facts.master_address = view.address;
@@ -36,13 +33,11 @@ NodeFacts ToNodeFacts(const replication::MemberView& view) {
   if (view.position.index < 2) return facts;
   facts.lineage = view.lineage.value;
   facts.origin = OriginOf(view.lineage);
-  facts.is_founder =
-      view.lineage == replication::TaggedLineage(view.id, view.lineage.value);
+  facts.is_founder = view.lineage == replication::TaggedLineage(view.id, view.lineage.value);
   facts.founded_ms = group.policy ? group.policy->founded_ms : 0;
   facts.strict = group.Is(replication::Mode::kStrict);
   for (const replication::Member& member : group.everybody())
-    facts.members.push_back(
-        {member.name, member.address, !group.IsReader(member.id)});
+    facts.members.push_back({member.name, member.address, !group.IsReader(member.id)});
   facts.members_version = group.version;
   facts.recovery = group.recovery.number;
   return facts;
@@ -73,8 +68,7 @@ void ApplyRoute(const NodeRoute& route, replication::Options& options) {
 void ApplyRoute(const NodeRoute& route, sentinel::Options& options) {
   options.join = route.seeds;
   if (route.may_chain) options.upstream = route.operators_seed;
-  if (options.asks_for_takeovers())
-    options.initial_master = route.initial_master;
+  if (options.asks_for_takeovers()) options.initial_master = route.initial_master;
 }
 
 uint64_t LineageTagOf(const NodeRoute& route, bool restored) {

@@ -33,8 +33,7 @@ constexpr size_t kUnixPathMax = 107;  // sockaddr_un has 108, with a zero
 bool IsSocketPath(std::string_view path) {
   if (path.starts_with("//")) path.remove_prefix(2);  // unix:///path
   return path.size() > 1 && path.front() == '/' && path.back() != '/' &&
-         path.size() <= kUnixPathMax &&
-         std::ranges::all_of(path, absl::ascii_isgraph) &&
+         path.size() <= kUnixPathMax && std::ranges::all_of(path, absl::ascii_isgraph) &&
          path.find_first_of("?#%") == std::string_view::npos;
 }
 
@@ -43,9 +42,8 @@ bool IsHostAndPort(std::string_view address, int port_min) {
   const std::string_view digits = address.substr(colon + 1);
   const int port = PortOf(address).value_or(-1);
   return colon != 0 && address.size() <= 255 &&
-         address.find_first_of(" \t\r\n/,") == std::string_view::npos &&
-         digits.size() <= 5 && !digits.starts_with('-') && port >= port_min &&
-         port <= 65535;
+         address.find_first_of(" \t\r\n/,") == std::string_view::npos && digits.size() <= 5 &&
+         !digits.starts_with('-') && port >= port_min && port <= 65535;
 }
 
 // Keeps the first error of a series of checks. The later checks run all the same, so none
@@ -55,8 +53,8 @@ class OptionCheck {
   void That(bool holds, const std::string& option, const std::string& value,
             const std::string& allowed) {
     if (holds) return;
-    status_.Update(absl::InvalidArgumentError(
-        absl::StrCat(option, " is '", value, "'; allowed: ", allowed)));
+    status_.Update(
+        absl::InvalidArgumentError(absl::StrCat(option, " is '", value, "'; allowed: ", allowed)));
   }
 
   template <typename Member>
@@ -69,17 +67,14 @@ class OptionCheck {
     const auto allowed = [](char c) {
       return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_';
     };
-    That(!name.empty() && name.size() <= kNameBytesMax &&
-             std::ranges::all_of(name, allowed),
+    That(!name.empty() && name.size() <= kNameBytesMax && std::ranges::all_of(name, allowed),
          option, name, "1 to 64 of A-Z a-z 0-9 . - _");
   }
 
-  void Address(const std::string& option, const std::string& address,
-               int port_min = 1) {
+  void Address(const std::string& option, const std::string& address, int port_min = 1) {
     if (address.starts_with(kUnix)) {
-      That(
-          IsSocketPath(address.substr(kUnix.size())), option, address,
-          "unix:/path, absolute, of up to 107 bytes without space, ?, # and %");
+      That(IsSocketPath(address.substr(kUnix.size())), option, address,
+           "unix:/path, absolute, of up to 107 bytes without space, ?, # and %");
     } else {
       That(IsHostAndPort(address, port_min), option, address,
            "host:port, with a port of 1 to 65535, or unix:/path");
@@ -88,8 +83,8 @@ class OptionCheck {
 
   // The error must not contain the secret.
   void Secret(const std::string& option, const std::string& secret) {
-    That(secret.size() >= kSecretBytesMin && secret.size() <= kSecretBytesMax,
-         option, absl::StrCat(secret.size(), " bytes"), "16 to 1024 bytes");
+    That(secret.size() >= kSecretBytesMin && secret.size() <= kSecretBytesMax, option,
+         absl::StrCat(secret.size(), " bytes"), "16 to 1024 bytes");
   }
 
   const absl::Status& status() const { return status_; }
@@ -100,20 +95,17 @@ class OptionCheck {
 
 void CheckMembers(const Options& options, OptionCheck& check) {
   const int count = static_cast<int>(options.members.size());
-  check.That(count >= 1 && count <= kMembersMax, "members",
-             absl::StrCat(count, " members"), "1 to 7 members");
+  check.That(count >= 1 && count <= kMembersMax, "members", absl::StrCat(count, " members"),
+             "1 to 7 members");
   // Other members could not know which port was chosen.
-  const bool any_port =
-      count == 1 && (options.listen.empty() || PortOf(options.listen));
+  const bool any_port = count == 1 && (options.listen.empty() || PortOf(options.listen));
   std::set<std::string> names;
   std::set<std::string> addresses;
   for (const auto& [name, address] : options.members) {
     check.Name("members[].name", name);
     check.Address("members[].address", address, any_port ? 0 : 1);
-    check.That(names.insert(name).second, "members[].name", name,
-               "each name once");
-    check.That(addresses.insert(address).second, "members[].address", address,
-               "each address once");
+    check.That(names.insert(name).second, "members[].name", name, "each name once");
+    check.That(addresses.insert(address).second, "members[].address", address, "each address once");
   }
   check.That(names.contains(options.node_id), "node_id", options.node_id,
              "one of the names in members");
@@ -124,10 +116,8 @@ void CheckJoin(const Options& options, OptionCheck& check) {
              absl::StrCat(options.members.size(), " members"),
              "only this node, because join is set");
   check.That(options.join.size() <= kJoinMax, "join",
-             absl::StrCat(options.join.size(), " addresses"),
-             "up to 16 addresses");
-  for (const std::string& address : options.join)
-    check.Address("join[]", address);
+             absl::StrCat(options.join.size(), " addresses"), "up to 16 addresses");
+  for (const std::string& address : options.join) check.Address("join[]", address);
 }
 
 void CheckAutopilot(const AutopilotOptions& o, OptionCheck& check) {
@@ -135,48 +125,41 @@ void CheckAutopilot(const AutopilotOptions& o, OptionCheck& check) {
                   .In(absl::ZeroDuration(), absl::Hours(1)));
   check.Range(OptionRow("autopilot.remove_after", o.remove_after)
                   .In(absl::Milliseconds(100), absl::Hours(30 * 24)));
-  check.Range(
-      OptionRow("autopilot.min_members", o.min_members).In(2, kMembersMax));
+  check.Range(OptionRow("autopilot.min_members", o.min_members).In(2, kMembersMax));
 }
 
 void CheckPrivate(const Options& options, OptionCheck& check) {
-  const std::string allowed =
-      "empty, unless group, node_id and members are set";
+  const std::string allowed = "empty, unless group, node_id and members are set";
   check.That(options.listen.empty(), "listen", options.listen, allowed);
-  if (!options.join.empty())
-    check.That(false, "join[]", options.join[0], allowed);
+  if (!options.join.empty()) check.That(false, "join[]", options.join[0], allowed);
   check.That(!options.autopilot, "autopilot", "set", allowed);
-  check.That(options.replicate_from.empty(), "replicate_from",
-             options.replicate_from, allowed);
+  check.That(options.replicate_from.empty(), "replicate_from", options.replicate_from, allowed);
 }
 
 void CheckGroup(const Options& options, OptionCheck& check) {
   check.Name("group", options.group);
   check.Name("node_id", options.node_id);
-  if (!options.listen.empty())
-    check.Address("listen", options.listen, /*port_min=*/0);
+  if (!options.listen.empty()) check.Address("listen", options.listen, /*port_min=*/0);
   CheckMembers(options, check);
   if (!options.join.empty()) CheckJoin(options, check);
-  if (!options.moved_from.empty())
-    check.Address("moved_from", options.moved_from);
+  if (!options.moved_from.empty()) check.Address("moved_from", options.moved_from);
   if (options.autopilot) CheckAutopilot(*options.autopilot, check);
   if (const std::string& from = options.replicate_from; !from.empty()) {
     check.Address("replicate_from", from);
-    check.That(from != AddressOf(options, options.node_id), "replicate_from",
-               from, "the address of another node");
+    check.That(from != AddressOf(options, options.node_id), "replicate_from", from,
+               "the address of another node");
   }
 }
 
 void CheckLabels(const Labels& labels, OptionCheck& check) {
-  check.That(labels.size() <= kLabelsMax, "labels",
-             absl::StrCat(labels.size(), " labels"), "up to 16");
+  check.That(labels.size() <= kLabelsMax, "labels", absl::StrCat(labels.size(), " labels"),
+             "up to 16");
   const auto allowed = [](char c) { return c >= ' ' && c < 127 && c != ','; };
   for (const auto& [name, value] : labels) {
     check.Name("the name of a label", name);
-    check.That(
-        value.size() <= kLabelBytesMax && std::ranges::all_of(value, allowed),
-        absl::StrCat("labels[", name, "]"), value,
-        "up to 255 printable ASCII characters, without a comma");
+    check.That(value.size() <= kLabelBytesMax && std::ranges::all_of(value, allowed),
+               absl::StrCat("labels[", name, "]"), value,
+               "up to 255 printable ASCII characters, without a comma");
   }
 }
 
@@ -192,16 +175,14 @@ void CheckTls(const TlsOptions& tls, OptionCheck& check) {
     const bool file = !part.file.empty();
     const bool pem = !part.pem.empty();
     // The error must not contain the key itself.
-    check.That(
-        file == files && pem != file,
-        absl::StrCat("security.tls.", part.name, "_file and _pem"),
-        absl::StrCat(part.file, file && pem ? " and " : "", pem ? "PEM" : ""),
-        "three files, or PEM for all three");
+    check.That(file == files && pem != file,
+               absl::StrCat("security.tls.", part.name, "_file and _pem"),
+               absl::StrCat(part.file, file && pem ? " and " : "", pem ? "PEM" : ""),
+               "three files, or PEM for all three");
   }
   check.That(tls.client_certificate_file.empty() == tls.client_key_file.empty(),
              "security.tls.client_certificate_file and client_key_file",
-             tls.client_certificate_file + tls.client_key_file,
-             "both, or neither");
+             tls.client_certificate_file + tls.client_key_file, "both, or neither");
   check.Range(OptionRow("security.tls.reload_period", tls.reload_period)
                   .In(absl::Milliseconds(100), absl::Hours(1)));
 }
@@ -211,8 +192,7 @@ void CheckSecurity(const SecurityOptions& security, OptionCheck& check) {
   if (security.tls) {
     CheckTls(*security.tls, check);
     // Otherwise it would look secure, and let anybody in.
-    check.That(security.tls->client_certificates || security.tls->optional ||
-                   !secrets.empty(),
+    check.That(security.tls->client_certificates || security.tls->optional || !secrets.empty(),
                "security.tls.client_certificates", "false",
                "true, or false together with security.secrets");
   }
@@ -221,21 +201,19 @@ void CheckSecurity(const SecurityOptions& security, OptionCheck& check) {
   std::set<std::string> seen;
   for (const std::string& secret : secrets) {
     check.Secret("security.secrets[]", secret);
-    check.That(seen.insert(secret).second, "security.secrets[]",
-               "twice the same", "each secret once");
+    check.That(seen.insert(secret).second, "security.secrets[]", "twice the same",
+               "each secret once");
   }
   const size_t clients = security.clients.size();
-  check.That(clients <= (secrets.empty() ? 0 : kClientSecretsMax),
-             "security.clients", absl::StrCat(clients, " secrets"),
-             "up to 16, together with security.secrets");
+  check.That(clients <= (secrets.empty() ? 0 : kClientSecretsMax), "security.clients",
+             absl::StrCat(clients, " secrets"), "up to 16, together with security.secrets");
   for (const auto& [secret, access] : security.clients) {
     check.Secret("security.clients[].secret", secret);
-    check.That(seen.insert(secret).second, "security.clients[].secret",
-               "used twice", "each secret once");
-    check.That(
-        access >= ClientAccess::kReadOnly && access <= ClientAccess::kAdmin,
-        "security.clients[].access", absl::StrCat(static_cast<int>(access)),
-        "a value of ClientAccess");
+    check.That(seen.insert(secret).second, "security.clients[].secret", "used twice",
+               "each secret once");
+    check.That(access >= ClientAccess::kReadOnly && access <= ClientAccess::kAdmin,
+               "security.clients[].access", absl::StrCat(static_cast<int>(access)),
+               "a value of ClientAccess");
   }
 }
 
@@ -253,22 +231,17 @@ absl::Status SecurityOptions::Validate() const {
   return check.status();
 }
 
-std::string StorableSecret(const std::string& secret) {
-  return replication::KeyOfSecret(secret);
-}
+std::string StorableSecret(const std::string& secret) { return replication::KeyOfSecret(secret); }
 
 absl::Status ClientOptions::Validate() const {
   OptionCheck check;
-  check.That(!addresses.empty() && addresses.size() <= kClientAddressesMax,
-             "addresses", absl::StrCat(addresses.size(), " addresses"),
-             "1 to 64 addresses");
-  for (const std::string& address : addresses)
-    check.Address("addresses[]", address);
+  check.That(!addresses.empty() && addresses.size() <= kClientAddressesMax, "addresses",
+             absl::StrCat(addresses.size(), " addresses"), "1 to 64 addresses");
+  for (const std::string& address : addresses) check.Address("addresses[]", address);
   if (!group.empty()) check.Name("group", group);
-  check.That(timeout > absl::ZeroDuration(), "timeout",
-             absl::FormatDuration(timeout), "more than 0");
-  check.That(default_ack != Ack::kDefault, "default_ack", "kDefault",
-             "any other Ack");
+  check.That(timeout > absl::ZeroDuration(), "timeout", absl::FormatDuration(timeout),
+             "more than 0");
+  check.That(default_ack != Ack::kDefault, "default_ack", "kDefault", "any other Ack");
   return check.status();
 }
 
@@ -284,18 +257,15 @@ absl::Status ValidateInGroupOf(int members, Options options) {
   CheckLabels(options.labels, check);
   CheckSecurity(options.security, check);
   for (const auto& [name, procedure] : options.procedures) {
-    check.That(procedure != nullptr, absl::StrCat("procedures[", name, "]"),
-               "empty", "a function");
+    check.That(procedure != nullptr, absl::StrCat("procedures[", name, "]"), "empty", "a function");
   }
   if (options.sentinel.takeover_after) {
-    check.That(options.autopilot && !IsQuorum(options.default_ack),
-               "sentinel.takeover_after", "set",
-               "only with autopilot, and a default_ack that is no quorum");
+    check.That(options.autopilot && !IsQuorum(options.default_ack), "sentinel.takeover_after",
+               "set", "only with autopilot, and a default_ack that is no quorum");
   }
   OptionChanges unused;
   ForEachOption(
-      options, unused, [&](const auto& row) { check.Range(row); },
-      MembersMax(options, members));
+      options, unused, [&](const auto& row) { check.Range(row); }, MembersMax(options, members));
   return check.status();
 }
 
@@ -303,13 +273,12 @@ absl::Status ValidateWitness(const WitnessOptions& options) {
   OptionCheck check;
   check.Name("group", options.group);
   check.Range(OptionRow("quorum", options.quorum).In(1, 16));
-  check.Range(OptionRow("down_after", options.down_after)
-                  .In(absl::Milliseconds(50), absl::Hours(1)));
+  check.Range(
+      OptionRow("down_after", options.down_after).In(absl::Milliseconds(50), absl::Hours(1)));
   return check.status();
 }
 
-absl::Status ValidateAddress(const std::string& what,
-                             const std::string& address) {
+absl::Status ValidateAddress(const std::string& what, const std::string& address) {
   OptionCheck check;
   check.Address(what, address);
   return check.status();

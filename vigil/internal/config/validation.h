@@ -18,8 +18,7 @@ absl::Status ValidateInGroupOf(int members, Options options);
 absl::Status ValidateWitness(const WitnessOptions& options);
 
 // For the address of a member. The error names it `what`.
-absl::Status ValidateAddress(const std::string& what,
-                             const std::string& address);
+absl::Status ValidateAddress(const std::string& what, const std::string& address);
 
 }  // namespace vigil
 

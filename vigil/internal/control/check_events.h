@@ -17,19 +17,16 @@ namespace vigil {
 class CheckEvents {
  public:
   // Calls announce(severity, name, text) for what has happened since the last call.
-  void Update(const CheckReport& report, uint64_t repairs,
-              const auto& announce) {
+  void Update(const CheckReport& report, uint64_t repairs, const auto& announce) {
     namespace names = sentinel::event_names;
     const std::vector<std::string> now = DifferingCopies(report);
     if (std::exchange(differing_, now) != now) {
       announce(now.empty() ? LogSeverity::kNotice : LogSeverity::kWarning,
-               now.empty() ? names::kCopiesDifferEnd : names::kCopiesDiffer,
-               ToString(report));
+               now.empty() ? names::kCopiesDifferEnd : names::kCopiesDiffer, ToString(report));
     }
     if (std::exchange(repairs_, repairs) != repairs) {
-      announce(
-          LogSeverity::kWarning, names::kRepaired,
-          "this node has given up its damaged data for those of its group");
+      announce(LogSeverity::kWarning, names::kRepaired,
+               "this node has given up its damaged data for those of its group");
     }
   }
 

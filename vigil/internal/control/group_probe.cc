@@ -23,18 +23,14 @@ constexpr char kCaller[] = "_probe_";
 
 }  // namespace
 
-std::map<std::string, sentinel::Pong> PingAll(
-    const std::set<std::string>& addresses, const std::string& group,
-    const sentinel::Ping& ping, sentinel::Transport& transport,
-    const Limit& limit) {
+std::map<std::string, sentinel::Pong> PingAll(const std::set<std::string>& addresses,
+                                              const std::string& group, const sentinel::Ping& ping,
+                                              sentinel::Transport& transport, const Limit& limit) {
   std::map<std::string, std::shared_ptr<OneShot<sentinel::AskResult>>> results;
   for (const std::string& address : addresses) {
-    const auto result = results[address] =
-        std::make_shared<OneShot<sentinel::AskResult>>();
-    transport.Ask(address, {.group = group, .from = kCaller, .body = ping},
-                  kFirstAnswerWithin, [result](sentinel::AskResult got) {
-                    result->Set(std::move(got));
-                  });
+    const auto result = results[address] = std::make_shared<OneShot<sentinel::AskResult>>();
+    transport.Ask(address, {.group = group, .from = kCaller, .body = ping}, kFirstAnswerWithin,
+                  [result](sentinel::AskResult got) { result->Set(std::move(got)); });
   }
   std::map<std::string, sentinel::Pong> pongs;
   for (const auto& [address, result] : results) {
@@ -45,26 +41,21 @@ std::map<std::string, sentinel::Pong> PingAll(
   return pongs;
 }
 
-absl::Status AwaitQuorumWithoutSelf(const Options& options,
-                                    sentinel::Transport& transport,
+absl::Status AwaitQuorumWithoutSelf(const Options& options, sentinel::Transport& transport,
                                     const Limit& limit) {
   std::set<std::string> addresses(options.join.begin(), options.join.end());
-  for (const MemberAddress& member : options.members)
-    addresses.insert(member.address);
+  for (const MemberAddress& member : options.members) addresses.insert(member.address);
   const MonoTime began = SystemClock().Mono();
   bool answered = false;
   for (absl::Duration patience = kFirstAnswerWithin;;) {
     for (const std::string& seed : options.join) {
-      for (const std::string& listed : transport.List(seed))
-        addresses.insert(listed);
+      for (const std::string& listed : transport.List(seed)) addresses.insert(listed);
     }
     addresses.erase(AddressOf(options, options.node_id));
     std::vector<MemberView> views;
-    for (const auto& [address, pong] :
-         PingAll(addresses, options.group, {}, transport, limit))
+    for (const auto& [address, pong] : PingAll(addresses, options.group, {}, transport, limit))
       views.push_back(pong.view);
-    if (sentinel::HasQuorumWithout(options.node_id, views))
-      return absl::OkStatus();
+    if (sentinel::HasQuorumWithout(options.node_id, views)) return absl::OkStatus();
     const size_t asked = addresses.size();
     for (const MemberView& view : views) {
       answered = true;
@@ -75,12 +66,11 @@ absl::Status AwaitQuorumWithoutSelf(const Options& options,
     }
     if (absl::Status s = limit.Check(); !s.ok()) return s;
     if (addresses.empty() || SystemClock().Mono() - began >= patience) break;
-    if (addresses.size() == asked)
-      OneShot<bool>().Await(Limit::In(kBetweenProbes, limit.stop));
+    if (addresses.size() == asked) OneShot<bool>().Await(Limit::In(kBetweenProbes, limit.stop));
   }
-  return absl::UnavailableError(
-      answered ? "its group has no master with a quorum of the other members"
-               : "no other node of its group answers");
+  return absl::UnavailableError(answered
+                                    ? "its group has no master with a quorum of the other members"
+                                    : "no other node of its group answers");
 }
 
 }  // namespace vigil

@@ -28,28 +28,22 @@ namespace vigil {
 class Handovers {
  public:
   // REQUIRES: `monitor` has started.
-  Handovers(replication::Replicator& replicator, sentinel::Monitor& monitor,
-            const Clock& clock, Logger logger)
-      : replicator_(replicator),
-        monitor_(monitor),
-        clock_(clock),
-        logger_(std::move(logger)) {}
+  Handovers(replication::Replicator& replicator, sentinel::Monitor& monitor, const Clock& clock,
+            Logger logger)
+      : replicator_(replicator), monitor_(monitor), clock_(clock), logger_(std::move(logger)) {}
 
   // As in Node. Once `closing` is requested, the result is kCancelled.
   absl::Status Failover(const std::string& target, absl::Duration timeout,
                         std::stop_token closing) {
-    return Await(target,
-                 std::clamp(timeout, absl::ZeroDuration(), absl::Hours(24)),
+    return Await(target, std::clamp(timeout, absl::ZeroDuration(), absl::Hours(24)),
                  /*leaving=*/false, std::move(closing));
   }
 
   void SetHealth(const absl::Status& health) {
     if (!replicator_.SetApplicationHealthy(health.ok())) return;
-    LogMessage(logger_,
-               health.ok() ? LogSeverity::kNotice : LogSeverity::kWarning,
+    LogMessage(logger_, health.ok() ? LogSeverity::kNotice : LogSeverity::kWarning,
                health.ok() ? "the application is healthy again"
-                           : absl::StrCat("the application is unhealthy: ",
-                                          health.ToString()));
+                           : absl::StrCat("the application is unhealthy: ", health.ToString()));
     monitor_.MemberChanged();
   }
 
@@ -63,17 +57,15 @@ class Handovers {
   }
 
  private:
-  absl::Status Await(const std::string& target, absl::Duration timeout,
-                     bool leaving, std::stop_token stop) {
+  absl::Status Await(const std::string& target, absl::Duration timeout, bool leaving,
+                     std::stop_token stop) {
     const auto answer = std::make_shared<OneShot<absl::Status>>();
     const MonoTime deadline = clock_.Mono() + timeout;
     // The sentinel's answer says why, so it gets a moment more.
-    const MonoTime give_up =
-        deadline + std::min(timeout / 4, absl::Milliseconds(250));
+    const MonoTime give_up = deadline + std::min(timeout / 4, absl::Milliseconds(250));
     if (!stop.stop_requested()) {
-      monitor_.AskFailover(
-          target, deadline, leaving,
-          [answer](absl::Status status) { answer->Set(status); });
+      monitor_.AskFailover(target, deadline, leaving,
+                           [answer](absl::Status status) { answer->Set(status); });
     }
     const bool answered = answer->Await({give_up, stop});
     if (stop.stop_requested()) {
@@ -82,8 +74,7 @@ class Handovers {
     }
     if (answered) return answer->Get();
     return absl::DeadlineExceededError(
-        "this node's sentinel did not answer in time; the master may change "
-        "all the same");
+        "this node's sentinel did not answer in time; the master may change all the same");
   }
 
   replication::Replicator& replicator_;

@@ -36,19 +36,15 @@ class LiveOptions {
   absl::Status Set(const OptionChanges& changes, int members) {
     const MutexLock turn(turn_);
     const std::shared_ptr<const Options> before = get();
-    const auto after =
-        std::make_shared<const Options>(WithChanges(*before, changes));
+    const auto after = std::make_shared<const Options>(WithChanges(*before, changes));
     // What was valid before the group shrank must not block other changes. And as in
     // Redis, a node that is alone may ask for replicas that are yet to come.
     Options checked = *after;
     int& replicas = checked.min_replicas_to_write;
-    if (replicas > 0 &&
-        (members <= 1 || replicas <= before->min_replicas_to_write))
-      replicas = 0;
+    if (replicas > 0 && (members <= 1 || replicas <= before->min_replicas_to_write)) replicas = 0;
     members = std::max(members, before->sentinel.quorum.value_or(0));
     if (const absl::Status s = ValidateInGroupOf(members, checked); !s.ok()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(s.message(), "; nothing was changed"));
+      return absl::InvalidArgumentError(absl::StrCat(s.message(), "; nothing was changed"));
     }
     apply_(*after);
     {
@@ -59,8 +55,7 @@ class LiveOptions {
     for (const auto& [name, text] : FormatOptions(*after)) {
       if (text == old.at(name)) continue;
       LogMessage(logger_, LogSeverity::kNotice,
-                 absl::StrCat("option ", name, " is '", text, "'; it was '",
-                              old.at(name), "'"));
+                 absl::StrCat("option ", name, " is '", text, "'; it was '", old.at(name), "'"));
     }
     return absl::OkStatus();
   }

@@ -31,30 +31,26 @@ uint64_t BytesIn(const Options& options) {
 
 uint64_t SparedIn(const Options& options) {
   const Eviction policy = options.eviction_policy();
-  if (policy == Eviction::kNoEviction || policy == Eviction::kCacheEntries)
-    return kSparesAll;
+  if (policy == Eviction::kNoEviction || policy == Eviction::kCacheEntries) return kSparesAll;
   return engine::IsVolatile(policy) ? kSparesPersistent : kSparesNone;
 }
 
 // As RelaxMemoryLimit takes them.
 std::pair<size_t, bool> InForce(const Policy& own, const Policy& group) {
   const uint64_t bytes = std::max(own.max_memory.value, group.max_memory.value);
-  return {bytes == kUnlimitedBytes ? 0 : bytes,
-          own.spared.value >= group.spared.value};
+  return {bytes == kUnlimitedBytes ? 0 : bytes, own.spared.value >= group.spared.value};
 }
 
 }  // namespace
 
 Policy PolicyOf(const Options& options, const Options& opened) {
-  return {.mode = options.sentinel.takeover_after ? Mode::kAvailable
-                                                  : Mode::kStrict,
+  return {.mode = options.sentinel.takeover_after ? Mode::kAvailable : Mode::kStrict,
           .max_memory = {BytesIn(options), BytesIn(opened)},
           .spared = {SparedIn(options), SparedIn(opened)},
           .limits = ToLimits(options)};
 }
 
-LivePolicy::LivePolicy(const Policy& own, const Options& opened,
-                       engine::Engine& engine,
+LivePolicy::LivePolicy(const Policy& own, const Options& opened, engine::Engine& engine,
                        const replication::MemberPort& member, Logger logger)
     : asked_(*own.limits),
       opened_(opened),
@@ -70,8 +66,7 @@ LivePolicy::LivePolicy(const Policy& own, const Options& opened,
 // The engine is told under the lock, so that the newest values arrive last.
 void LivePolicy::Update() {
   const replication::Configuration recorded = member_.view().configuration;
-  const bool evicts_keys =
-      recorded.policy && recorded.policy->spared.value == kSparesNone;
+  const bool evicts_keys = recorded.policy && recorded.policy->spared.value == kSparesNone;
   if (group_evicts_keys_.exchange(evicts_keys) != evicts_keys && inherits_) {
     const MutexLock turn(turn_);
     ConfigureEngine();
@@ -82,10 +77,9 @@ void LivePolicy::Update() {
   if (const auto after = InForce(own_, group_); after != before)
     engine_.RelaxMemoryLimit(after.first, after.second);
   const GroupLimits limits = group_.limits.value_or(asked_);
-  engine_.SetLimits(
-      static_cast<int>(limits.databases), limits.max_key_bytes,
-      limits.max_value_bytes,
-      {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
+  engine_.SetLimits(static_cast<int>(limits.databases), limits.max_key_bytes,
+                    limits.max_value_bytes,
+                    {.group_protocol = recorded.version == 0 ? 0 : recorded.protocol});
 }
 
 // The engine gets its new policy first, so that it is never allowed to evict with the old one.
@@ -101,8 +95,7 @@ void LivePolicy::SetOptions(const Options& options) {
 
 void LivePolicy::ConfigureEngine() {
   if (inherits_) {
-    engine_options_.eviction =
-        group_evicts_keys_ ? Eviction::kS3Fifo : Eviction::kCacheEntries;
+    engine_options_.eviction = group_evicts_keys_ ? Eviction::kS3Fifo : Eviction::kCacheEntries;
   }
   engine_.SetOptions(engine_options_);
 }
@@ -120,8 +113,7 @@ void LivePolicy::Tick() {
     const MutexLock lock(mu_);
     warning = MemoryWarning();
     for (const std::string& more : {ModeWarning(), LimitsWarning()}) {
-      if (!more.empty())
-        absl::StrAppend(&warning, warning.empty() ? "" : ". ", more);
+      if (!more.empty()) absl::StrAppend(&warning, warning.empty() ? "" : ". ", more);
     }
   }
   // The next master may settle it at once.
@@ -133,8 +125,7 @@ void LivePolicy::Tick() {
 void LivePolicy::Report(NodeStatus& status) const {
   const MutexLock lock(mu_);
   const bool is_overruled = own_.spared.value < group_.spared.value;
-  status.memory.policy =
-      NameOf(is_overruled ? Eviction::kNoEviction : engine_.eviction());
+  status.memory.policy = NameOf(is_overruled ? Eviction::kNoEviction : engine_.eviction());
   status.memory.warning = MemoryWarning();
   status.failover_mode_warning = ModeWarning();
   status.limits_warning = LimitsWarning();
@@ -144,33 +135,29 @@ std::string LivePolicy::MemoryWarning() const {
   std::vector<std::string> lines;
   const auto [max_memory, evicts] = InForce(own_, group_);
   if (own_.max_memory.value < group_.max_memory.value) {
-    lines.push_back(absl::StrCat("max_memory is ", own_.max_memory.value,
-                                 " in this node's options, but ", max_memory,
-                                 max_memory == 0 ? " (no limit)" : "",
-                                 " in its group, and that stays in force"));
+    lines.push_back(absl::StrCat(
+        "max_memory is ", own_.max_memory.value, " in this node's options, but ", max_memory,
+        max_memory == 0 ? " (no limit)" : "", " in its group, and that stays in force"));
   }
   if (!evicts) {
     lines.push_back(absl::StrCat(
         "this node's eviction policy takes keys that its group spares (",
-        group_.spared.value == kSparesAll ? "noeviction or cache-entries"
-                                          : "a volatile policy",
+        group_.spared.value == kSparesAll ? "noeviction or cache-entries" : "a volatile policy",
         "), so as master it would refuse writes at the limit"));
   }
   if (lines.empty()) return {};
-  return absl::StrCat(absl::StrJoin(lines, "; "),
-                      ". Correct the options, or change the group's value with "
-                      "`vigil-cli config set`");
+  return absl::StrCat(
+      absl::StrJoin(lines, "; "),
+      ". Correct the options, or change the group's value with `vigil-cli config set`");
 }
 
 std::string LivePolicy::ModeWarning() const {
   if (own_.mode == group_.mode) return {};
   return absl::StrCat(
-      "this node asks for the ",
-      own_.mode == Mode::kStrict ? "strict" : "available",
-      " mode, which begins when all members ask for it (write-ack in "
-      "vigil-server, else sentinel.takeover_after). Until then the group ",
-      own_.mode == Mode::kStrict ? "refuses quorum writes"
-                                 : "needs a majority for a failover");
+      "this node asks for the ", own_.mode == Mode::kStrict ? "strict" : "available",
+      " mode, which begins when all members ask for it (write-ack in vigil-server, else "
+      "sentinel.takeover_after). Until then the group ",
+      own_.mode == Mode::kStrict ? "refuses quorum writes" : "needs a majority for a failover");
 }
 
 std::string LivePolicy::LimitsWarning() const {
@@ -180,23 +167,19 @@ std::string LivePolicy::LimitsWarning() const {
   std::vector<std::string> lines;
   const auto compare = [&](const char* name, uint64_t own, uint64_t group) {
     if (own == group) return;
-    lines.push_back(absl::StrCat(name, " is ", own,
-                                 " in this node's options, but ", group,
-                                 " in its group"));
+    lines.push_back(
+        absl::StrCat(name, " is ", own, " in this node's options, but ", group, " in its group"));
   };
   compare("databases", configured.databases, databases);
   compare("max_key_bytes", configured.max_key_bytes, in_force.max_key_bytes);
-  compare("max_value_bytes", configured.max_value_bytes,
-          in_force.max_value_bytes);
+  compare("max_value_bytes", configured.max_value_bytes, in_force.max_value_bytes);
   if (lines.empty()) return {};
-  return absl::StrCat(
-      absl::StrJoin(lines, "; "),
-      ". The group's value stays in force until all members ask for the same "
-      "one",
-      configured.databases < databases
-          ? ". But databases is lowered only when a node starts alone in its "
-            "group, and the databases that would go have no keys"
-          : "");
+  return absl::StrCat(absl::StrJoin(lines, "; "),
+                      ". The group's value stays in force until all members ask for the same one",
+                      configured.databases < databases
+                          ? ". But databases is lowered only when a node starts alone in its "
+                            "group, and the databases that would go have no keys"
+                          : "");
 }
 
 }  // namespace vigil

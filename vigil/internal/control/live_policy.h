@@ -37,9 +37,8 @@ class LivePolicy {
  public:
   // `own.limits` are in force until the group has recorded some. They differ from those of
   // `opened` if more databases have keys. `engine` was opened with `opened`.
-  LivePolicy(const replication::Policy& own, const Options& opened,
-             engine::Engine& engine, const replication::MemberPort& member,
-             Logger logger);
+  LivePolicy(const replication::Policy& own, const Options& opened, engine::Engine& engine,
+             const replication::MemberPort& member, Logger logger);
 
   // Call it whenever the member's configuration may have changed.
   void Update();

@@ -19,8 +19,8 @@ std::optional<absl::Time> CertificateExpiryIn(const Security& security) {
 
 }  // namespace
 
-LiveSecurity::LiveSecurity(const SecurityOptions& options, Security security,
-                           const Clock& clock, Logger logger)
+LiveSecurity::LiveSecurity(const SecurityOptions& options, Security security, const Clock& clock,
+                           Logger logger)
     : clock_(clock),
       logger_(std::move(logger)),
       credentials_(std::move(security)),
@@ -32,8 +32,7 @@ std::optional<absl::Time> LiveSecurity::certificate_expiry() const {
   return expiry_;
 }
 
-absl::Status LiveSecurity::Update(const SecurityOptions& given,
-                                  const Limit& limit) {
+absl::Status LiveSecurity::Update(const SecurityOptions& given, const Limit& limit) {
   const SecurityOptions options = WithAbsolutePaths(given);
   if (absl::Status s = options.Validate(); !s.ok()) return s;
   const auto read = std::make_shared<Security>();
@@ -49,8 +48,8 @@ absl::Status LiveSecurity::Update(const SecurityOptions& given,
   if (now.tls != read->tls || now.tls_is_optional != read->tls_is_optional ||
       (now.tls && now.client_certificates != read->client_certificates)) {
     return absl::FailedPreconditionError(
-        "TLS, tls.optional and client certificates cannot be switched on or "
-        "off while the node runs");
+        "TLS, tls.optional and client certificates cannot be switched on or off while the node "
+        "runs");
   }
   options_ = options;
   expiry_ = expiry;
@@ -64,10 +63,10 @@ void LiveSecurity::Tick() {
 
 std::optional<TlsOptions> LiveSecurity::DueReload() {
   MutexLock lock(mu_);
-  const bool due = options_.tls &&
-                   (!options_.tls->certificate_file.empty() ||
-                    !options_.tls->client_key_file.empty()) &&
-                   clock_.Mono() >= reloaded_at_ + options_.tls->reload_period;
+  const bool due =
+      options_.tls &&
+      (!options_.tls->certificate_file.empty() || !options_.tls->client_key_file.empty()) &&
+      clock_.Mono() >= reloaded_at_ + options_.tls->reload_period;
   return due ? options_.tls : std::nullopt;
 }
 
@@ -91,12 +90,10 @@ void LiveSecurity::Reload(const TlsOptions& tls) {
     return;
   }
   complaint_.clear();
-  const absl::Time expiry =
-      replication::ExpiryOf(*material, tls.client_certificates);
+  const absl::Time expiry = replication::ExpiryOf(*material, tls.client_certificates);
   MutexLock lock(mu_);
   // An update may have named other files meanwhile.
-  if (options_.tls != tls ||
-      credentials_.now()->security.material == *material) {
+  if (options_.tls != tls || credentials_.now()->security.material == *material) {
     return;
   }
   expiry_ = expiry;

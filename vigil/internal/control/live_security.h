@@ -24,8 +24,8 @@ namespace vigil {
 class LiveSecurity {
  public:
   // REQUIRES: `security` is SecurityOf(options).
-  LiveSecurity(const SecurityOptions& options, replication::Security security,
-               const Clock& clock, Logger logger);
+  LiveSecurity(const SecurityOptions& options, replication::Security security, const Clock& clock,
+               Logger logger);
 
   // To be called regularly: has the files read again when it is time for that.
   // Does not block.

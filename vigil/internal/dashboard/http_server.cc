@@ -18,9 +18,8 @@
 namespace vigil::dashboard {
 namespace {
 
-constexpr size_t kHeadBytesMax = 16
-                                 << 10;  // browsers send cookies of other ports
-constexpr size_t kConnectionsMax = 32;   // few: the node needs descriptors, too
+constexpr size_t kHeadBytesMax = 16 << 10;  // browsers send cookies of other ports
+constexpr size_t kConnectionsMax = 32;      // few: the node needs descriptors, too
 constexpr absl::Duration kConnectionTime = absl::Seconds(10);  // as a scrape's
 
 bool IsFromLoopback(const sockaddr_storage& peer) {
@@ -35,8 +34,7 @@ bool IsFromLoopback(const sockaddr_storage& peer) {
 
 HttpResponse ResponseTo(const std::string& head, bool is_local,
                         const HttpServer::Handler& handler) {
-  if (head.size() > kHeadBytesMax)
-    return {.status = "431 Request Header Fields Too Large"};
+  if (head.size() > kHeadBytesMax) return {.status = "431 Request Header Fields Too Large"};
   std::optional<HttpRequest> request = ParseRequest(head);
   if (!request) return {.status = "400 Bad Request"};
   if (request->method != "GET")
@@ -50,29 +48,25 @@ HttpResponse ResponseTo(const std::string& head, bool is_local,
 std::optional<HttpRequest> ParseRequest(const std::string& head) {
   const std::vector<std::string> lines = absl::StrSplit(head, "\r\n");
   const std::vector<std::string> words = absl::StrSplit(lines[0], ' ');
-  if (words.size() != 3 || !words[1].starts_with('/') ||
-      !words[2].starts_with("HTTP/1."))
+  if (words.size() != 3 || !words[1].starts_with('/') || !words[2].starts_with("HTTP/1."))
     return std::nullopt;
-  HttpRequest request{.method = words[0],
-                      .path = words[1].substr(0, words[1].find('?'))};
+  HttpRequest request{.method = words[0], .path = words[1].substr(0, words[1].find('?'))};
   for (size_t i = 1; i < lines.size(); ++i) {
-    std::pair<std::string, std::string> field =
-        absl::StrSplit(lines[i], absl::MaxSplits(':', 1));
+    std::pair<std::string, std::string> field = absl::StrSplit(lines[i], absl::MaxSplits(':', 1));
     auto& [name, value] = field;
     absl::AsciiStrToLower(&name);
     absl::StripAsciiWhitespace(&value);
     if (name == "authorization") request.authorization = value;
     if (name == "host") {
-      request.host = absl::AsciiStrToLower(
-          value.ends_with(']') ? value : value.substr(0, value.rfind(':')));
+      request.host =
+          absl::AsciiStrToLower(value.ends_with(']') ? value : value.substr(0, value.rfind(':')));
     }
   }
   return request;
 }
 
 std::string Encode(const HttpResponse& response) {
-  return absl::StrCat("HTTP/1.1 ", response.status,
-                      "\r\nContent-Type: ", response.type,
+  return absl::StrCat("HTTP/1.1 ", response.status, "\r\nContent-Type: ", response.type,
                       "\r\nContent-Length: ", response.body.size(),
                       "\r\nCache-Control: no-store"
                       "\r\nX-Content-Type-Options: nosniff"
@@ -89,22 +83,18 @@ std::optional<HttpResponse> RefuseRebinding(const HttpRequest& request) {
                       .body = "Use localhost or an IP address in the URL.\n"};
 }
 
-absl::StatusOr<HttpServer> HttpServer::Listen(const std::string& host,
-                                              int port) {
-  auto sockets =
-      ListenOnTcp(host.c_str(), std::to_string(port), AF_UNSPEC, [](int) {});
+absl::StatusOr<HttpServer> HttpServer::Listen(const std::string& host, int port) {
+  auto sockets = ListenOnTcp(host.c_str(), std::to_string(port), AF_UNSPEC, [](int) {});
   if (sockets.ok()) return HttpServer(*std::move(sockets));
-  return absl::Status(sockets.status().code(),
-                      absl::StrCat("cannot listen on ", host, ":", port, ": ",
-                                   sockets.status().message()));
+  return absl::Status(sockets.status().code(), absl::StrCat("cannot listen on ", host, ":", port,
+                                                            ": ", sockets.status().message()));
 }
 
 int HttpServer::port() const { return BoundPort(listening_[0].get()); }
 
 void HttpServer::ServeFor(absl::Duration time, const Handler& handler) {
   const MonoTime end = SystemClock().Mono() + time;
-  for (; time > absl::ZeroDuration(); time = end - SystemClock().Mono())
-    Poll(time, handler);
+  for (; time > absl::ZeroDuration(); time = end - SystemClock().Mono()) Poll(time, handler);
 }
 
 void HttpServer::Poll(absl::Duration timeout, const Handler& handler) {
@@ -113,16 +103,14 @@ void HttpServer::Poll(absl::Duration timeout, const Handler& handler) {
     const short events = each.output.empty() ? POLLIN : POLLOUT;
     polled.push_back({each.socket.get(), events});
   }
-  for (const Descriptor& each : listening_)
-    polled.push_back({each.get(), POLLIN});
+  for (const Descriptor& each : listening_) polled.push_back({each.get(), POLLIN});
   const timespec time = absl::ToTimespec(timeout);
   ppoll(polled.data(), polled.size(), &time, nullptr);
 
   const MonoTime now = SystemClock().Mono();
   auto ready = polled.begin();
   for (auto it = connections_.begin(); it != connections_.end(); ++ready) {
-    const bool open = ready->revents == 0 ||
-                      (it->output.empty() ? it->Read(handler) : it->Write());
+    const bool open = ready->revents == 0 || (it->output.empty() ? it->Read(handler) : it->Write());
     it = open && now < it->deadline ? std::next(it) : connections_.erase(it);
   }
   for (; ready != polled.end(); ++ready) {
@@ -133,8 +121,8 @@ void HttpServer::Poll(absl::Duration timeout, const Handler& handler) {
 void HttpServer::Accept(int listening) {
   sockaddr_storage peer{};
   socklen_t bytes = sizeof peer;
-  Descriptor accepted(accept4(listening, reinterpret_cast<sockaddr*>(&peer),
-                              &bytes, SOCK_CLOEXEC | SOCK_NONBLOCK));
+  Descriptor accepted(
+      accept4(listening, reinterpret_cast<sockaddr*>(&peer), &bytes, SOCK_CLOEXEC | SOCK_NONBLOCK));
   if (accepted.get() < 0) {
     // The socket stays ready, and polling it would spin.
     if (LacksDescriptors(errno)) absl::SleepFor(absl::Milliseconds(100));
@@ -161,8 +149,7 @@ bool HttpServer::Connection::Read(const Handler& handler) {
 }
 
 bool HttpServer::Connection::Write() {
-  const ssize_t sent =
-      send(socket.get(), output.data(), output.size(), MSG_NOSIGNAL);
+  const ssize_t sent = send(socket.get(), output.data(), output.size(), MSG_NOSIGNAL);
   if (sent < 0) return errno == EAGAIN;
   output.erase(0, sent);
   // To close it with unread input would reset it, and lose the response.

@@ -74,8 +74,7 @@ class HttpServer {
     std::string output;  // not sent yet
   };
 
-  explicit HttpServer(std::vector<Descriptor> listening)
-      : listening_(std::move(listening)) {}
+  explicit HttpServer(std::vector<Descriptor> listening) : listening_(std::move(listening)) {}
   void Poll(absl::Duration timeout, const Handler& handler);
   void Accept(int listening);
 

@@ -27,24 +27,19 @@ class Json {
   Json(const std::string& text) : text_(JsonString(text)) {}
   Json(std::integral auto number) : text_(std::to_string(number)) {}
 
-  static Json Object(
-      std::initializer_list<std::pair<const char*, Json>> fields) {
+  static Json Object(std::initializer_list<std::pair<const char*, Json>> fields) {
     return Join("{", fields, "}", [](const auto& field) {
       return JsonString(field.first) + ":" + field.second.text();
     });
   }
   static Json Array(const auto& items, const auto& convert) {
-    return Join("[", items, "]",
-                [&](const auto& item) { return Json(convert(item)).text(); });
+    return Join("[", items, "]", [&](const auto& item) { return Json(convert(item)).text(); });
   }
   const std::string& text() const { return text_; }
 
  private:
-  static Json Join(const char* open, const auto& items, const char* close,
-                   const auto& encode) {
-    const auto append = [&](std::string* to, const auto& item) {
-      *to += encode(item);
-    };
+  static Json Join(const char* open, const auto& items, const char* close, const auto& encode) {
+    const auto append = [&](std::string* to, const auto& item) { *to += encode(item); };
     Json json;
     json.text_ = absl::StrCat(open, absl::StrJoin(items, ",", append), close);
     return json;
@@ -54,23 +49,20 @@ class Json {
 };
 
 Json FiguresJson(const NodeStatus& status) {
-  return Json::Object(
-      {{"master", status.role.role == NodeRole::kMaster},
-       {"uptime_ms", absl::ToInt64Milliseconds(status.server.uptime)},
-       {"version", status.server.version},
-       {"writes", status.last_index},
-       {"reads", status.hits + status.misses},
-       {"lag", status.lag},
-       {"keys", status.keys},
-       {"memory", status.memory.used_bytes},
-       {"memory_limit", status.memory.limit_bytes}});
+  return Json::Object({{"master", status.role.role == NodeRole::kMaster},
+                       {"uptime_ms", absl::ToInt64Milliseconds(status.server.uptime)},
+                       {"version", status.server.version},
+                       {"writes", status.last_index},
+                       {"reads", status.hits + status.misses},
+                       {"lag", status.lag},
+                       {"keys", status.keys},
+                       {"memory", status.memory.used_bytes},
+                       {"memory_limit", status.memory.limit_bytes}});
 }
 
 Json NodeJson(const Survey& survey, const TopologyNode& node) {
   const NodeStatus* const status = survey.Find(node.name);
-  const auto label = [](const auto& each) {
-    return each.first + "=" + each.second;
-  };
+  const auto label = [](const auto& each) { return each.first + "=" + each.second; };
   return Json::Object({{"name", node.name},
                        {"address", node.address},
                        {"kind", std::string(ToString(node.kind))},
@@ -89,17 +81,14 @@ Json QueueJson(const QueueStatus& queue) {
 }
 
 Json LockJson(const LockStatus& lock) {
-  return Json::Object({{"name", lock.name},
-                       {"holder", HolderOf(lock)},
-                       {"waiters", lock.waiters}});
+  return Json::Object({{"name", lock.name}, {"holder", HolderOf(lock)}, {"waiters", lock.waiters}});
 }
 
 Json CacheJson(const CacheStatus& cache) {
   const std::string mean_load_time =
       cache.loads == 0
           ? "-"
-          : absl::FormatDuration(absl::Trunc(cache.load_time / cache.loads,
-                                             absl::Microseconds(1)));
+          : absl::FormatDuration(absl::Trunc(cache.load_time / cache.loads, absl::Microseconds(1)));
   return Json::Object({{"name", cache.name},
                        {"hit ratio", HitRatioOf(cache)},
                        {"hits", cache.hits},
@@ -124,9 +113,7 @@ Json FailoverJson(const FailoverReport& report) {
 
 HttpResponse StatusPage::Answer(const HttpRequest& request) {
   if (request.path == "/") {
-    return {.type = "text/html; charset=utf-8",
-            .headers = kPagePolicy,
-            .body = kPageHtml};
+    return {.type = "text/html; charset=utf-8", .headers = kPagePolicy, .body = kPageHtml};
   }
   if (request.path != "/status.json")
     return {.status = "404 Not Found", .body = "The status page is at /.\n"};
@@ -147,28 +134,25 @@ void StatusPage::Refresh() {
   }
   const Topology& group = survey.topology;
   const auto node = [&](const auto& each) { return NodeJson(survey, each); };
-  const auto failover = [](const auto& each) {
-    return FailoverJson(each.second);
-  };
+  const auto failover = [](const auto& each) { return FailoverJson(each.second); };
   const NodeStatus none{};
   const NodeStatus* master = survey.Find(group.master);
   if (master == nullptr) master = &none;
-  const Json json =
-      Json::Object({{"time_ms", absl::ToUnixMillis(survey.time)},
-                    {"group", group.group},
-                    {"master", group.master},
-                    {"epoch", group.epoch},
-                    {"redundancy", absl::StrJoin(survey.Redundancy(), " ")},
-                    {"protocol", survey.Protocol()},
-                    {"conclusive", survey.conclusive()},
-                    {"advice", survey.Advice()},
-                    {"refused", survey.Refused()},
-                    {"remarks", Json::Array(survey.Remarks(), std::identity())},
-                    {"nodes", Json::Array(group.nodes, node)},
-                    {"caches", Json::Array(survey.Caches(), CacheJson)},
-                    {"queues", Json::Array(master->queues, QueueJson)},
-                    {"locks", Json::Array(master->locks, LockJson)},
-                    {"failovers", Json::Array(failovers_, failover)}});
+  const Json json = Json::Object({{"time_ms", absl::ToUnixMillis(survey.time)},
+                                  {"group", group.group},
+                                  {"master", group.master},
+                                  {"epoch", group.epoch},
+                                  {"redundancy", absl::StrJoin(survey.Redundancy(), " ")},
+                                  {"protocol", survey.Protocol()},
+                                  {"conclusive", survey.conclusive()},
+                                  {"advice", survey.Advice()},
+                                  {"refused", survey.Refused()},
+                                  {"remarks", Json::Array(survey.Remarks(), std::identity())},
+                                  {"nodes", Json::Array(group.nodes, node)},
+                                  {"caches", Json::Array(survey.Caches(), CacheJson)},
+                                  {"queues", Json::Array(master->queues, QueueJson)},
+                                  {"locks", Json::Array(master->locks, LockJson)},
+                                  {"failovers", Json::Array(failovers_, failover)}});
   json_ = json.text();
   fresh_until_ = SystemClock().Mono() + kSurveyPause;
 }

@@ -24,8 +24,7 @@ extern const char kPageHtml[];
 
 class StatusPage {
  public:
-  explicit StatusPage(std::function<Survey()> survey)
-      : survey_(std::move(survey)) {}
+  explicit StatusPage(std::function<Survey()> survey) : survey_(std::move(survey)) {}
 
   HttpResponse Answer(const HttpRequest& request);
   // A node knows only the last failover. Call this regularly, so that the page has the

@@ -14,8 +14,7 @@ namespace vigil::dashboard {
 namespace {
 
 bool IsVoter(const TopologyNode& node) {
-  return node.kind != MemberKind::kReadReplica &&
-         node.kind != MemberKind::kNewcomer;
+  return node.kind != MemberKind::kReadReplica && node.kind != MemberKind::kNewcomer;
 }
 
 void AddTo(CacheStatus& sum, const CacheStatus& cache) {
@@ -45,15 +44,12 @@ Survey::Survey(const Client& client) {
     }
   }
   // The first to answer may have named nodes that the group no longer has.
-  std::erase_if(nodes, [&](const auto& each) {
-    return topology.Find(each.first) == nullptr;
-  });
+  std::erase_if(nodes, [&](const auto& each) { return topology.Find(each.first) == nullptr; });
   // One may have handed over to another since it was asked.
   std::vector<std::string> masters = Rivals();
   if (masters.empty()) return;
   masters.push_back(topology.master);
-  for (const std::string& name : masters)
-    nodes.insert_or_assign(name, client.status(name));
+  for (const std::string& name : masters) nodes.insert_or_assign(name, client.status(name));
 }
 
 Survey::Survey(const NodeStatus& own)
@@ -62,16 +58,13 @@ Survey::Survey(const NodeStatus& own)
                .epoch = own.role.epoch,
                .unavailable_reason = own.unavailable_reason} {
   // A private store has a name only as a master.
-  const std::string& name =
-      own.server.node_id.empty() ? own.role.master : own.server.node_id;
+  const std::string& name = own.server.node_id.empty() ? own.role.master : own.server.node_id;
   nodes.emplace(name, own);
   topology.nodes.push_back({{name, own.server.address, own.kind}});
   for (const PeerStatus& peer : own.peers) {
-    const auto member =
-        std::ranges::find(own.members, peer.name, &MemberStatus::name);
-    topology.nodes.push_back({member != own.members.end()
-                                  ? *member
-                                  : MemberStatus{peer.name, peer.address}});
+    const auto member = std::ranges::find(own.members, peer.name, &MemberStatus::name);
+    topology.nodes.push_back(
+        {member != own.members.end() ? *member : MemberStatus{peer.name, peer.address}});
   }
 }
 
@@ -83,26 +76,22 @@ const NodeStatus* Survey::Find(const std::string& name) const {
 std::string Survey::unavailable_reason() const {
   if (const NodeStatus* master = Find(topology.master)) {
     // A master with a full disk still serves reads and deletions, so it is not unavailable.
-    if (!master->health.ok())
-      return absl::StrCat(topology.master, ": ", master->health.message());
+    if (!master->health.ok()) return absl::StrCat(topology.master, ": ", master->health.message());
     return master->unavailable_reason;
   }
-  return topology.unavailable_reason.empty()
-             ? "the master is not in reach from here"
-             : topology.unavailable_reason;
+  return topology.unavailable_reason.empty() ? "the master is not in reach from here"
+                                             : topology.unavailable_reason;
 }
 
 std::string Survey::Refused() const {
   const NodeStatus* const master = Find(topology.master);
-  return master != nullptr && master->accepts_writes ? "quorum writes"
-                                                     : "writes";
+  return master != nullptr && master->accepts_writes ? "quorum writes" : "writes";
 }
 
 bool Survey::conclusive() const {
   const auto answered = [](const auto& each) { return each.second.ok(); };
   return Find(topology.master) != nullptr ||
-         (!topology.unavailable_reason.empty() &&
-          std::ranges::any_of(nodes, answered));
+         (!topology.unavailable_reason.empty() && std::ranges::any_of(nodes, answered));
 }
 
 std::vector<std::string> Survey::Rivals() const {
@@ -112,8 +101,7 @@ std::vector<std::string> Survey::Rivals() const {
   std::vector<std::string> rivals;
   if (!is_master(Find(topology.master))) return rivals;
   for (const auto& [name, status] : nodes) {
-    if (name != topology.master && is_master(Find(name)) &&
-        status->accepts_writes)
+    if (name != topology.master && is_master(Find(name)) && status->accepts_writes)
       rivals.push_back(name);
   }
   return rivals;
@@ -124,8 +112,7 @@ std::string Survey::RefusalOf(const std::string& name) const {
   // One that follows the master was let in, even if it has lost its vote.
   if (Find(name) != nullptr && Find(name)->linked) return {};
   for (const auto& [judge, status] : nodes) {
-    if (!status.ok() || (judge != topology.master && Find(name) != nullptr))
-      continue;
+    if (!status.ok() || (judge != topology.master && Find(name) != nullptr)) continue;
     for (const PeerStatus& peer : status->peers) {
       if (peer.name == name && !peer.refusal.empty()) return peer.refusal;
     }
@@ -138,9 +125,8 @@ std::string Survey::Advice() const {
   if (why.empty()) return {};
   if (const NodeStatus* master = Find(topology.master);
       master != nullptr && absl::IsResourceExhausted(master->health)) {
-    return absl::StrCat(
-        "the master ", topology.master,
-        " has a full disk, or lacks another resource. See below.");
+    return absl::StrCat("the master ", topology.master,
+                        " has a full disk, or lacks another resource. See below.");
   }
   std::vector<std::string> down;
   size_t voters = 0;
@@ -158,15 +144,13 @@ std::string Survey::Advice() const {
   }
   if (down.empty() || !conclusive()) return why + ". See `vigil-cli explain`.";
   const bool one = down.size() == 1;
-  const std::string who =
-      one ? down[0] + " is down. Start it"
-          : absl::StrCat(absl::StrJoin(down.begin(), down.end() - 1, ", "),
-                         " and ", down.back(), " are down. Start them");
+  const std::string who = one ? down[0] + " is down. Start it"
+                              : absl::StrCat(absl::StrJoin(down.begin(), down.end() - 1, ", "),
+                                             " and ", down.back(), " are down. Start them");
   // A recovery can lose writes, so it is not suggested while a majority is up.
-  if (!begun || 2 * down.size() < voters)
-    return who + ", or see `vigil-cli explain`.";
-  return absl::StrCat(who, ", or run `vigil-cli recover` if ",
-                      one ? "it is" : "they are", " gone for good.");
+  if (!begun || 2 * down.size() < voters) return who + ", or see `vigil-cli explain`.";
+  return absl::StrCat(who, ", or run `vigil-cli recover` if ", one ? "it is" : "they are",
+                      " gone for good.");
 }
 
 // A node that was too slow for the master knows more about itself.
@@ -176,8 +160,7 @@ CheckReport Survey::LastCheck() const {
   };
   CheckReport newest;
   for (const auto& [name, status] : nodes) {
-    if (status.ok() && rank(status->last_check) > rank(newest))
-      newest = status->last_check;
+    if (status.ok() && rank(status->last_check) > rank(newest)) newest = status->last_check;
   }
   return newest;
 }
@@ -189,17 +172,12 @@ std::string Survey::StateOf(const TopologyNode& node) const {
   if (status == nullptr) return node.sdown_count > 0 ? "down" : "unreachable";
   if (!status->health.ok()) return "unhealthy";
   if (status->syncing) return "syncing";
-  if (std::ranges::count(DifferingCopies(LastCheck()), node.name) > 0)
-    return "differs";
-  if (status->role.role != NodeRole::kMaster && !status->linked)
-    return "unlinked";
+  if (std::ranges::count(DifferingCopies(LastCheck()), node.name) > 0) return "differs";
+  if (status->role.role != NodeRole::kMaster && !status->linked) return "unlinked";
   // A member that has lost its data may be the master of a new group.
   const NodeStatus* const master = Find(topology.master);
-  if (master != nullptr && status->lineage != master->lineage)
-    return "other data";
-  return IsVoter(node) && (status->kind != node.kind || !status->formed)
-             ? "no vote"
-             : "ok";
+  if (master != nullptr && status->lineage != master->lineage) return "other data";
+  return IsVoter(node) && (status->kind != node.kind || !status->formed) ? "no vote" : "ok";
 }
 
 std::string Survey::Protocol() const {
@@ -209,19 +187,15 @@ std::string Survey::Protocol() const {
   for (const auto& [name, status] : nodes) {
     if (status.ok()) newest = std::max(newest, status->newest_protocol);
   }
-  const std::string in_use =
-      absl::StrCat("The group uses protocol ", master->protocol);
+  const std::string in_use = absl::StrCat("The group uses protocol ", master->protocol);
   if (newest <= master->protocol) return in_use + ".";
   std::vector<std::string> holds;
   // Only the master says who else it waits for, and an older one does not.
-  if (master->newest_protocol < newest)
-    holds.push_back(ToString(UpgradeHold{topology.master}));
-  for (const UpgradeHold& hold : master->upgrade_holds)
-    holds.push_back(ToString(hold));
+  if (master->newest_protocol < newest) holds.push_back(ToString(UpgradeHold{topology.master}));
+  for (const UpgradeHold& hold : master->upgrade_holds) holds.push_back(ToString(hold));
   return absl::StrCat(
       in_use, ", and admits the previous version. Protocol ", newest,
-      holds.empty() ? " is about to begin." : " waits because: ",
-      absl::StrJoin(holds, "; "));
+      holds.empty() ? " is about to begin." : " waits because: ", absl::StrJoin(holds, "; "));
 }
 
 std::vector<std::string> Survey::Redundancy() const {
@@ -230,18 +204,15 @@ std::vector<std::string> Survey::Redundancy() const {
   std::vector<std::string> lines = {
       absl::StrCat("The group is in the ", master->failover_mode, " mode.")};
   if (master->witnesses > 0 || master->witnesses_needed > 0) {
-    lines.push_back(absl::StrCat(
-        "Sentinels that watch the master: ", master->witnesses, "."));
+    lines.push_back(absl::StrCat("Sentinels that watch the master: ", master->witnesses, "."));
   }
-  if (std::ranges::none_of(master->replicas, [](const ReplicaStatus& each) {
-        return each.linked && !each.syncing;
-      }))
+  if (std::ranges::none_of(master->replicas,
+                           [](const ReplicaStatus& each) { return each.linked && !each.syncing; }))
     lines.emplace_back("The group has only one copy of its data.");
   for (const auto& [name, status] : nodes) {
     if (!status.ok() || status->role.role == NodeRole::kMaster) continue;
     for (const ReplicaStatus& each : status->replicas) {
-      lines.push_back(absl::StrCat(each.address, " is a replica of ",
-                                   status->server.address,
+      lines.push_back(absl::StrCat(each.address, " is a replica of ", status->server.address,
                                    ", and has no vote."));
     }
   }
@@ -250,48 +221,39 @@ std::vector<std::string> Survey::Redundancy() const {
 
 bool Survey::FailoverLacksSentinels() const {
   const NodeStatus* const master = Find(topology.master);
-  if (master == nullptr || master->witnesses >= master->witnesses_needed)
-    return false;
+  if (master == nullptr || master->witnesses >= master->witnesses_needed) return false;
   const auto voters = std::ranges::count_if(topology.nodes, IsVoter);
   // Sentinels cannot stand in for the majority of a larger strict group.
   if (voters > 2 && master->failover_mode == "strict") return false;
-  const auto survivors =
-      std::ranges::count_if(master->peers, [&](const PeerStatus& peer) {
-        const TopologyNode* const node = topology.Find(peer.name);
-        return node != nullptr && IsVoter(*node) && !peer.sdown;
-      });
+  const auto survivors = std::ranges::count_if(master->peers, [&](const PeerStatus& peer) {
+    const TopologyNode* const node = topology.Find(peer.name);
+    return node != nullptr && IsVoter(*node) && !peer.sdown;
+  });
   return 2 * survivors <= voters;
 }
 
 bool Survey::VotesAwaitSentinels() const {
-  return FailoverLacksSentinels() &&
-         std::ranges::count_if(topology.nodes, IsVoter) == 1;
+  return FailoverLacksSentinels() && std::ranges::count_if(topology.nodes, IsVoter) == 1;
 }
 
 std::string Survey::SentinelWarning() const {
   const NodeStatus* const master = Find(topology.master);
-  if (master == nullptr || master->witnesses >= master->witnesses_needed)
-    return {};
-  std::string text =
-      master->witnesses == 0
-          ? "No sentinel watches the master"
-          : absl::StrCat("The master hears only ", master->witnesses,
-                         " of the ", master->witnesses_needed,
-                         " sentinels that must agree");
-  text += FailoverLacksSentinels()
-              ? ", so the master would not be replaced if it failed."
-          : master->failover_mode == "strict"
-              ? ", so clients may not find the next master."
-              : ", so the master would be replaced if its process died, but "
-                "not if its machine fell silent.";
+  if (master == nullptr || master->witnesses >= master->witnesses_needed) return {};
+  std::string text = master->witnesses == 0
+                         ? "No sentinel watches the master"
+                         : absl::StrCat("The master hears only ", master->witnesses, " of the ",
+                                        master->witnesses_needed, " sentinels that must agree");
+  text += FailoverLacksSentinels() ? ", so the master would not be replaced if it failed."
+          : master->failover_mode == "strict" ? ", so clients may not find the next master."
+                                              : ", so the master would be replaced if its process "
+                                                "died, but not if its machine fell silent.";
   text +=
-      " Start the sentinels. If the servers have new addresses, send each "
-      "sentinel `SENTINEL REMOVE`, and `SENTINEL MONITOR` with the master's "
-      "address.";
+      " Start the sentinels. If the servers have new addresses, send each sentinel `SENTINEL "
+      "REMOVE`, and `SENTINEL MONITOR` with the master's address.";
   if (VotesAwaitSentinels()) {
     text +=
-        " The replicas have lost their votes. Without sentinels, run "
-        "`vigil-cli member add NAME` for each replica.";
+        " The replicas have lost their votes. Without sentinels, run `vigil-cli member add NAME` "
+        "for each replica.";
   }
   return text;
 }
@@ -300,8 +262,7 @@ std::vector<CacheStatus> Survey::Caches() const {
   std::map<std::string, CacheStatus> by_name;
   for (const auto& [name, status] : nodes) {
     if (!status.ok()) continue;
-    for (const CacheStatus& cache : status->caches)
-      AddTo(by_name[cache.name], cache);
+    for (const CacheStatus& cache : status->caches) AddTo(by_name[cache.name], cache);
   }
   std::vector<CacheStatus> sums;
   for (auto& [name, sum] : by_name) sums.push_back(std::move(sum));
@@ -314,11 +275,9 @@ std::vector<std::string> Survey::Remarks() const {
   const NodeStatus* const master = Find(topology.master);
   CheckReport check = LastCheck();
   check.keys.clear();  // the status page shows none
-  if (!DifferingCopies(check).empty())
-    lines.push_back(ToString(check) + "; see `vigil-cli check`");
+  if (!DifferingCopies(check).empty()) lines.push_back(ToString(check) + "; see `vigil-cli check`");
   for (const std::string& name : Rivals())
-    lines.push_back(absl::StrCat("TWO MASTERS: ", name, " takes writes beside ",
-                                 topology.master,
+    lines.push_back(absl::StrCat("TWO MASTERS: ", name, " takes writes beside ", topology.master,
                                  ", and those of one of them will be lost"));
   if (std::string warning = SentinelWarning(); !warning.empty())
     lines.push_back(std::move(warning));
@@ -337,36 +296,27 @@ std::vector<std::string> Survey::Remarks() const {
     if (!status->unavailable_reason.empty() && unavailable_reason().empty() &&
         status->unavailable_reason != status->refusal)
       remark(status->unavailable_reason);
-    if (!status->members_change.empty())
-      remark("change of members: ", status->members_change);
+    if (!status->members_change.empty()) remark("change of members: ", status->members_change);
     if (status->dropped_writes != 0)
-      remark(status->dropped_writes,
-             " writes were dropped; see `vigil-cli dropped`");
+      remark(status->dropped_writes, " writes were dropped; see `vigil-cli dropped`");
     for (const CacheStatus& cache : status->caches) {
       if (cache.undelivered_invalidations == 0) continue;
       remark("the cache '", cache.name, "' has undelivered invalidations (",
-             cache.undelivered_invalidations,
-             "), so other nodes may serve old values");
+             cache.undelivered_invalidations, "), so other nodes may serve old values");
     }
-    if (status->repairs != 0)
-      remark("had damaged data, and took those of its group");
+    if (status->repairs != 0) remark("had damaged data, and took those of its group");
     if (status->missing_records != 0)
-      remark("the last failover lost at least ", status->missing_records,
-             " records");
-    if (!status->possible_loss.empty() &&
-        losses.insert(status->possible_loss).second)
+      remark("the last failover lost at least ", status->missing_records, " records");
+    if (!status->possible_loss.empty() && losses.insert(status->possible_loss).second)
       remark("possible loss: ", status->possible_loss);
     if (!status->memory.warning.empty()) remark(status->memory.warning);
-    if (!status->failover_mode_warning.empty())
-      remark(status->failover_mode_warning);
+    if (!status->failover_mode_warning.empty()) remark(status->failover_mode_warning);
     if (!status->limits_warning.empty()) remark(status->limits_warning);
     if (status->tilt) remark("its process has stood still (TILT)");
     if (master != nullptr && status->server.version != master->server.version)
-      remark("version ", status->server.version, "; the master has ",
-             master->server.version);
+      remark("version ", status->server.version, "; the master has ", master->server.version);
     for (const TaskStatus& work : status->tasks)
-      remark(work.what, " at ", Bytes(work.bytes), " of ",
-             Bytes(work.total_bytes));
+      remark(work.what, " at ", Bytes(work.bytes), " of ", Bytes(work.total_bytes));
   }
   return lines;
 }
@@ -394,18 +344,14 @@ std::string HitRatioOf(const CacheStatus& cache) {
   const uint64_t hits = cache.hits + cache.stale_hits;
   const uint64_t requests = hits + cache.misses;
   if (requests == 0) return "-";
-  return Sprintf("%.1f", 100 * static_cast<double>(hits) /
-                             static_cast<double>(requests)) +
-         " %";
+  return Sprintf("%.1f", 100 * static_cast<double>(hits) / static_cast<double>(requests)) + " %";
 }
 
 std::string JsonString(const std::string& text) {
   std::string json = "\"";
   for (const unsigned char c : text) {
-    const bool plain =
-        absl::ascii_isprint(c) && std::strchr("\"\\<>&", c) == nullptr;
-    json +=
-        plain ? std::string(1, static_cast<char>(c)) : Sprintf("\\u%04x", c);
+    const bool plain = absl::ascii_isprint(c) && std::strchr("\"\\<>&", c) == nullptr;
+    json += plain ? std::string(1, static_cast<char>(c)) : Sprintf("\\u%04x", c);
   }
   return json + '"';
 }

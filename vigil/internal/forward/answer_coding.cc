@@ -11,10 +11,9 @@ namespace {
 
 // What is sent of a reply, in its order. A later version may append to it.
 auto SentMembers(auto& reply, auto& codes, auto& message) {
-  return std::tie(reply.call, codes.kind, codes.code, codes.reason, message,
-                  reply.duplicate, reply.receipt.epoch, reply.receipt.index,
-                  codes.level, codes.replicas, reply.outcome, reply.popped,
-                  reply.record, reply.changed, reply.receipt.leader);
+  return std::tie(reply.call, codes.kind, codes.code, codes.reason, message, reply.duplicate,
+                  reply.receipt.epoch, reply.receipt.index, codes.level, codes.replicas,
+                  reply.outcome, reply.popped, reply.record, reply.changed, reply.receipt.leader);
 }
 
 void AppendAnswer(const ForwardAnswer& answer, std::string& bytes) {
@@ -23,8 +22,7 @@ void AppendAnswer(const ForwardAnswer& answer, std::string& bytes) {
   std::string one;
   for (const ForwardReply& reply : answer.replies) {
     const ReplyCodes codes = ReplyCodes::Of(reply);
-    const std::string_view message(reply.status.message().data(),
-                                   reply.status.message().size());
+    const std::string_view message(reply.status.message().data(), reply.status.message().size());
     one.clear();
     internal::TupleWriter(one).Add(SentMembers(reply, codes, message));
     out.Item(one);
@@ -49,12 +47,10 @@ bool ReplyCodes::ReadInto(ForwardReply& reply, std::string_view message) const {
       level > static_cast<uint32_t>(Ack::kQuorumDurable))
     return false;
   reply.kind = static_cast<ForwardReply::Kind>(kind);
-  reply.receipt.reached =
-      internal::AckOf(static_cast<Ack::Level>(level), replicas);
-  reply.status =
-      engine::WithReason(engine::ToReason(reason),
-                         absl::Status(static_cast<absl::StatusCode>(code),
-                                      {message.data(), message.size()}));
+  reply.receipt.reached = internal::AckOf(static_cast<Ack::Level>(level), replicas);
+  reply.status = engine::WithReason(
+      engine::ToReason(reason),
+      absl::Status(static_cast<absl::StatusCode>(code), {message.data(), message.size()}));
   // Only a decision can be a success, whatever the master has sent.
   if (reply.kind != kDone && reply.kind != kUncommitted && reply.status.ok())
     reply.status = absl::UnknownError("the master gave no reason");
@@ -82,16 +78,14 @@ std::optional<ForwardAnswer> DecodeAnswer(std::string_view bytes) {
   return std::nullopt;  // also if it was cut short
 }
 
-std::string EncodeAttachment(const SessionId& session,
-                             const ForwardAnswer& answer) {
+std::string EncodeAttachment(const SessionId& session, const ForwardAnswer& answer) {
   std::string bytes;
   internal::TupleWriter(bytes).Add(session.high, session.low);
   AppendAnswer(answer, bytes);
   return bytes;
 }
 
-std::optional<ForwardAnswer> DecodeAttachment(const SessionId& session,
-                                              std::string_view bytes) {
+std::optional<ForwardAnswer> DecodeAttachment(const SessionId& session, std::string_view bytes) {
   internal::TupleReader in(bytes);
   if (SessionId{in.Unsigned(), in.Unsigned()} != session) return std::nullopt;
   return DecodeAnswer(in.rest());

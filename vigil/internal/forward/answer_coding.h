@@ -18,11 +18,9 @@ std::string EncodeAnswer(const ForwardAnswer& answer);
 std::optional<ForwardAnswer> DecodeAnswer(std::string_view bytes);
 
 // Any writer may name a replica. So an attachment says whose writes it answers.
-std::string EncodeAttachment(const SessionId& session,
-                             const ForwardAnswer& answer);
+std::string EncodeAttachment(const SessionId& session, const ForwardAnswer& answer);
 // Nullopt: `bytes` is not one, or is for another session.
-std::optional<ForwardAnswer> DecodeAttachment(const SessionId& session,
-                                              std::string_view bytes);
+std::optional<ForwardAnswer> DecodeAttachment(const SessionId& session, std::string_view bytes);
 
 // The enumerations of a reply, as they are sent.
 struct ReplyCodes {

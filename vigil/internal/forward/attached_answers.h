@@ -24,18 +24,16 @@ class AttachedAnswers {
     kept.heard = now;
     const uint64_t batch = answer.batch;
     kept.answers[batch] = std::move(answer);
-    if (kept.answers.size() > kWindowBatches)
-      kept.answers.erase(kept.answers.begin());
+    if (kept.answers.size() > kWindowBatches) kept.answers.erase(kept.answers.begin());
     if (replicas_.size() > kReplicasMax)
-      replicas_.erase(std::ranges::min_element(
-          replicas_, {}, [](const auto& each) { return each.second.heard; }));
+      replicas_.erase(std::ranges::min_element(replicas_, {},
+                                               [](const auto& each) { return each.second.heard; }));
   }
 
   // Returns an answer without replies if the answer to `batch` did not go with the log.
   ForwardAnswer Repeat(uint64_t replica, uint64_t batch) const {
     const auto kept = replicas_.find(replica);
-    if (kept == replicas_.end() || !kept->second.answers.contains(batch))
-      return {.batch = batch};
+    if (kept == replicas_.end() || !kept->second.answers.contains(batch)) return {.batch = batch};
     return kept->second.answers.at(batch);
   }
 

@@ -38,13 +38,11 @@ void BatchWindow::MinRoundTrip::Add(absl::Duration sample, MonoTime now) {
 
 MonoTime BatchWindow::opens_at() const {
   if (in_flight_.empty()) return MonoTime{INT64_MIN};
-  if (!pipelining_ || !min_round_trip_ ||
-      min_round_trip_->value < kSlowRoundTrip)
+  if (!pipelining_ || !min_round_trip_ || min_round_trip_->value < kSlowRoundTrip)
     return MonoTime::InfiniteFuture();
   size_t bytes = 0;
   for (const InFlight& each : in_flight_) bytes += each.bytes;
-  if (bytes >= kWindowBytes ||
-      next_batch() - in_flight_.front().batch >= kWindowBatches)
+  if (bytes >= kWindowBytes || next_batch() - in_flight_.front().batch >= kWindowBatches)
     return MonoTime::InfiniteFuture();
   // Without the gap, a burst of writes would fill the window with batches of one write each, and
   // the rest of the burst would wait for a whole round trip.
@@ -75,9 +73,8 @@ void BatchWindow::OnAnswered(uint64_t batch, MonoTime now) {
 }
 
 void BatchWindow::OnLost(uint64_t first, uint64_t last) {
-  std::erase_if(in_flight_, [&](const InFlight& each) {
-    return each.batch >= first && each.batch <= last;
-  });
+  std::erase_if(in_flight_,
+                [&](const InFlight& each) { return each.batch >= first && each.batch <= last; });
 }
 
 void BatchWindow::OnNewMaster() {

@@ -24,8 +24,7 @@ uint64_t WriteOfCall(uint64_t call) { return call >> kCopyBits; }
 // What a kUncommitted says until its record is committed.
 ForwardReply AsUnknown(ForwardReply reply) {
   reply.kind = Kind::kUnknown;
-  reply.status =
-      absl::DeadlineExceededError("the quorum did not acknowledge in time");
+  reply.status = absl::DeadlineExceededError("the quorum did not acknowledge in time");
   reply.receipt.reached = Ack::kMemory;
   if (!reply.changed) reply.receipt = {};
   return reply;
@@ -46,11 +45,9 @@ absl::Duration ForTheMaster(absl::Duration left) {
 // quoted. Any other may say that nothing was applied, which is true of that copy alone.
 std::string CauseIn(const absl::Status& last) {
   if (last.ok()) return "";
-  if (absl::IsDeadlineExceeded(last))
-    return absl::StrCat(" (", last.message(), ")");
+  if (absl::IsDeadlineExceeded(last)) return absl::StrCat(" (", last.message(), ")");
   const Reason reason = engine::ReasonIn(last);
-  return absl::StrCat(" (the last attempt has ended with ",
-                      absl::StatusCodeToString(last.code()),
+  return absl::StrCat(" (the last attempt has ended with ", absl::StatusCodeToString(last.code()),
                       reason == Reason::kNone ? "" : ", ",
                       engine::kReasonNames[static_cast<int>(reason)], ")");
 }
@@ -63,15 +60,13 @@ ForwardCore::ForwardCore(const ForwardCoreOptions& options, uint64_t seed)
   for (uint32_t slot = options.slots; slot-- > 0;) free_slots_.push_back(slot);
 }
 
-absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline,
-                                            bool wait_if_full, size_t bytes,
+absl::StatusOr<uint64_t> ForwardCore::Begin(MonoTime deadline, bool wait_if_full, size_t bytes,
                                             MonoTime now, bool pops) {
   const bool much = bytes_ != 0 && bytes_ + bytes > options_.bytes_max;
   if (much || writes_.size() >= options_.writes_max) {
     ++counters_.refused;
-    return engine::BackPressureError(
-        absl::StrCat(writes_.size(), " writes of ", bytes_,
-                     " bytes are being forwarded; nothing was applied"));
+    return engine::BackPressureError(absl::StrCat(
+        writes_.size(), " writes of ", bytes_, " bytes are being forwarded; nothing was applied"));
   }
   const uint64_t number = ++numbers_;
   Write& write = writes_[number];
@@ -92,8 +87,7 @@ bool ForwardCore::Prefer(uint32_t slot) {
   return true;
 }
 
-void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route,
-                          MonoTime now) {
+void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route, MonoTime now) {
   if (route == route_) return;
   route_ = route;
   // Until there is a new master, the old one may still answer.
@@ -120,8 +114,7 @@ void ForwardCore::OnRoute(const std::optional<ForwardRoute>& route,
 ForwardCore::Write* ForwardCore::Find(uint64_t call, State state) {
   const auto it = writes_.find(WriteOfCall(call));
   if (it == writes_.end()) return nullptr;
-  return it->second.call == call && it->second.state == state ? &it->second
-                                                              : nullptr;
+  return it->second.call == call && it->second.state == state ? &it->second : nullptr;
 }
 
 void ForwardCore::OnAnswer(ForwardAnswer answer, MonoTime now) {
@@ -133,14 +126,12 @@ void ForwardCore::OnAnswer(ForwardAnswer answer, MonoTime now) {
   }
 }
 
-void ForwardCore::OnBroken(uint64_t batch, const absl::Status& why,
-                           MonoTime now) {
+void ForwardCore::OnBroken(uint64_t batch, const absl::Status& why, MonoTime now) {
   const uint64_t first = IsNotSent(why) ? batch : 0;
   window_.OnLost(first, batch);
   for (auto next = writes_.begin(); next != writes_.end();) {
     auto& [number, write] = *next++;
-    if (write.state == State::kUnderWay && write.batch >= first &&
-        write.batch <= batch)
+    if (write.state == State::kUnderWay && write.batch >= first && write.batch <= batch)
       Lose(number, write, why, now);
   }
 }
@@ -158,14 +149,12 @@ void ForwardCore::OnCommitted(uint64_t call, bool committed, MonoTime now) {
   }
 }
 
-void ForwardCore::Lose(uint64_t number, Write& write, const absl::Status& why,
-                       MonoTime now) {
+void ForwardCore::Lose(uint64_t number, Write& write, const absl::Status& why, MonoTime now) {
   write.lost = true;
   write.not_sent = IsNotSent(why);
   if (write.not_sent) {
-    write.last = absl::UnavailableError(
-        absl::StrCat("the master could not be reached in time (", why.message(),
-                     "); nothing was applied"));
+    write.last = absl::UnavailableError(absl::StrCat("the master could not be reached in time (",
+                                                     why.message(), "); nothing was applied"));
   } else {
     write.in_doubt = true;
     write.last = why;
@@ -184,8 +173,7 @@ void ForwardCore::TakeUnknown(Write& write, ForwardReply reply) {
   if (reply.popped) write.popped = std::move(reply);
 }
 
-void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply,
-                            MonoTime now) {
+void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now) {
   if (reply.duplicate) ++counters_.deduplicated;
   // A master of version 0.4 leaves the leader out of the receipt of a lease.
   if (reply.receipt.leader == 0 && reply.receipt.epoch == write.epoch.number)
@@ -193,8 +181,7 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply,
   if (reply.kind == Kind::kDone || reply.kind == Kind::kUnknown ||
       reply.kind == Kind::kUncommitted) {
     write.popped.reset();
-    write.large_entry |=
-        reply.popped && reply.outcome.size() > kOutcomeBytesMax;
+    write.large_entry |= reply.popped && reply.outcome.size() > kOutcomeBytesMax;
   }
   switch (reply.kind) {
     case Kind::kDone:
@@ -202,11 +189,8 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply,
     case Kind::kUncommitted:
       TakeUnknown(write, AsUnknown(reply));
       write.state = State::kCommitting;
-      SetDeadline(
-          number, write,
-          std::min(write.caller_deadline, now + options_.commit_wait_max));
-      actions_.push_back(
-          AwaitCommit{write.call, write.epoch, reply.record, write.deadline});
+      SetDeadline(number, write, std::min(write.caller_deadline, now + options_.commit_wait_max));
+      actions_.push_back(AwaitCommit{write.call, write.epoch, reply.record, write.deadline});
       write.done = std::move(reply);
       if (write.cancelled && !write.lacks_popped()) EndCancelled(number, write);
       return;
@@ -214,13 +198,12 @@ void ForwardCore::TakeReply(uint64_t number, Write& write, ForwardReply reply,
       TakeUnknown(write, std::move(reply));
       return Retry(number, write, now);
     case Kind::kNotMaster:
-      write.last = absl::UnavailableError(
-          "no master accepted the write in time; nothing was applied");
+      write.last =
+          absl::UnavailableError("no master accepted the write in time; nothing was applied");
       return Retry(number, write, now);
     case Kind::kBackPressure:
       write.last = std::move(reply.status);
-      if (write.in_doubt || write.wait_if_full)
-        return Retry(number, write, now);
+      if (write.in_doubt || write.wait_if_full) return Retry(number, write, now);
       return End(number, write.last);
     case Kind::kRefused:
       write.last = std::move(reply.status);
@@ -268,31 +251,24 @@ void ForwardCore::Cancel(uint64_t number) {
 
 void ForwardCore::EndCancelled(uint64_t number, Write& write) {
   // The master has answered, so the outcome is known.
-  if (write.state == State::kCatchingUp)
-    return End(number, *std::move(write.done));
-  absl::Status status =
-      write.may_be_applied()
-          ? engine::WithUnknownOutcome(absl::CancelledError(
-                "the wait for the write was cancelled: its outcome is unknown"))
-          : absl::CancelledError(
-                "the write was cancelled; nothing was applied");
+  if (write.state == State::kCatchingUp) return End(number, *std::move(write.done));
+  absl::Status status = write.may_be_applied()
+                            ? engine::WithUnknownOutcome(absl::CancelledError(
+                                  "the wait for the write was cancelled: its outcome is unknown"))
+                            : absl::CancelledError("the write was cancelled; nothing was applied");
   if (write.receipt) status = WithReceipt(std::move(status), *write.receipt);
   End(number, std::move(status));
 }
 
 void ForwardCore::CancelAll() {
   route_.reset();
-  while (!writes_.empty())
-    EndCancelled(writes_.begin()->first, writes_.begin()->second);
+  while (!writes_.empty()) EndCancelled(writes_.begin()->first, writes_.begin()->second);
 }
 
-std::vector<ForwardCore::Action> ForwardCore::TakeActions() {
-  return std::exchange(actions_, {});
-}
+std::vector<ForwardCore::Action> ForwardCore::TakeActions() { return std::exchange(actions_, {}); }
 
 MonoTime ForwardCore::next_time() const {
-  MonoTime next = deadlines_.empty() ? MonoTime::InfiniteFuture()
-                                     : deadlines_.begin()->first;
+  MonoTime next = deadlines_.empty() ? MonoTime::InfiniteFuture() : deadlines_.begin()->first;
   if (!route_) return next;
   next = std::min(next, window_.next_repeat());
   const MonoTime opens_at = window_.opens_at();
@@ -308,10 +284,8 @@ MonoTime ForwardCore::next_time() const {
 ForwardingStatus ForwardCore::counters() const {
   ForwardingStatus counters = counters_;
   for (const auto& [number, write] : writes_) {
-    counters.in_flight +=
-        write.state == State::kUnderWay || write.state == State::kCommitting;
-    counters.waiting +=
-        write.state == State::kWaiting || write.state == State::kIdle;
+    counters.in_flight += write.state == State::kUnderWay || write.state == State::kCommitting;
+    counters.waiting += write.state == State::kWaiting || write.state == State::kIdle;
   }
   return counters;
 }
@@ -336,8 +310,7 @@ void ForwardCore::Flush(MonoTime now) {
       TakeSlots(now);
       it = idle_.upper_bound(number);  // those that got its slot come next
     } else {
-      if (bytes + write.bytes > options_.batch_bytes_max && !copies.empty())
-        break;
+      if (bytes + write.bytes > options_.batch_bytes_max && !copies.empty()) break;
       bytes += write.bytes;
       it = idle_.erase(it);
       copies.push_back(MakeCopy(number, write, now));
@@ -374,8 +347,7 @@ bool ForwardCore::IsTooLate(const Write& write, MonoTime now) {
 }
 
 // For the next batch.
-ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write,
-                                        MonoTime now) {
+ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write, MonoTime now) {
   assert(route_ && write.state == State::kIdle && write.holds_slot);
   // The copy that was not sent has been counted in its place.
   if (!std::exchange(write.not_sent, false))
@@ -397,62 +369,50 @@ ForwardCore::Copy ForwardCore::MakeCopy(uint64_t number, Write& write,
 void ForwardCore::Retry(uint64_t number, Write& write, MonoTime now) {
   assert(write.state == State::kUnderWay || write.state == State::kCommitting);
   const int doublings = std::min(write.tries++, kDoublingsMax);
-  const absl::Duration pause =
-      std::min(options_.retry_min * (1 << doublings), options_.retry_max);
+  const absl::Duration pause = std::min(options_.retry_min * (1 << doublings), options_.retry_max);
   write.retry_at = now + random_.Between(pause / 2, pause);
   write.state = State::kIdle;
   idle_.insert(number);
   if (write.cancelled && !write.lacks_popped()) EndCancelled(number, write);
 }
 
-void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply,
-                       MonoTime now) {
+void ForwardCore::Done(uint64_t number, Write& write, ForwardReply reply, MonoTime now) {
   if (!reply.status.ok()) {
-    return End(number,
-               reply.receipt.index == 0
-                   ? std::move(reply.status)
-                   : WithReceipt(std::move(reply.status), reply.receipt));
+    return End(number, reply.receipt.index == 0
+                           ? std::move(reply.status)
+                           : WithReceipt(std::move(reply.status), reply.receipt));
   }
   // The slot is free: the write is answered, and will not be sent again.
   FreeSlot(write);
   write.state = State::kCatchingUp;
   write.done = std::move(reply);
-  SetDeadline(number, write,
-              std::min(write.caller_deadline, now + options_.catch_up_max));
-  actions_.push_back(CatchUp{.write = number,
-                             .receipt = write.done->receipt,
-                             .deadline = write.deadline});
+  SetDeadline(number, write, std::min(write.caller_deadline, now + options_.catch_up_max));
+  actions_.push_back(
+      CatchUp{.write = number, .receipt = write.done->receipt, .deadline = write.deadline});
 }
 
 void ForwardCore::EndInTime(uint64_t number, const Write& write) {
   if (write.may_be_applied()) {
     return EndUnknown(number, write,
-                      write.last.ok()
-                          ? absl::DeadlineExceededError("no answer came")
-                          : write.last);
+                      write.last.ok() ? absl::DeadlineExceededError("no answer came") : write.last);
   }
   if (!write.last.ok()) return End(number, write.last);
   if (!route_) {
-    return End(number, absl::UnavailableError(
-                           "no master was found in time; nothing was applied"));
+    return End(number, absl::UnavailableError("no master was found in time; nothing was applied"));
   }
   if (write.holds_slot) {
-    return End(number,
-               absl::UnavailableError("the master could not be reached in "
-                                      "time; nothing was applied"));
+    return End(number, absl::UnavailableError(
+                           "the master could not be reached in time; nothing was applied"));
   }
   End(number, engine::BackPressureError(
-                  "too many writes were being forwarded until the time-out; "
-                  "nothing was applied"));
+                  "too many writes were being forwarded until the time-out; nothing was applied"));
 }
 
-void ForwardCore::EndUnknown(uint64_t number, const Write& write,
-                             absl::Status why) {
+void ForwardCore::EndUnknown(uint64_t number, const Write& write, absl::Status why) {
   ++counters_.unknown;
-  absl::Status status = absl::DeadlineExceededError(
-      absl::StrCat("the write was forwarded to the master, which did not "
-                   "confirm it: the outcome is unknown",
-                   CauseIn(why)));
+  absl::Status status = absl::DeadlineExceededError(absl::StrCat(
+      "the write was forwarded to the master, which did not confirm it: the outcome is unknown",
+      CauseIn(why)));
   if (write.receipt) status = WithReceipt(std::move(status), *write.receipt);
   End(number, std::move(status));
 }
@@ -463,8 +423,8 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
   assert(it != writes_.end());  // a write is finished only once
   Write& write = it->second;
   const absl::Status& status = result.status();
-  counters_.refused += !status.ok() && !absl::IsDeadlineExceeded(status) &&
-                       !absl::IsCancelled(status);
+  counters_.refused +=
+      !status.ok() && !absl::IsDeadlineExceeded(status) && !absl::IsCancelled(status);
   FreeSlot(write);
   waiting_.erase(number);
   idle_.erase(number);
@@ -475,13 +435,11 @@ void ForwardCore::End(uint64_t number, absl::StatusOr<ForwardReply> result) {
     write.popped->status = status;
     result = *std::move(write.popped);
   }
-  actions_.push_back(
-      Finish{number, std::move(result), write.slot, write.large_entry});
+  actions_.push_back(Finish{number, std::move(result), write.slot, write.large_entry});
   writes_.erase(it);
 }
 
-void ForwardCore::SetDeadline(uint64_t number, Write& write,
-                              MonoTime deadline) {
+void ForwardCore::SetDeadline(uint64_t number, Write& write, MonoTime deadline) {
   deadlines_.erase({write.deadline, number});
   write.deadline = deadline;
   deadlines_.insert({deadline, number});

@@ -97,14 +97,7 @@ class ForwardCore {
 
     ForwardRequest Request(const SessionId& session, const ForwardRoute& route,
                            std::shared_ptr<const Command> command) const {
-      return {call,
-              session,
-              slot,
-              sequence,
-              route.epoch,
-              in_doubt,
-              std::move(command),
-              time_left};
+      return {call, session, slot, sequence, route.epoch, in_doubt, std::move(command), time_left};
     }
   };
   struct Send {
@@ -146,8 +139,8 @@ class ForwardCore {
   // Returns the number of the write. kResourceExhausted: too many writes, or
   // bytes, are being forwarded. `wait_if_full`: under back-pressure at the master, try
   // again until the deadline. `pops`: see IsPop.
-  absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full,
-                                 size_t bytes, MonoTime now, bool pops = false);
+  absl::StatusOr<uint64_t> Begin(MonoTime deadline, bool wait_if_full, size_t bytes, MonoTime now,
+                                 bool pops = false);
   // Gives `slot` to the next write that begins. False: a write has it already.
   bool Prefer(uint32_t slot);
   void OnRoute(const std::optional<ForwardRoute>& route, MonoTime now);
@@ -204,26 +197,21 @@ class ForwardCore {
     std::optional<ForwardReply> done;  // while committing or catching up
     bool pops = false;
     bool cancelled = false;
-    bool decided = false;  // the present master has answered kUnknown
+    bool decided = false;                // the present master has answered kUnknown
     std::optional<ForwardReply> popped;  // the last such answer, if it has
     bool large_entry = false;
 
-    bool may_be_applied() const {
-      return in_doubt || state == State::kUnderWay;
-    }
+    bool may_be_applied() const { return in_doubt || state == State::kUnderWay; }
     bool lacks_popped() const {
-      return pops && may_be_applied() && !decided &&
-             state != State::kCatchingUp;
+      return pops && may_be_applied() && !decided && state != State::kCatchingUp;
     }
   };
 
   // Null unless `call` is the last copy of a write that is in this state.
   Write* Find(uint64_t call, State state);
-  void TakeReply(uint64_t number, Write& write, ForwardReply reply,
-                 MonoTime now);
+  void TakeReply(uint64_t number, Write& write, ForwardReply reply, MonoTime now);
   void TakeUnknown(Write& write, ForwardReply reply);
-  void Lose(uint64_t number, Write& write, const absl::Status& why,
-            MonoTime now);
+  void Lose(uint64_t number, Write& write, const absl::Status& why, MonoTime now);
   void TakeSlots(MonoTime now);
   static bool IsTooLate(const Write& write, MonoTime now);
   Copy MakeCopy(uint64_t number, Write& write, MonoTime now);

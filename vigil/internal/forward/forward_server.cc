@@ -10,8 +10,7 @@
 
 namespace vigil {
 
-ForwardServer::ForwardServer(engine::Engine& engine,
-                             replication::Replicator& replicator,
+ForwardServer::ForwardServer(engine::Engine& engine, replication::Replicator& replicator,
                              Writer& writer, const Clock& clock, size_t permits)
     : engine_(engine),
       replicator_(replicator),
@@ -31,75 +30,65 @@ void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
   Served served{.respond = std::make_shared<const Respond>(std::move(respond)),
                 .answer = {.batch = batch.number}};
   // With bounds on what is not replicated, the sender's next write needs the commit to be known here.
-  const bool sender_commits =
-      batch.completes_quorum && !writer_.admission().has_bounds();
+  const bool sender_commits = batch.completes_quorum && !writer_.admission().has_bounds();
   {
     const absl::Cleanup answered = [&] {
       MutexLock lock(mu_);
       unanswered_.erase(&served);
     };
-    for (const ForwardRequest& request : batch.requests)
-      ServeOne(request, sender_commits, served);
+    for (const ForwardRequest& request : batch.requests) ServeOne(request, sender_commits, served);
     // If it fails, the sender is not told that this node holds the records.
     if (served.needs_disk) engine_.Persist().IgnoreError();
   }
-  if (!AnswerWithLog(batch, served))
-    (*served.respond)(std::move(served.answer));
+  if (!AnswerWithLog(batch, served)) (*served.respond)(std::move(served.answer));
   if (served.waits_for_quorum) replicator_.AskQuorum();
   if (served.waits) SendLateReplies();  // after Stop() nobody else would
 }
 
-void ForwardServer::ServeOne(const ForwardRequest& request,
-                             bool completes_quorum, Served& served) {
+void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quorum, Served& served) {
   ++received_;
   if (absl::Status permit = acks_.AcquirePermit(); !permit.ok()) {
     const bool stopped = absl::IsCancelled(permit);
-    return AddReply({.call = request.call,
-                     .kind = stopped ? ForwardReply::Kind::kNotMaster
-                                     : ForwardReply::Kind::kBackPressure,
-                     .status = std::move(permit)},
-                    request.time_left, served);
+    return AddReply(
+        {.call = request.call,
+         .kind = stopped ? ForwardReply::Kind::kNotMaster : ForwardReply::Kind::kBackPressure,
+         .status = std::move(permit)},
+        request.time_left, served);
   }
   absl::Cleanup unless_awaited = [&] { acks_.GiveBack(); };
   ForwardedAttempt attempt;
-  std::optional<Written> written =
-      attempt.Apply(request, writer_, clock_.Wall(), [&] {
-        MutexLock lock(mu_);
-        return sessions_.Register(request.session, request.slot, clock_.Mono());
-      });
+  std::optional<Written> written = attempt.Apply(request, writer_, clock_.Wall(), [&] {
+    MutexLock lock(mu_);
+    return sessions_.Register(request.session, request.slot, clock_.Mono());
+  });
   if (attempt.reply.duplicate) ++duplicates_;
   served.needs_log |= written.has_value();
   if (written && written->ack.reached()) {
     attempt.Complete(AnswerOf(written->ack));
-  } else if (written && completes_quorum &&
-             attempt.LeaveAckToSender(request, written->ack)) {
+  } else if (written && completes_quorum && attempt.LeaveAckToSender(request, written->ack)) {
     served.needs_disk = true;
   } else if (written) {
     if (attempt.reply.popped && !attempt.reply.duplicate)
-      written->deadline =
-          clock_.Mono() + std::min(request.time_left / 2, kPopUntoldMax);
+      written->deadline = clock_.Mono() + std::min(request.time_left / 2, kPopUntoldMax);
     Await(std::move(attempt), *written, served);
     return std::move(unless_awaited).Cancel();
   }
   AddReply(std::move(attempt.reply), request.time_left, served);
 }
 
-void ForwardServer::Await(ForwardedAttempt attempt, const Written& written,
-                          Served& served) {
+void ForwardServer::Await(ForwardedAttempt attempt, const Written& written, Served& served) {
   served.waits = true;
   served.waits_for_quorum |= written.ack.to_group == Ack::kQuorum;
-  auto reached = [this, attempt = std::move(attempt), respond = served.respond](
-                     const absl::StatusOr<Receipt>& receipt) mutable {
+  auto reached = [this, attempt = std::move(attempt),
+                  respond = served.respond](const absl::StatusOr<Receipt>& receipt) mutable {
     attempt.Complete(receipt);
     MutexLock lock(mu_);
     late_[std::move(respond)].replies.push_back(std::move(attempt.reply));
   };
-  acks_.Await(written.ack, written.deadline.at(), std::move(reached),
-              AckDelivery::kInline);
+  acks_.Await(written.ack, written.deadline.at(), std::move(reached), AckDelivery::kInline);
 }
 
-void ForwardServer::AddReply(ForwardReply reply, absl::Duration time_left,
-                             Served& served) {
+void ForwardServer::AddReply(ForwardReply reply, absl::Duration time_left, Served& served) {
   const MonoTime due = clock_.Mono() + std::min(time_left / 2, kReplyHeldMax);
   {
     MutexLock lock(mu_);
@@ -133,10 +122,9 @@ MonoTime ForwardServer::ReleaseHeldReplies() {
 bool ForwardServer::AnswerWithLog(const ForwardBatch& batch, Served& served) {
   if (!served.needs_log || batch.replica == 0) return false;
   const bool acknowledge = served.waits || writer_.admission().has_bounds();
-  if (!replicator_.SendLogTo(
-          batch.replica,
-          EncodeAttachment(batch.requests.front().session, served.answer),
-          acknowledge, batch.round_trip))
+  if (!replicator_.SendLogTo(batch.replica,
+                             EncodeAttachment(batch.requests.front().session, served.answer),
+                             acknowledge, batch.round_trip))
     return false;
   MutexLock lock(mu_);
   attached_.Keep(batch.replica, std::move(served.answer), clock_.Mono());

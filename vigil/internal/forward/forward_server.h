@@ -37,8 +37,8 @@ namespace vigil {
 class ForwardServer final : public ForwardHandler {
  public:
   // At most `permits` writes wait for their Ack.
-  ForwardServer(engine::Engine& engine, replication::Replicator& replicator,
-                Writer& writer, const Clock& clock, size_t permits);
+  ForwardServer(engine::Engine& engine, replication::Replicator& replicator, Writer& writer,
+                const Clock& clock, size_t permits);
 
   ~ForwardServer() override { Stop(); }
 
@@ -50,9 +50,7 @@ class ForwardServer final : public ForwardHandler {
   void Stop();
 
   // Only those of a master.
-  ForwardingStatus counters() const {
-    return {.received = received_, .duplicates = duplicates_};
-  }
+  ForwardingStatus counters() const { return {.received = received_, .duplicates = duplicates_}; }
 
  private:
   // If its Ack takes longer, the sender of a pop is told the element, and asks again. An answer
@@ -73,8 +71,7 @@ class ForwardServer final : public ForwardHandler {
     bool waits_for_quorum = false;
   };
 
-  void ServeOne(const ForwardRequest& request, bool completes_quorum,
-                Served& served);
+  void ServeOne(const ForwardRequest& request, bool completes_quorum, Served& served);
   void Await(ForwardedAttempt attempt, const Written& written, Served& served);
   void AddReply(ForwardReply reply, absl::Duration time_left, Served& served);
   MonoTime ReleaseHeldReplies();

@@ -66,8 +66,7 @@ struct ForwardReply {
     kNotMaster = 3,     // not the master of that epoch; nothing was done
     kRefused = 4,       // this copy did nothing, because of `status`
     kBackPressure = 5,  // likewise, but only for the moment; try again
-    kUncommitted =
-        6,  // kDone, once `record` is committed in the request's epoch
+    kUncommitted = 6,   // kDone, once `record` is committed in the request's epoch
   };
   uint64_t call = 0;
   Kind kind = Kind::kNotMaster;
@@ -82,21 +81,16 @@ struct ForwardReply {
 };
 
 struct ForwardAnswer {
-  uint64_t batch =
-      0;  // the master has begun all its writes; 0: these replies have waited
+  uint64_t batch = 0;  // the master has begun all its writes; 0: these replies have waited
   std::vector<ForwardReply> replies = {};
 };
 
 // The error of a batch that has not left this node, for lack of a connection.
 // After any other error the batch may have arrived. That holds for a repeat, too.
-inline absl::Status NotSentError(const ForwardBatch& batch,
-                                 const std::string& why) {
-  return batch.repeat ? absl::UnavailableError(why)
-                      : absl::FailedPreconditionError(why);
+inline absl::Status NotSentError(const ForwardBatch& batch, const std::string& why) {
+  return batch.repeat ? absl::UnavailableError(why) : absl::FailedPreconditionError(why);
 }
-inline bool IsNotSent(const absl::Status& status) {
-  return absl::IsFailedPrecondition(status);
-}
+inline bool IsNotSent(const absl::Status& status) { return absl::IsFailedPrecondition(status); }
 
 // ForwardTransport: the interface through which a node sends writes to its
 // master. ForwardHandler: the master's side of it.
@@ -121,8 +115,7 @@ class ForwardTransport {
   // NotSentError(), so that its sender always knows whether it may arrive. So does the first
   // batch after a connection broke, which could overtake the writes that were lost.
   // REQUIRES: one call at a time, always with the same listener.
-  virtual void Send(const std::string& address, const ForwardBatch& batch,
-                    Listener& listener) = 0;
+  virtual void Send(const std::string& address, const ForwardBatch& batch, Listener& listener) = 0;
   // Closes the connections to all other addresses.
   virtual void KeepOnly(const std::string& address) = 0;
   // Closes all connections. No callback runs after it has returned. Idempotent.

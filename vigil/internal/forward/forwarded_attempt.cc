@@ -26,9 +26,9 @@ Kind KindOf(const absl::Status& refused) {
 
 }  // namespace
 
-std::optional<Written> ForwardedAttempt::Apply(
-    const ForwardRequest& request, Writer& writer, WallTime now,
-    absl::FunctionRef<bool()> register_session) {
+std::optional<Written> ForwardedAttempt::Apply(const ForwardRequest& request, Writer& writer,
+                                               WallTime now,
+                                               absl::FunctionRef<bool()> register_session) {
   reply.call = request.call;
   // Read before the epoch, so that it is never the gate of a later epoch.
   const uint64_t gate = writer.gate();
@@ -36,15 +36,13 @@ std::optional<Written> ForwardedAttempt::Apply(
     return std::nullopt;  // the reply says kNotMaster
   Command command = *request.command;
   command.timeout = request.time_left;
-  if (command.kind == Command::Kind::kWait)
-    return ApplyWait(command, request.epoch, writer);
+  if (command.kind == Command::Kind::kWait) return ApplyWait(command, request.epoch, writer);
   if (!command.names_rule() && command.kind != Command::Kind::kCall)
     return ApplyIdempotent(command, writer);
   may_return_ = request.in_doubt && writer.progress().group.index == 0;
   if (!register_session()) {
     Refuse(absl::ResourceExhaustedError(
-        "too many nodes and clients have written in the last hour; "
-        "nothing was applied"));
+        "too many nodes and clients have written in the last hour; nothing was applied"));
   } else if (auto written = ApplyOnce(request, command, gate, writer, now)) {
     return written;
   }
@@ -53,15 +51,12 @@ std::optional<Written> ForwardedAttempt::Apply(
 }
 
 // A master that takes no writes, or not with this Ack, still hands over what was popped.
-void ForwardedAttempt::TellPopped(const ForwardRequest& request,
-                                  Writer& writer) {
+void ForwardedAttempt::TellPopped(const ForwardRequest& request, Writer& writer) {
   if (reply.kind != Kind::kRefused && reply.kind != Kind::kBackPressure) return;
-  const auto stored =
-      writer.ReadDedupEntry(SessionKey(request.session, request.slot));
+  const auto stored = writer.ReadDedupEntry(SessionKey(request.session, request.slot));
   if (!stored) return;
   auto entry = DecodeSessionEntry(stored->value);
-  if (!entry.ok() || entry->sequence != request.sequence || !entry->popped)
-    return;
+  if (!entry.ok() || entry->sequence != request.sequence || !entry->popped) return;
   const auto record = writer.Rejoin(stored->version, Ack::kMemory, {});
   if (!record.ok() || record->ack.epoch != request.epoch) return;
   reply.kind = Kind::kUnknown;
@@ -70,14 +65,13 @@ void ForwardedAttempt::TellPopped(const ForwardRequest& request,
   reply.popped = true;
 }
 
-std::optional<Written> ForwardedAttempt::ApplyOnce(
-    const ForwardRequest& request, Command& command, uint64_t gate,
-    Writer& writer, WallTime now) {
+std::optional<Written> ForwardedAttempt::ApplyOnce(const ForwardRequest& request, Command& command,
+                                                   uint64_t gate, Writer& writer, WallTime now) {
   Outcome outcome;
   engine::DedupEntry dedup;
   Prepare(request, outcome, now, dedup);
-  absl::StatusOr<Written> written = writer.Apply(
-      command, {.dedup = &dedup, .gate = gate, .defer_send = true}, outcome);
+  absl::StatusOr<Written> written =
+      writer.Apply(command, {.dedup = &dedup, .gate = gate, .defer_send = true}, outcome);
   if (written.ok()) return *std::move(written);
   if (!found_ && dedup.index == 0) return Refuse(written.status());
   // A record has the decision. Even an error waits for the Ack of that record, because a
@@ -91,14 +85,12 @@ std::optional<Written> ForwardedAttempt::ApplyOnce(
   if (!written.ok()) return Refuse(written.status());
   // In another epoch this may be another log.
   if (written->ack.epoch != request.epoch)
-    return Refuse(
-        absl::FailedPreconditionError("not the master of that epoch"));
+    return Refuse(absl::FailedPreconditionError("not the master of that epoch"));
   written->ack.applied = changed_;
   return *std::move(written);
 }
 
-std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
-                                                   const Epoch& epoch,
+std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command, const Epoch& epoch,
                                                    Writer& writer) {
   Outcome none;
   absl::StatusOr<Written> written = writer.Apply(command, {}, none);
@@ -116,8 +108,7 @@ std::optional<Written> ForwardedAttempt::ApplyWait(const Command& command,
 }
 
 // These need no dedup entry: a touch changes no data, and a fill may be applied twice.
-std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command,
-                                                         Writer& writer) {
+std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command, Writer& writer) {
   Outcome outcome;
   absl::StatusOr<Written> written = writer.Apply(command, {}, outcome);
   if (!written.ok()) return Refuse(written.status());
@@ -125,50 +116,47 @@ std::optional<Written> ForwardedAttempt::ApplyIdempotent(const Command& command,
   return *std::move(written);
 }
 
-void ForwardedAttempt::Prepare(const ForwardRequest& request,
-                               const Outcome& outcome, WallTime now,
+void ForwardedAttempt::Prepare(const ForwardRequest& request, const Outcome& outcome, WallTime now,
                                engine::DedupEntry& dedup) {
   const uint64_t sequence = request.sequence;
-  dedup = {
-      .key = SessionKey(request.session, request.slot),
-      .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
-      // With a quorum Ack, a write that changes nothing waits for the quorum,
-      // too, and needs a record for that.
-      .always = request.in_doubt || IsQuorum(request.command->ack),
-      .check = [this, &dedup,
-                sequence](const engine::KeyState& present) -> absl::Status {
-        if (!present.exists) return absl::OkStatus();
-        auto entry = DecodeSessionEntry(present.value);
-        if (!entry.ok()) return entry.status();
-        if (entry->sequence < sequence) {
-          // Even a write that changes nothing frees the large outcome of a pop.
-          dedup.always |= entry->outcome.size() > kOutcomeBytesMax;
-          done_again_ = std::move(entry->done_again);
-          return absl::OkStatus();
-        }
-        found_ = *std::move(entry);
-        found_at_ = present.version;
-        return absl::AlreadyExistsError("it has been decided");
-      },
-      .value =
-          [this, &outcome, sequence, in_doubt = request.in_doubt](
-              const absl::Status& verdict, bool changed) {
-            std::vector<uint64_t> done_again = done_again_;
-            if (in_doubt) done_again.push_back(sequence);
-            if (done_again.size() > SessionEntry::kDoneAgainMax)
-              done_again.erase(done_again.begin());
-            reply.outcome = verdict.ok() ? outcome.tuple.view() : "";
-            reply.popped = verdict.ok() && outcome.popped;
-            changed_ = changed;
-            return EncodeSessionEntry({.sequence = sequence,
-                                       .verdict = verdict,
-                                       .changed = changed_,
-                                       .outcome = reply.outcome,
-                                       .done_again = std::move(done_again),
-                                       .popped = reply.popped});
-          },
-      .outcome = &outcome,
-      .index = 0};
+  dedup = {.key = SessionKey(request.session, request.slot),
+           .expires_at = {now.ms + absl::ToInt64Milliseconds(kSessionTtl)},
+           // With a quorum Ack, a write that changes nothing waits for the quorum,
+           // too, and needs a record for that.
+           .always = request.in_doubt || IsQuorum(request.command->ack),
+           .check = [this, &dedup, sequence](const engine::KeyState& present) -> absl::Status {
+             if (!present.exists) return absl::OkStatus();
+             auto entry = DecodeSessionEntry(present.value);
+             if (!entry.ok()) return entry.status();
+             if (entry->sequence < sequence) {
+               // Even a write that changes nothing frees the large outcome of a pop.
+               dedup.always |= entry->outcome.size() > kOutcomeBytesMax;
+               done_again_ = std::move(entry->done_again);
+               return absl::OkStatus();
+             }
+             found_ = *std::move(entry);
+             found_at_ = present.version;
+             return absl::AlreadyExistsError("it has been decided");
+           },
+           .value =
+               [this, &outcome, sequence, in_doubt = request.in_doubt](const absl::Status& verdict,
+                                                                       bool changed) {
+                 std::vector<uint64_t> done_again = done_again_;
+                 if (in_doubt) done_again.push_back(sequence);
+                 if (done_again.size() > SessionEntry::kDoneAgainMax)
+                   done_again.erase(done_again.begin());
+                 reply.outcome = verdict.ok() ? outcome.tuple.view() : "";
+                 reply.popped = verdict.ok() && outcome.popped;
+                 changed_ = changed;
+                 return EncodeSessionEntry({.sequence = sequence,
+                                            .verdict = verdict,
+                                            .changed = changed_,
+                                            .outcome = reply.outcome,
+                                            .done_again = std::move(done_again),
+                                            .popped = reply.popped});
+               },
+           .outcome = &outcome,
+           .index = 0};
 }
 
 // The write was decided before, and that decision counts. Returns the record that has it;
@@ -177,8 +165,8 @@ uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
   const SessionEntry& entry = *found_;
   if (entry.sequence != sequence) {
     reply.kind = Kind::kDone;
-    reply.status = absl::DeadlineExceededError(
-        "the sender has given up this write: its outcome is unknown");
+    reply.status =
+        absl::DeadlineExceededError("the sender has given up this write: its outcome is unknown");
     return 0;
   }
   reply.duplicate = true;
@@ -188,8 +176,7 @@ uint64_t ForwardedAttempt::Recall(uint64_t sequence) {
   verdict_ = entry.verdict;
   if (entry.verdict.ok() && !entry.kept) {
     verdict_ = absl::DeadlineExceededError(
-        absl::StrCat(entry.changed ? "the write was applied, once"
-                                   : "the write changed nothing",
+        absl::StrCat(entry.changed ? "the write was applied, once" : "the write changed nothing",
                      "; its result was lost, and was too large to be kept"));
   }
   return found_at_;
@@ -203,11 +190,9 @@ std::nullopt_t ForwardedAttempt::Refuse(absl::Status why) {
 
 // A copy in doubt may be sent because its sender could not see the Ack. A Wait may be for a
 // record that does not exist. A large outcome could not be told again.
-bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request,
-                                        const PendingAck& ack) {
-  if (ack.to_disk || ack.to_group != Ack::kQuorum ||
-      ack.combined != Ack::kMemory || !ack.verdict.ok() || request.in_doubt ||
-      request.command->kind == Command::Kind::kWait ||
+bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request, const PendingAck& ack) {
+  if (ack.to_disk || ack.to_group != Ack::kQuorum || ack.combined != Ack::kMemory ||
+      !ack.verdict.ok() || request.in_doubt || request.command->kind == Command::Kind::kWait ||
       (reply.outcome.size() > kOutcomeBytesMax && !reply.popped))
     return false;
   Complete(Receipt(ack.receipt, Ack::kQuorum));
@@ -218,13 +203,11 @@ bool ForwardedAttempt::LeaveAckToSender(const ForwardRequest& request,
 }
 
 void ForwardedAttempt::Complete(const absl::StatusOr<Receipt>& receipt) {
-  if (receipt.ok() && may_return_ && (!changed_ || reply.popped) &&
-      !IsQuorum(receipt->reached)) {
+  if (receipt.ok() && may_return_ && (!changed_ || reply.popped) && !IsQuorum(receipt->reached)) {
     // After "nothing was applied" an Update would run again, and could be applied twice. And
     // if an earlier pop returns, its sender must still ask for that one's element.
     reply.kind = Kind::kUnknown;
-    reply.status =
-        absl::UnavailableError("the new master has committed nothing yet");
+    reply.status = absl::UnavailableError("the new master has committed nothing yet");
   } else if (receipt.ok()) {
     reply.kind = Kind::kDone;
     reply.status = verdict_;

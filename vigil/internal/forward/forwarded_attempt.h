@@ -36,8 +36,7 @@ class ForwardedAttempt {
   // Returns the write whose Ack the reply must wait for; nullopt: the reply is
   // complete. The caller asks for the quorum, once for a batch. `now`: the master's wall clock. `register_session` returns false
   // if there are too many sessions.
-  std::optional<Written> Apply(const ForwardRequest& request, Writer& writer,
-                               WallTime now,
+  std::optional<Written> Apply(const ForwardRequest& request, Writer& writer, WallTime now,
                                absl::FunctionRef<bool()> register_session);
   // Completes the reply, when the wait for the Ack has ended like this.
   void Complete(const absl::StatusOr<Receipt>& receipt);
@@ -49,17 +48,14 @@ class ForwardedAttempt {
   ForwardReply reply;
 
  private:
-  std::optional<Written> ApplyOnce(const ForwardRequest& request,
-                                   Command& command, uint64_t gate,
+  std::optional<Written> ApplyOnce(const ForwardRequest& request, Command& command, uint64_t gate,
                                    Writer& writer, WallTime now);
   void TellPopped(const ForwardRequest& request, Writer& writer);
-  std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch,
-                                   Writer& writer);
-  std::optional<Written> ApplyIdempotent(const Command& command,
-                                         Writer& writer);
+  std::optional<Written> ApplyWait(const Command& command, const Epoch& epoch, Writer& writer);
+  std::optional<Written> ApplyIdempotent(const Command& command, Writer& writer);
   // Fills in `dedup`, with which the engine refuses a write that was decided before.
-  void Prepare(const ForwardRequest& request, const Outcome& outcome,
-               WallTime now, engine::DedupEntry& dedup);
+  void Prepare(const ForwardRequest& request, const Outcome& outcome, WallTime now,
+               engine::DedupEntry& dedup);
   uint64_t Recall(uint64_t sequence);
   // Completes the reply: this copy did nothing, because of `why`.
   std::nullopt_t Refuse(absl::Status why);

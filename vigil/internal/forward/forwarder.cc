@@ -27,27 +27,25 @@ absl::StatusOr<Outcome> OutcomeOf(const Command& command,
   Outcome outcome;
   outcome.tuple.assign(reply->outcome);
   outcome.popped = reply->popped;
-  const absl::Status concluded =
-      reply->status.ok() ? Conclude(command, reply->receipt, outcome)
-                         : Conclude(command, reply->status, outcome);
+  const absl::Status concluded = reply->status.ok() ? Conclude(command, reply->receipt, outcome)
+                                                    : Conclude(command, reply->status, outcome);
   if (!concluded.ok()) return concluded;
   return outcome;
 }
 
 }  // namespace
 
-Forwarder::Forwarder(const ForwarderOptions& options,
-                     ForwardTransport& transport,
-                     replication::Replicator* replica,
-                     ForwardHandler* own_server, const Clock& clock)
+Forwarder::Forwarder(const ForwarderOptions& options, ForwardTransport& transport,
+                     replication::Replicator* replica, ForwardHandler* own_server,
+                     const Clock& clock)
     : options_(options),
       transport_(transport),
       replica_(replica),
       own_server_(own_server),
       clock_(clock),
       out_of_memory_(absl::DeadlineExceededError(
-          "the process ran out of memory while it sent writes to the master. "
-          "Their outcome is unknown; open the node or the client again")),
+          "the process ran out of memory while it sent writes to the master. Their outcome is "
+          "unknown; open the node or the client again")),
       core_(options.core, options.seed) {}
 
 void Forwarder::SetRoute(std::optional<ForwardRoute> route) {
@@ -64,8 +62,7 @@ void Forwarder::ApplyRoute(MonoTime now) {
 
 absl::StatusOr<Outcome> Forwarder::Await(const Command& command) {
   // Shared: set_value() may still be running when get() has returned.
-  const auto promise =
-      std::make_shared<std::promise<absl::StatusOr<Outcome>>>();
+  const auto promise = std::make_shared<std::promise<absl::StatusOr<Outcome>>>();
   Begin(command, OnFull::kWait,
         [promise](auto outcome) { promise->set_value(std::move(outcome)); });
   return promise->get_future().get();
@@ -77,8 +74,7 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
   const bool pops = IsPop(command);
   if (const size_t most = options_.command_bytes_max(); bytes > most) {
     done(engine::TooLargeError(
-        absl::StrCat("the write has ", bytes,
-                     " bytes; allowed when it is forwarded: ", most)));
+        absl::StrCat("the write has ", bytes, " bytes; allowed when it is forwarded: ", most)));
     return 0;
   }
   absl::StatusOr<uint64_t> number =
@@ -98,8 +94,8 @@ uint64_t Forwarder::Begin(const Command& command, OnFull on_full, Done done,
     }
     used_ = true;
     ApplyRoute(now);
-    absl::StatusOr<uint64_t> begun = core_.Begin(
-        now + command.timeout, on_full == OnFull::kWait, bytes, now, pops);
+    absl::StatusOr<uint64_t> begun =
+        core_.Begin(now + command.timeout, on_full == OnFull::kWait, bytes, now, pops);
     if (begun.ok()) {
       Pending& pending = pending_[*begun];
       if (combined) combined->deadline = now + command.timeout;
@@ -121,27 +117,23 @@ void Forwarder::Cancel(uint64_t write) {
       return core_.Cancel(write);
     }
     for (const auto& [number, pending] : pending_) {
-      if (pending.combined && pending.combined->write &&
-          pending.combined->number == write)
+      if (pending.combined && pending.combined->write && pending.combined->number == write)
         core_.Cancel(number);
     }
   });
 }
 
 void Forwarder::OnAttachment(std::string_view attachment) {
-  if (auto answer = DecodeAttachment(options_.session, attachment))
-    OnAnswer(*std::move(answer));
+  if (auto answer = DecodeAttachment(options_.session, attachment)) OnAnswer(*std::move(answer));
 }
 
 void Forwarder::OnAnswer(ForwardAnswer answer) {
-  Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    core_.OnAnswer(std::move(answer), now);
-  });
+  Step([&](MonoTime now)
+           ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnAnswer(std::move(answer), now); });
 }
 
 void Forwarder::OnBroken(uint64_t batch, const absl::Status& why) {
-  Step([&](MonoTime now)
-           ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnBroken(batch, why, now); });
+  Step([&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnBroken(batch, why, now); });
 }
 
 void Forwarder::Drain(MonoTime deadline) {
@@ -251,25 +243,21 @@ void Forwarder::Fail() {
 }
 
 void Forwarder::Execute(ForwardCore::Send& send) {
-  ForwardBatch batch{.number = send.batch,
-                     .repeat = send.repeat,
-                     .round_trip = send.round_trip};
+  ForwardBatch batch{.number = send.batch, .repeat = send.repeat, .round_trip = send.round_trip};
   batch.requests.reserve(send.copies.size());
   {
     MutexLock lock(mu_);
     // The Finish of a write comes after its Send.
     for (const ForwardCore::Copy& copy : send.copies)
-      batch.requests.push_back(copy.Request(options_.session, send.route,
-                                            pending_.at(copy.write).command));
+      batch.requests.push_back(
+          copy.Request(options_.session, send.route, pending_.at(copy.write).command));
   }
   if (send.route.here) {
     // Not through the network: a node need not be able to reach its own address.
     return own_server_->Serve(batch, [this](ForwardAnswer answer) {
-      Step(
-          [&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-            core_.OnAnswer(std::move(answer), now);
-          },
-          Then::kLeaveIt);
+      Step([&](MonoTime now)
+               ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnAnswer(std::move(answer), now); },
+           Then::kLeaveIt);
     });
   }
   if (replica_ != nullptr) {
@@ -282,20 +270,16 @@ void Forwarder::Execute(ForwardCore::Send& send) {
 
 void Forwarder::Execute(ForwardCore::AwaitCommit& wait) {
   const auto then = [this, call = wait.call](bool committed) {
-    Step(
-        [&](MonoTime now) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-          core_.OnCommitted(call, committed, now);
-        },
-        Then::kLeaveIt);
+    Step([&](MonoTime now)
+             ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCommitted(call, committed, now); },
+         Then::kLeaveIt);
   };
   if (replica_ == nullptr) return then(false);
-  if (replica_->followed().HasCommitted(wait.epoch, wait.index))
-    return then(true);
-  replica_->AskCommit(
-      wait.epoch, wait.index, wait.deadline,
-      [then](const replication::ReadAnswer& answer) {
-        then(answer.outcome == replication::ReadOutcome::kConfirmed);
-      });
+  if (replica_->followed().HasCommitted(wait.epoch, wait.index)) return then(true);
+  replica_->AskCommit(wait.epoch, wait.index, wait.deadline,
+                      [then](const replication::ReadAnswer& answer) {
+                        then(answer.outcome == replication::ReadOutcome::kConfirmed);
+                      });
 }
 
 void Forwarder::Execute(ForwardCore::CatchUp& wait) {
@@ -304,30 +288,25 @@ void Forwarder::Execute(ForwardCore::CatchUp& wait) {
   bool recent = false;
   {
     MutexLock lock(mu_);
-    recent = record.index != 0 &&
-             pending_.at(wait.write).command->kind != Command::Kind::kWait;
+    recent = record.index != 0 && pending_.at(wait.write).command->kind != Command::Kind::kWait;
   }
   const auto then = [this, recent, write = wait.write](bool has_it) {
     // Who has written here can read here, even before the disk has it all.
     if (recent && has_it) replica_->NoteCaughtUp();
-    Step([&](MonoTime)
-             ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); },
-         Then::kLeaveIt);
+    Step([&](MonoTime) ABSL_NO_THREAD_SAFETY_ANALYSIS { core_.OnCaughtUp(write); }, Then::kLeaveIt);
   };
   if (replica_ == nullptr || record.index == 0) return then(false);
   if (replica_->followed().Has(record)) return then(true);
-  replica_->AskRecord(
-      record, wait.deadline, [then](const replication::ReadAnswer& answer) {
-        then(answer.outcome == replication::ReadOutcome::kConfirmed);
-      });
+  replica_->AskRecord(record, wait.deadline, [then](const replication::ReadAnswer& answer) {
+    then(answer.outcome == replication::ReadOutcome::kConfirmed);
+  });
 }
 
 void Forwarder::Execute(ForwardCore::Finish& finish) {
   if (finish.large_entry) {
     Begin(
-        internal::CommandOf(internal::kBatchRule,
-                            WriteOptions{.ack = Ack::kMemory}),
-        OnFull::kWait, [](const auto&) {}, finish.slot);
+        internal::CommandOf(internal::kBatchRule, WriteOptions{.ack = Ack::kMemory}), OnFull::kWait,
+        [](const auto&) {}, finish.slot);
   }
   Pending ended;
   {
@@ -353,8 +332,8 @@ void Forwarder::Execute(ForwardCore::Finish& finish) {
 bool Forwarder::BeginCombinedWait(ForwardCore::Finish& finish) {
   Pending& pending = pending_.at(finish.write);
   CombinedWait* const combined = pending.combined.get();
-  if (combined == nullptr || combined->write != nullptr ||
-      !finish.result.ok() || !finish.result->status.ok())
+  if (combined == nullptr || combined->write != nullptr || !finish.result.ok() ||
+      !finish.result->status.ok())
     return false;
   combined->number = finish.write;
   combined->write = pending.command;
@@ -364,14 +343,12 @@ bool Forwarder::BeginCombinedWait(ForwardCore::Finish& finish) {
     return false;
   }
   const MonoTime now = clock_.Mono();
-  pending.command =
-      CopyCommand(internal::WaitRequest(combined->reply.receipt,
-                                        Ack::Replicas(combined->ack.replicas()),
-                                        combined->deadline - now)
-                      .command());
-  const absl::StatusOr<uint64_t> wait =
-      core_.Begin(combined->deadline, /*wait_if_full=*/true,
-                  BytesOf(*pending.command), now, /*pops=*/false);
+  pending.command = CopyCommand(internal::WaitRequest(combined->reply.receipt,
+                                                      Ack::Replicas(combined->ack.replicas()),
+                                                      combined->deadline - now)
+                                    .command());
+  const absl::StatusOr<uint64_t> wait = core_.Begin(combined->deadline, /*wait_if_full=*/true,
+                                                    BytesOf(*pending.command), now, /*pops=*/false);
   if (!wait.ok()) {
     finish.result = wait.status();
     return false;
@@ -382,8 +359,7 @@ bool Forwarder::BeginCombinedWait(ForwardCore::Finish& finish) {
   return true;
 }
 
-ForwardReply Forwarder::CombinedWait::Conclude(
-    const absl::StatusOr<ForwardReply>& waited) && {
+ForwardReply Forwarder::CombinedWait::Conclude(const absl::StatusOr<ForwardReply>& waited) && {
   if (waited.ok()) {
     // A procedure may have asked for more than its caller.
     reply.receipt.reached = internal::AckForBoth(reply.receipt.reached, ack);
@@ -392,23 +368,18 @@ ForwardReply Forwarder::CombinedWait::Conclude(
   // The error of the Wait is not passed on, because it may say that nothing was applied.
   const absl::StatusCode code = waited.status().code();
   const absl::Status missed(
-      code == absl::StatusCode::kCancelled
-          ? code
-          : absl::StatusCode::kDeadlineExceeded,
+      code == absl::StatusCode::kCancelled ? code : absl::StatusCode::kDeadlineExceeded,
       absl::StrCat("the write has reached '", ToString(reply.receipt.reached),
-                   "', but the wait for '",
-                   ToString(Ack::Replicas(ack.replicas())), "' has ended with ",
-                   absl::StatusCodeToString(code)));
+                   "', but the wait for '", ToString(Ack::Replicas(ack.replicas())),
+                   "' has ended with ", absl::StatusCodeToString(code)));
   // The receipt of an error says that the write has changed data. The master's reply tells
   // that only for a pop.
-  reply.status = reply.popped ? WithReceipt(missed, reply.receipt)
-                              : engine::WithUnknownOutcome(missed);
+  reply.status =
+      reply.popped ? WithReceipt(missed, reply.receipt) : engine::WithUnknownOutcome(missed);
   return std::move(reply);
 }
 
-void Forwarder::Execute(ForwardCore::KeepOnly& keep) {
-  transport_.KeepOnly(keep.address);
-}
+void Forwarder::Execute(ForwardCore::KeepOnly& keep) { transport_.KeepOnly(keep.address); }
 
 MonoTime Forwarder::Run() {
   if (TakeLeftActions()) CarryOut(SIZE_MAX);

@@ -70,8 +70,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   // `replica` and `own_server` are null for a client. `own_server` takes the writes that wait
   // when this node becomes master. It is not called before the first write, nor after Stop().
   Forwarder(const ForwarderOptions& options, ForwardTransport& transport,
-            replication::Replicator* replica, ForwardHandler* own_server,
-            const Clock& clock);
+            replication::Replicator* replica, ForwardHandler* own_server, const Clock& clock);
   ~Forwarder() override { Stop(); }
 
   // Whether to forward a write that this node has refused with `refused`: yes,
@@ -133,8 +132,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void OnBroken(uint64_t batch, const absl::Status& why) override;
 
   enum class Then { kCarryOut, kLeaveIt };
-  void Step(absl::FunctionRef<void(MonoTime now)> change,
-            Then then = Then::kCarryOut);
+  void Step(absl::FunctionRef<void(MonoTime now)> change, Then then = Then::kCarryOut);
   // Carries out at most `actions_max` actions, and leaves the rest to the
   // thread.
   void CarryOut(size_t actions_max);
@@ -149,8 +147,7 @@ class Forwarder final : public Cancellable, private ForwardTransport::Listener {
   void Execute(ForwardCore::KeepOnly& keep);
   // If the write of `finish` has reached the level of a combined Ack, begins the Wait for its
   // replicas. Returns whether the Wait has begun; if it cannot, `finish` gets the error.
-  bool BeginCombinedWait(ForwardCore::Finish& finish)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool BeginCombinedWait(ForwardCore::Finish& finish) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void ApplyRoute(MonoTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   bool TakeLeftActions();
   MonoTime Run();

@@ -51,18 +51,15 @@ constexpr size_t kCommandPartBytes = 1 << 20;
 constexpr size_t kSharedOutcomeBytesMax = 64 << 10;
 
 absl::Status Broken(const std::string& why) {
-  return absl::UnavailableError(
-      absl::StrCat("the connection to the master broke: ", why));
+  return absl::UnavailableError(absl::StrCat("the connection to the master broke: ", why));
 }
 
 // --- The node's end
 
-class ClientStream final
-    : private GrpcClientStream<v1::ForwardRequest, v1::ForwardReply>::Handler {
+class ClientStream final : private GrpcClientStream<v1::ForwardRequest, v1::ForwardReply>::Handler {
  public:
   // `failure`: why the previous stream to that address ended, if there was one.
-  ClientStream(GrpcLoop& loop, GrpcConnection connection, Listener& listener,
-               std::string failure)
+  ClientStream(GrpcLoop& loop, GrpcConnection connection, Listener& listener, std::string failure)
       : listener_(listener),
         failure_(std::move(failure)),
         stream_(loop, std::move(connection), kForwardPath, *this) {}
@@ -105,8 +102,7 @@ class ClientStream final
     ToProto(batch, &out);
     std::string_view rest = out.command();
     if (rest.size() > kCommandPartBytes) {
-      for (; rest.size() > kCommandPartBytes;
-           rest.remove_prefix(kCommandPartBytes)) {
+      for (; rest.size() > kCommandPartBytes; rest.remove_prefix(kCommandPartBytes)) {
         v1::ForwardRequest part;
         part.set_command(std::string(rest.substr(0, kCommandPartBytes)));
         part.set_more(true);
@@ -119,16 +115,13 @@ class ClientStream final
 
   absl::Status OnMessage(v1::ForwardReply in) override {
     std::optional<ForwardAnswer> answer = DecodeAnswer(in.answer());
-    if (!answer)
-      return absl::InvalidArgumentError("it sent something that is no answer");
+    if (!answer) return absl::InvalidArgumentError("it sent something that is no answer");
     // Another node may have the master's former IP address.
-    const bool moved =
-        !answer->replies.empty() &&
-        answer->replies.front().kind == ForwardReply::Kind::kNotMaster &&
-        stream_.connection().IsOutdated();
+    const bool moved = !answer->replies.empty() &&
+                       answer->replies.front().kind == ForwardReply::Kind::kNotMaster &&
+                       stream_.connection().IsOutdated();
     listener_.OnAnswer(*std::move(answer));
-    return moved ? absl::UnavailableError("it has another IP address now")
-                 : absl::OkStatus();
+    return moved ? absl::UnavailableError("it has another IP address now") : absl::OkStatus();
   }
 
   void OnEnd(const absl::Status& why) override {
@@ -139,8 +132,7 @@ class ClientStream final
       failure_ = std::string(why.message());
       last_batch = last_batch_;
     }
-    if (last_batch != 0)
-      listener_.OnBroken(last_batch, Broken(std::string(why.message())));
+    if (last_batch != 0) listener_.OnBroken(last_batch, Broken(std::string(why.message())));
     MutexLock lock(mu_);
     ended_ = true;
   }
@@ -157,19 +149,14 @@ class ClientStream final
 
 class GrpcForwardTransport final : public ForwardTransport {
  public:
-  GrpcForwardTransport(GrpcLoop& loop, const Credentials& credentials,
-                       size_t message_bytes_max)
-      : loop_(loop),
-        credentials_(credentials),
-        message_bytes_max_(message_bytes_max) {}
+  GrpcForwardTransport(GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max)
+      : loop_(loop), credentials_(credentials), message_bytes_max_(message_bytes_max) {}
   ~GrpcForwardTransport() override { Close(); }
 
-  void Send(const std::string& address, const ForwardBatch& batch,
-            Listener& listener) override {
+  void Send(const std::string& address, const ForwardBatch& batch, Listener& listener) override {
     const auto [stream, is_new] = StreamTo(address, listener);
     if (stream == nullptr)
-      return listener.OnBroken(batch.number,
-                               NotSentError(batch, "this node is closing"));
+      return listener.OnBroken(batch.number, NotSentError(batch, "this node is closing"));
     // A new stream gets nothing, however quickly it begins: the batch may have been made before
     // the old one broke, and would overtake what was lost.
     if (!is_new && stream->Send(batch)) return;
@@ -198,16 +185,15 @@ class GrpcForwardTransport final : public ForwardTransport {
 
  private:
   // The stream, null after Close(); and whether this call has made it.
-  std::pair<std::shared_ptr<ClientStream>, bool> StreamTo(
-      const std::string& address, Listener& listener) {
+  std::pair<std::shared_ptr<ClientStream>, bool> StreamTo(const std::string& address,
+                                                          Listener& listener) {
     MutexLock lock(mu_);
     if (closed_) return {};
     std::shared_ptr<ClientStream>& stream = streams_[address];
     if (stream != nullptr && !stream->ended()) return {stream, false};
     stream = std::make_shared<ClientStream>(
         loop_,
-        GrpcConnection(loop_.resolver(), address, credentials_.now(),
-                       message_bytes_max_, {}),
+        GrpcConnection(loop_.resolver(), address, credentials_.now(), message_bytes_max_, {}),
         listener, stream == nullptr ? "" : stream->failure());
     return {stream, true};
   }
@@ -217,19 +203,16 @@ class GrpcForwardTransport final : public ForwardTransport {
   const size_t message_bytes_max_;
 
   Mutex mu_;
-  std::map<std::string, std::shared_ptr<ClientStream>> streams_
-      ABSL_GUARDED_BY(mu_);
+  std::map<std::string, std::shared_ptr<ClientStream>> streams_ ABSL_GUARDED_BY(mu_);
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
 };
 
 // --- The master's end
 
-class ServerStream final
-    : public GrpcServerStream<v1::ForwardRequest, v1::ForwardReply> {
+class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::ForwardReply> {
  public:
   ServerStream(const GrpcService::Method& method, ForwardHandler& handler,
-               replication::Authenticator& authenticator,
-               std::function<size_t()> command_bytes_max)
+               replication::Authenticator& authenticator, std::function<size_t()> command_bytes_max)
       : GrpcServerStream(method, kAnswersMax),
         handler_(handler),
         authenticator_(authenticator),
@@ -237,8 +220,7 @@ class ServerStream final
 
  private:
   absl::Status OnCall(grpc::ServerContext& context) override {
-    const absl::Status status =
-        authenticator_.Authenticate(context, replication::Access::kWrite);
+    const absl::Status status = authenticator_.Authenticate(context, replication::Access::kWrite);
     if (!absl::IsPermissionDenied(status)) return status;
     // Each write gets the refusal: a stream that ends would leave it in doubt.
     denied_ = status;
@@ -254,8 +236,7 @@ class ServerStream final
       if (const size_t bytes = std::exchange(part_bytes_, 0);
           bytes != parts_.size()) {  // AddPart() has dropped them
         refusal.Update(engine::TooLargeError(absl::StrCat(
-            "the write has ", bytes,
-            " bytes; allowed by the master: ", command_bytes_max_())));
+            "the write has ", bytes, " bytes; allowed by the master: ", command_bytes_max_())));
       }
       in.set_command(std::exchange(parts_, {}));
     }
@@ -263,10 +244,8 @@ class ServerStream final
     if (!received.ok()) return received.status();
     auto& [batch, refused] = *received;
     if (!refused.replies.empty()) PutAnswer(std::move(refused));
-    handler_.Serve(batch, [self = std::static_pointer_cast<ServerStream>(
-                               shared_from_this())](ForwardAnswer answer) {
-      self->PutAnswer(std::move(answer));
-    });
+    handler_.Serve(batch, [self = std::static_pointer_cast<ServerStream>(shared_from_this())](
+                              ForwardAnswer answer) { self->PutAnswer(std::move(answer)); });
     return absl::OkStatus();
   }
 
@@ -306,22 +285,19 @@ class ServerStream final
 
 }  // namespace
 
-std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(
-    GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max) {
-  return std::make_unique<GrpcForwardTransport>(loop, credentials,
-                                                message_bytes_max);
+std::unique_ptr<ForwardTransport> MakeGrpcForwardTransport(GrpcLoop& loop,
+                                                           const Credentials& credentials,
+                                                           size_t message_bytes_max) {
+  return std::make_unique<GrpcForwardTransport>(loop, credentials, message_bytes_max);
 }
 
-std::unique_ptr<GrpcService> MakeForwardService(
-    ForwardHandler& handler, replication::Authenticator& authenticator,
-    std::function<size_t()> command_bytes_max) {
+std::unique_ptr<GrpcService> MakeForwardService(ForwardHandler& handler,
+                                                replication::Authenticator& authenticator,
+                                                std::function<size_t()> command_bytes_max) {
   auto service = std::make_unique<GrpcService>();
-  service->AddStream(kForwardPath,
-                     [&, command_bytes_max](const GrpcService::Method& method) {
-                       std::make_shared<ServerStream>(
-                           method, handler, authenticator, command_bytes_max)
-                           ->Await();
-                     });
+  service->AddStream(kForwardPath, [&, command_bytes_max](const GrpcService::Method& method) {
+    std::make_shared<ServerStream>(method, handler, authenticator, command_bytes_max)->Await();
+  });
   return service;
 }
 

@@ -40,11 +40,9 @@ void ToProto(const ForwardRequest& from, v1::ForwardRequest* to) {
 }
 
 absl::StatusOr<ForwardRequest> FromProto(v1::ForwardRequest&& from) {
-  if (const auto why = replication::ProtocolRefusal(from.protocol());
-      !why.empty())
+  if (const auto why = replication::ProtocolRefusal(from.protocol()); !why.empty())
     return absl::UnimplementedError("the master refuses this client: " + why);
-  auto command =
-      DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader());
+  auto command = DecodeCommand(std::move(*from.mutable_command()), from.receipt_leader());
   if (!command.ok()) return command.status();
   if (from.slot() >= kSessionSlots || from.sequence() == 0) return Foreign();
   ForwardRequest to;
@@ -64,8 +62,7 @@ void ToProto(const ForwardBatch& from, v1::ForwardRequest* to) {
   for (const ForwardRequest& request : from.requests) {
     const bool first = &request == from.requests.data();
     ToProto(request, first ? to : &other);
-    if (!first)
-      internal::TupleWriter(*to->mutable_rest()).Add(other.SerializeAsString());
+    if (!first) internal::TupleWriter(*to->mutable_rest()).Add(other.SerializeAsString());
   }
   to->set_batch(from.number);
   to->set_replica(from.replica);
@@ -85,12 +82,10 @@ absl::StatusOr<ReceivedBatch> BatchFromProto(v1::ForwardRequest&& from,
   const auto take = [&](v1::ForwardRequest& each) {
     const uint64_t call = each.call();
     if (call == 0) return;
-    absl::StatusOr<ForwardRequest> request =
-        refusal.ok() ? FromProto(std::move(each)) : refusal;
+    absl::StatusOr<ForwardRequest> request = refusal.ok() ? FromProto(std::move(each)) : refusal;
     if (request.ok()) return to.batch.requests.push_back(*std::move(request));
-    to.refused.replies.push_back({.call = call,
-                                  .kind = ForwardReply::Kind::kRefused,
-                                  .status = request.status()});
+    to.refused.replies.push_back(
+        {.call = call, .kind = ForwardReply::Kind::kRefused, .status = request.status()});
   };
   take(from);  // which moves only its command
   v1::ForwardRequest other;

@@ -15,8 +15,7 @@ constexpr int kReasonShift = 5;
 
 bool TakeSequences(std::string_view& bytes, std::vector<uint64_t>& sequences) {
   uint64_t count = 0;
-  if (!engine::TakeVarint(bytes, count) || count == 0 ||
-      count > SessionEntry::kDoneAgainMax) {
+  if (!engine::TakeVarint(bytes, count) || count == 0 || count > SessionEntry::kDoneAgainMax) {
     return false;
   }
   sequences.resize(count);
@@ -39,23 +38,17 @@ std::string SessionKey(const SessionId& session, uint32_t slot) {
 }
 
 std::string EncodeSessionEntry(const SessionEntry& entry) {
-  const bool kept =
-      entry.kept && (entry.popped || entry.outcome.size() <= kOutcomeBytesMax);
+  const bool kept = entry.kept && (entry.popped || entry.outcome.size() <= kOutcomeBytesMax);
   std::string out(1, kFormat);
-  out.push_back(static_cast<char>((kept ? kKept : 0) |
-                                  (entry.popped ? kPopped : 0) |
+  out.push_back(static_cast<char>((kept ? kKept : 0) | (entry.popped ? kPopped : 0) |
                                   (entry.changed ? 0 : kUnchanged) |
                                   (entry.done_again.empty() ? 0 : kDoneAgain)));
   engine::AppendVarint(entry.sequence, out);
-  if (!entry.done_again.empty())
-    engine::AppendVarint(entry.done_again.size(), out);
-  for (const uint64_t sequence : entry.done_again)
-    engine::AppendVarint(sequence, out);
-  engine::AppendVarint(
-      static_cast<uint64_t>(entry.verdict.code()) |
-          static_cast<uint64_t>(engine::ReasonIn(entry.verdict))
-              << kReasonShift,
-      out);
+  if (!entry.done_again.empty()) engine::AppendVarint(entry.done_again.size(), out);
+  for (const uint64_t sequence : entry.done_again) engine::AppendVarint(sequence, out);
+  engine::AppendVarint(static_cast<uint64_t>(entry.verdict.code()) |
+                           static_cast<uint64_t>(engine::ReasonIn(entry.verdict)) << kReasonShift,
+                       out);
   if (!entry.verdict.ok()) {
     out.append(entry.verdict.message().data(), entry.verdict.message().size());
   } else if (kept) {
@@ -90,9 +83,9 @@ absl::StatusOr<SessionEntry> DecodeSessionEntry(std::string_view bytes) {
   if (code == 0) {
     entry.outcome = std::string(bytes);
   } else {
-    entry.verdict = engine::WithReason(
-        engine::ToReason(reason),
-        absl::Status(static_cast<absl::StatusCode>(code), std::string(bytes)));
+    entry.verdict =
+        engine::WithReason(engine::ToReason(reason),
+                           absl::Status(static_cast<absl::StatusCode>(code), std::string(bytes)));
   }
   return entry;
 }

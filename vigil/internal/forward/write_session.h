@@ -72,8 +72,8 @@ struct SessionEntry {
   bool popped = false;  // as in the outcome
 
   bool Decided(uint64_t which) const {
-    return which == sequence || std::find(done_again.begin(), done_again.end(),
-                                          which) != done_again.end();
+    return which == sequence ||
+           std::find(done_again.begin(), done_again.end(), which) != done_again.end();
   }
 };
 
@@ -98,8 +98,7 @@ inline constexpr size_t kUsedSlotsMax = 1000 * kSessionSlots;
 
 class SessionTable {
  public:
-  explicit SessionTable(size_t slots_max = kUsedSlotsMax)
-      : slots_max_(slots_max) {}
+  explicit SessionTable(size_t slots_max = kUsedSlotsMax) : slots_max_(slots_max) {}
 
   // Returns false if the session is new, and the others use too many slots. A
   // session that is known is never refused. It takes its lowest slots first.

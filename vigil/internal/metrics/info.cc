@@ -16,9 +16,7 @@
 namespace vigil {
 namespace {
 
-absl::string_view View(std::string_view text) {
-  return {text.data(), text.size()};
-}
+absl::string_view View(std::string_view text) { return {text.data(), text.size()}; }
 
 std::string Quoted(const std::string& key) {
   return absl::StrCat("\"", absl::CHexEscape(key), "\"");
@@ -33,9 +31,7 @@ std::string Human(uint64_t bytes) {
   return Sprintf("%.2f%c", size, *unit);
 }
 
-std::string Usec(absl::Duration d) {
-  return Sprintf("%.3f", absl::ToDoubleMicroseconds(d));
-}
+std::string Usec(absl::Duration d) { return Sprintf("%.3f", absl::ToDoubleMicroseconds(d)); }
 
 // The parts of "host:port". For "unix:/path": the path, and port 0, as in
 // Redis.
@@ -66,25 +62,21 @@ class Lines {
   }
   // What status_table.h has for this section.
   void AddRows(const NodeStatus& status, metrics::Section section) {
-    metrics::ForEachRow<metrics::Info>(
-        status, [&](const metrics::Info& row, const auto& value) {
-          if (row.section == section) AddRow(row, value);
-        });
+    metrics::ForEachRow<metrics::Info>(status, [&](const metrics::Info& row, const auto& value) {
+      if (row.section == section) AddRow(row, value);
+    });
   }
   std::vector<InfoField> Take() { return std::move(fields_); }
 
  private:
   void AddRow(const metrics::Info& row, uint64_t value) {
     if (row.unit != metrics::kErrors) Add(row.name, value);
-    if (row.unit == metrics::kErrors && value != 0)
-      Add(row.name, "count=", value);
-    if (row.unit == metrics::kHumanBytes)
-      Add(absl::StrCat(row.name, "_human"), Human(value));
+    if (row.unit == metrics::kErrors && value != 0) Add(row.name, "count=", value);
+    if (row.unit == metrics::kHumanBytes) Add(absl::StrCat(row.name, "_human"), Human(value));
   }
   void AddRow(const metrics::Info& row, absl::Duration value) {
-    Add(row.name, row.unit == metrics::kMilliseconds
-                      ? absl::ToInt64Milliseconds(value)
-                      : absl::ToInt64Microseconds(value));
+    Add(row.name, row.unit == metrics::kMilliseconds ? absl::ToInt64Milliseconds(value)
+                                                     : absl::ToInt64Microseconds(value));
   }
 
   std::vector<InfoField> fields_;
@@ -117,10 +109,9 @@ std::string InWords(const TaskStatus& work) {
   std::string line = absl::StrCat("what=", work.what, ",keys=", work.keys);
   if (work.total != 0) absl::StrAppend(&line, ",total=", work.total);
   absl::StrAppend(&line, ",bytes=", work.bytes);
-  if (work.total_bytes != 0)
-    absl::StrAppend(&line, ",total_bytes=", work.total_bytes);
-  line += Sprintf(",keys_per_sec=%.0f,bytes_per_sec=%.0f", work.keys_per_second,
-                  work.bytes_per_second);
+  if (work.total_bytes != 0) absl::StrAppend(&line, ",total_bytes=", work.total_bytes);
+  line +=
+      Sprintf(",keys_per_sec=%.0f,bytes_per_sec=%.0f", work.keys_per_second, work.bytes_per_second);
   if (work.eta != absl::InfiniteDuration())
     absl::StrAppend(&line, ",eta_seconds=", absl::ToInt64Seconds(work.eta));
   return line;
@@ -138,8 +129,7 @@ void Persistence(const NodeStatus& s, Lines& lines) {
     lines.AddWords("aof_last_write_error", s.health.message());
     lines.Add("aof_buffer_length", s.back_pressure.backlog_bytes);
   }
-  for (size_t i = 0; i < s.tasks.size(); ++i)
-    lines.Add(Sprintf("task%d", i), InWords(s.tasks[i]));
+  for (size_t i = 0; i < s.tasks.size(); ++i) lines.Add(Sprintf("task%d", i), InWords(s.tasks[i]));
 }
 
 void Stats(const NodeStatus& s, Lines& lines) {
@@ -168,22 +158,19 @@ void Replication(const NodeStatus& s, Lines& lines) {
     lines.Add("master_port", at.port);
   }
   if (!master) {
-    lines.Add("master_link_status",
-              s.linked && (s.formed || s.chained) ? "up" : "down");
+    lines.Add("master_link_status", s.linked && (s.formed || s.chained) ? "up" : "down");
     lines.Add("master_sync_in_progress", s.syncing ? 1 : 0);
     lines.Add("chained", s.chained ? 1 : 0);
     lines.Add("slave_repl_offset", s.last_index);
     lines.Add("records_behind_master", s.lag);
   }
-  lines.Add("connected_slaves",
-            std::count_if(s.replicas.begin(), s.replicas.end(),
-                          [](const ReplicaStatus& r) { return r.linked; }));
+  lines.Add("connected_slaves", std::count_if(s.replicas.begin(), s.replicas.end(),
+                                              [](const ReplicaStatus& r) { return r.linked; }));
   for (size_t i = 0; i < s.replicas.size(); ++i) {
     const ReplicaStatus& replica = s.replicas[i];
     const HostPort at = Split(replica.address);
-    lines.Add(Sprintf("slave%d", i), "ip=", at.host, ",port=", at.port,
-              ",state=", StateOf(replica), ",offset=", replica.match_index,
-              ",lag=", absl::ToInt64Seconds(replica.heartbeat_age),
+    lines.Add(Sprintf("slave%d", i), "ip=", at.host, ",port=", at.port, ",state=", StateOf(replica),
+              ",offset=", replica.match_index, ",lag=", absl::ToInt64Seconds(replica.heartbeat_age),
               ",name=", replica.name, ",records_behind=", replica.lag,
               ",kind=", View(ToString(replica.kind)));
   }
@@ -191,8 +178,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.Add("members_version", s.members_version);
   for (size_t i = 0; i < s.members.size(); ++i) {
     const MemberStatus& member = s.members[i];
-    lines.Add(Sprintf("group_member%d", i), "name=", member.name,
-              ",address=", member.address,
+    lines.Add(Sprintf("group_member%d", i), "name=", member.name, ",address=", member.address,
               ",kind=", View(ToString(member.kind)));
   }
   if (!s.members_change.empty()) lines.Add("members_change", s.members_change);
@@ -208,8 +194,7 @@ void Replication(const NodeStatus& s, Lines& lines) {
   lines.AddWords("alarm", s.alarm);
   lines.AddWords("unavailable_reason", s.unavailable_reason);
   lines.AddWords("possible_loss", s.possible_loss);
-  lines.AddWords("differing_copies",
-                 absl::StrJoin(DifferingCopies(s.last_check), ","));
+  lines.AddWords("differing_copies", absl::StrJoin(DifferingCopies(s.last_check), ","));
   lines.AddWords("master_refusal", s.refusal);
 }
 
@@ -224,9 +209,8 @@ void OnlyRows(const NodeStatus& s, Lines& lines) {
 void Sentinel(const NodeStatus& s, Lines& lines) {
   if (s.server.group.empty()) return lines.Add("sentinel_masters", 0);
   const auto down = [&](const std::string& name) {
-    return std::any_of(
-        s.peers.begin(), s.peers.end(),
-        [&](const PeerStatus& p) { return p.name == name && p.sdown; });
+    return std::any_of(s.peers.begin(), s.peers.end(),
+                       [&](const PeerStatus& p) { return p.name == name && p.sdown; });
   };
   lines.Add("sentinel_masters", 1);
   lines.Add("sentinel_tilt", s.tilt ? 1 : 0);
@@ -235,16 +219,14 @@ void Sentinel(const NodeStatus& s, Lines& lines) {
             s.odown                                        ? "odown"
             : s.role.master.empty() || down(s.role.master) ? "sdown"
                                                            : "ok",
-            ",address=", s.role.master_address, ",slaves=", members - 1,
-            ",sentinels=", members);
+            ",address=", s.role.master_address, ",slaves=", members - 1, ",sentinels=", members);
   for (size_t i = 0; i < s.peers.size(); ++i) {
     const PeerStatus& peer = s.peers[i];
     const HostPort at = Split(peer.address);
     const bool master = peer.name == s.role.master;
-    lines.Add(Sprintf("member%d", i), "name=", peer.name, ",ip=", at.host,
-              ",port=", at.port, ",role=", master ? "master" : "slave",
-              ",status=", peer.sdown ? "sdown" : "ok", ",last-ok-ping-reply=",
-              absl::ToInt64Milliseconds(peer.last_seen));
+    lines.Add(Sprintf("member%d", i), "name=", peer.name, ",ip=", at.host, ",port=", at.port,
+              ",role=", master ? "master" : "slave", ",status=", peer.sdown ? "sdown" : "ok",
+              ",last-ok-ping-reply=", absl::ToInt64Milliseconds(peer.last_seen));
     lines.AddWords(Sprintf("member%d_refusal", i), peer.refusal);
     lines.AddWords(Sprintf("member%d_down_reason", i), peer.down_reason);
   }
@@ -253,8 +235,8 @@ void Sentinel(const NodeStatus& s, Lines& lines) {
 void Watchers(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.watchers.size(); ++i) {
     const WatcherStatus& watcher = s.watchers[i];
-    lines.Add(Sprintf("watcher%d", i), "index=", watcher.index,
-              ",records_behind=", watcher.behind, ",gaps=", watcher.gaps);
+    lines.Add(Sprintf("watcher%d", i), "index=", watcher.index, ",records_behind=", watcher.behind,
+              ",gaps=", watcher.gaps);
   }
 }
 
@@ -264,10 +246,10 @@ void Commandstats(const NodeStatus& s, Lines& lines) {
     if (operation.timed != 0) {
       // If only a sample of the calls is timed, their total time is an
       // estimate.
-      const double usec = absl::ToDoubleMicroseconds(operation.mean) *
-                          static_cast<double>(operation.calls);
-      line += Sprintf(",usec=%.0f,usec_per_call=%s,timed=%d", usec,
-                      Usec(operation.mean), operation.timed);
+      const double usec =
+          absl::ToDoubleMicroseconds(operation.mean) * static_cast<double>(operation.calls);
+      line += Sprintf(",usec=%.0f,usec_per_call=%s,timed=%d", usec, Usec(operation.mean),
+                      operation.timed);
     }
     lines.Add(absl::StrCat("cmdstat_", operation.name), line);
   }
@@ -290,8 +272,8 @@ void Latencyhistogram(const NodeStatus& s, Lines& lines) {
     uint64_t count = 0;
     absl::Duration power = absl::Nanoseconds(1);
     const auto close = [&] {
-      parts.push_back(absl::StrCat(
-          power == absl::InfiniteDuration() ? "inf" : Usec(power), "=", count));
+      parts.push_back(
+          absl::StrCat(power == absl::InfiniteDuration() ? "inf" : Usec(power), "=", count));
     };
     for (const LatencyBucket& bucket : operation.buckets) {
       if (bucket.below > power) {
@@ -302,8 +284,7 @@ void Latencyhistogram(const NodeStatus& s, Lines& lines) {
       count += bucket.count;
     }
     close();
-    lines.Add(absl::StrCat("latency_histogram_usec_", operation.name),
-              absl::StrJoin(parts, ","));
+    lines.Add(absl::StrCat("latency_histogram_usec_", operation.name), absl::StrJoin(parts, ","));
   }
 }
 
@@ -318,12 +299,10 @@ void Caches(const NodeStatus& s, Lines& lines) {
   lines.AddRows(s, metrics::kCaches);
   for (size_t i = 0; i < s.caches.size(); ++i) {
     const CacheStatus& cache = s.caches[i];
-    lines.Add(Sprintf("cache%d", i), "hits=", cache.hits,
-              ",stale_hits=", cache.stale_hits, ",misses=", cache.misses,
-              ",loads=", cache.loads, ",load_errors=", cache.load_errors,
+    lines.Add(Sprintf("cache%d", i), "hits=", cache.hits, ",stale_hits=", cache.stale_hits,
+              ",misses=", cache.misses, ",loads=", cache.loads, ",load_errors=", cache.load_errors,
               ",load_usec=", absl::ToInt64Microseconds(cache.load_time),
-              ",dropped_fills=", cache.dropped_fills,
-              ",pending_fills=", cache.pending_fills,
+              ",dropped_fills=", cache.dropped_fills, ",pending_fills=", cache.pending_fills,
               ",pending_bytes=", cache.pending_bytes,
               ",undelivered_invalidations=", cache.undelivered_invalidations,
               ",name=", Quoted(cache.name));
@@ -332,20 +311,18 @@ void Caches(const NodeStatus& s, Lines& lines) {
 
 void Slowlog(const NodeStatus& s, Lines& lines) {
   for (const SlowOperation& slow : s.slow_log) {
-    lines.Add(Sprintf("slow%d", slow.id),
-              "time=", absl::ToUnixSeconds(slow.ended),
-              ",usec=", absl::ToInt64Microseconds(slow.took),
-              ",command=", slow.operation, ",key_bytes=", slow.key_bytes,
-              ",value_bytes=", slow.value_bytes, ",key=", Quoted(slow.key));
+    lines.Add(Sprintf("slow%d", slow.id), "time=", absl::ToUnixSeconds(slow.ended),
+              ",usec=", absl::ToInt64Microseconds(slow.took), ",command=", slow.operation,
+              ",key_bytes=", slow.key_bytes, ",value_bytes=", slow.value_bytes,
+              ",key=", Quoted(slow.key));
   }
 }
 
 void Hotkeys(const NodeStatus& s, Lines& lines) {
   for (size_t i = 0; i < s.hot_keys.size(); ++i) {
     const HotKey& hot = s.hot_keys[i];
-    lines.Add(Sprintf("hot%d", i),
-              Sprintf("db=%d,share=%.4f,max_share=%.4f,key=%s", hot.database,
-                      hot.share, hot.max_share, Quoted(hot.key)));
+    lines.Add(Sprintf("hot%d", i), Sprintf("db=%d,share=%.4f,max_share=%.4f,key=%s", hot.database,
+                                           hot.share, hot.max_share, Quoted(hot.key)));
   }
 }
 
@@ -358,9 +335,7 @@ void Bigkeys(const NodeStatus& s, Lines& lines) {
 }
 
 struct Section {
-  bool Is(std::string_view asked) const {
-    return absl::EqualsIgnoreCase(View(asked), View(name));
-  }
+  bool Is(std::string_view asked) const { return absl::EqualsIgnoreCase(View(asked), View(name)); }
 
   std::string_view name;
   void (*write)(const NodeStatus&, Lines&);
@@ -387,8 +362,7 @@ constexpr Section kSections[] = {
 
 }  // namespace
 
-std::vector<InfoField> InfoFields(const NodeStatus& status,
-                                  std::string_view section) {
+std::vector<InfoField> InfoFields(const NodeStatus& status, std::string_view section) {
   Lines lines;
   for (const Section& each : kSections) {
     if (each.Is(section)) each.write(status, lines);

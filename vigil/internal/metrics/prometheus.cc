@@ -32,24 +32,21 @@ class Exposition {
   explicit Exposition(const NodeStatus& status) {
     if (status.server.group.empty()) return;
     Append({{"group", status.server.group}}, common_);
-    if (!status.group_id.empty())
-      Append({{"group_id", status.group_id}}, common_);
+    if (!status.group_id.empty()) Append({{"group_id", status.group_id}}, common_);
     Append({{"node", status.server.node_id}}, common_);
   }
 
   template <typename T>
-  void Add(const Metric& metric, const T& value, LabelList labels = {},
-           const char* suffix = "") {
+  void Add(const Metric& metric, const T& value, LabelList labels = {}, const char* suffix = "") {
     if (std::exchange(last_name_, metric.name) != metric.name) {
-      absl::StrAppend(&text_, "# HELP vigil_", metric.name, " ", metric.help,
-                      "\n# TYPE vigil_", metric.name, " ", metric.type, "\n");
+      absl::StrAppend(&text_, "# HELP vigil_", metric.name, " ", metric.help, "\n# TYPE vigil_",
+                      metric.name, " ", metric.type, "\n");
     }
     std::string all = common_;
     if (metric.label) Append({{metric.label, metric.label_value}}, all);
     Append(labels, all);
     absl::StrAppend(&text_, "vigil_", metric.name, suffix,
-                    all.empty() ? "" : absl::StrCat("{", all, "}"), " ",
-                    Number(value), "\n");
+                    all.empty() ? "" : absl::StrCat("{", all, "}"), " ", Number(value), "\n");
   }
 
   std::string Take() { return std::move(text_); }
@@ -62,11 +59,9 @@ class Exposition {
  private:
   static void Append(LabelList labels, std::string& to) {
     for (const auto& [name, value] : labels) {
-      absl::StrAppend(
-          &to, to.empty() ? "" : ",", name, "=\"",
-          absl::StrReplaceAll(value,
-                              {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}}),
-          "\"");
+      absl::StrAppend(&to, to.empty() ? "" : ",", name, "=\"",
+                      absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}}),
+                      "\"");
     }
   }
 
@@ -78,61 +73,54 @@ class Exposition {
 void ExposeNode(const NodeStatus& s, Exposition& out) {
   out.Add(Gauge("build_info", "The version of the library."), true,
           {{"version", s.server.version}});
-  out.Add(Gauge("uptime_seconds", "Time since the node was opened."),
-          s.server.uptime);
-  out.Add(Gauge("master", "Whether this node is the master."),
-          s.role.role == NodeRole::kMaster);
-  out.Add(Gauge("epoch", "The newest epoch that this node has promised."),
-          s.role.epoch);
+  out.Add(Gauge("uptime_seconds", "Time since the node was opened."), s.server.uptime);
+  out.Add(Gauge("master", "Whether this node is the master."), s.role.role == NodeRole::kMaster);
+  out.Add(Gauge("epoch", "The newest epoch that this node has promised."), s.role.epoch);
   out.Add(Gauge("writable",
-                "Whether a master takes this node's writes, and can bring them "
-                "to a quorum."),
+                "Whether a master takes this node's writes, and can bring them to a quorum."),
           s.unavailable_reason.empty());
-  out.Add(Gauge("storage_healthy", "Whether the disk works and has room."),
-          s.health.ok());
+  out.Add(Gauge("storage_healthy", "Whether the disk works and has room."), s.health.ok());
   const std::string& policy = s.memory.policy;
   out.Add(Gauge("memory_evicts",
-                "Whether any key may be evicted to make room, or there are "
-                "entries of caches to evict in place of keys."),
-          policy == "cache-entries"
-              ? s.cache_entries > 0
-              : policy != "noeviction" && !policy.starts_with("volatile-"));
+                "Whether any key may be evicted to make room, or there are entries of caches to "
+                "evict in place of keys."),
+          policy == "cache-entries" ? s.cache_entries > 0
+                                    : policy != "noeviction" && !policy.starts_with("volatile-"));
   if (s.certificate_expiry.has_value()) {
-    out.Add(
-        Gauge("certificate_expiry_timestamp_seconds",
-              "When this node's certificate ends, or one that it depends on."),
-        absl::ToUnixSeconds(*s.certificate_expiry));
+    out.Add(Gauge("certificate_expiry_timestamp_seconds",
+                  "When this node's certificate ends, or one that it depends on."),
+            absl::ToUnixSeconds(*s.certificate_expiry));
   }
 }
 
 void ExposeData(const NodeStatus& s, Exposition& out) {
   for (const KeyspaceStatus& each : s.keyspaces) {
-    out.Add(Gauge("database_keys", "Keys of a database that is not empty."),
-            each.keys, {{"database", absl::StrCat(each.database)}});
+    out.Add(Gauge("database_keys", "Keys of a database that is not empty."), each.keys,
+            {{"database", absl::StrCat(each.database)}});
   }
   for (const KeyspaceStatus& each : s.keyspaces) {
-    out.Add(Gauge("database_expiring_keys", "Those of them with an expiry."),
-            each.expires, {{"database", absl::StrCat(each.database)}});
+    out.Add(Gauge("database_expiring_keys", "Those of them with an expiry."), each.expires,
+            {{"database", absl::StrCat(each.database)}});
   }
   if (!s.persistent) return;
   const Metric disk = Gauge("disk_bytes", "Estimated use of the data_dir.");
   out.Add(disk.Where("part", "state"), s.state_disk_bytes);
   out.Add(disk.Where("part", "log"), s.log_disk_bytes);
-  out.Add(Gauge("last_backup_timestamp_seconds",
-                "When this node last completed a backup; 0: never."),
-          absl::ToUnixSeconds(s.last_backup.value_or(absl::UnixEpoch())));
+  out.Add(
+      Gauge("last_backup_timestamp_seconds", "When this node last completed a backup; 0: never."),
+      absl::ToUnixSeconds(s.last_backup.value_or(absl::UnixEpoch())));
 }
 
 // The bounds of the buckets are the powers of four from 256 ns to 4.3 s. They are
 // bounds of the engine's finer buckets, too, so the counts are exact.
 void ExposeOperations(const NodeStatus& s, Exposition& out) {
   for (const OperationStatus& each : s.operations) {
-    out.Add(Counter("operations_total", "Calls, by their names in Redis."),
-            each.calls, {{"operation", each.name}});
+    out.Add(Counter("operations_total", "Calls, by their names in Redis."), each.calls,
+            {{"operation", each.name}});
   }
-  const Metric histogram{"histogram", "operation_duration_seconds",
-                         "Time in the engine, without the wait for an Ack. Of "
-                         "short reads, a sample."};
+  const Metric histogram{
+      "histogram", "operation_duration_seconds",
+      "Time in the engine, without the wait for an Ack. Of short reads, a sample."};
   for (const OperationStatus& each : s.operations) {
     const Metric times = histogram.Where("operation", each.name.c_str());
     auto bucket = each.buckets.begin();
@@ -159,12 +147,10 @@ void ExposeRecipes(const NodeStatus& s, Exposition& out) {
                                        {"running", each.running},
                                        {"delayed", each.delayed},
                                        {"dead", each.dead}})
-      out.Add(jobs.Where("state", state), count,
-              {{"queue", LabelOf(each.name)}});
+      out.Add(jobs.Where("state", state), count, {{"queue", LabelOf(each.name)}});
   }
   for (const QueueStatus& each : s.queues) {
-    out.Add(Gauge("queue_oldest_age_seconds",
-                  "The longest that a job has been ready."),
+    out.Add(Gauge("queue_oldest_age_seconds", "The longest that a job has been ready."),
             each.oldest_age, {{"queue", LabelOf(each.name)}});
   }
   for (const LockStatus& each : s.locks) {
@@ -173,8 +159,8 @@ void ExposeRecipes(const NodeStatus& s, Exposition& out) {
             {{"lock", LabelOf(each.name)}, {"holder", LabelOf(each.holder)}});
   }
   for (const LockStatus& each : s.locks) {
-    out.Add(Gauge("lock_waiters", "Callers that wait for a lock."),
-            each.waiters, {{"lock", LabelOf(each.name)}});
+    out.Add(Gauge("lock_waiters", "Callers that wait for a lock."), each.waiters,
+            {{"lock", LabelOf(each.name)}});
   }
 }
 
@@ -183,8 +169,7 @@ void ExposeCaches(const NodeStatus& s, Exposition& out) {
     for (const CacheStatus& each : s.caches)
       out.Add(metric, each.*member, {{"cache", LabelOf(each.name)}});
   };
-  const Metric requests =
-      Counter("cache_requests_total", "Keys that a cache was asked for.");
+  const Metric requests = Counter("cache_requests_total", "Keys that a cache was asked for.");
   of_each(requests.Where("result", "hit"), &CacheStatus::hits);
   of_each(requests.Where("result", "stale_hit"), &CacheStatus::stale_hits);
   of_each(requests.Where("result", "miss"), &CacheStatus::misses);
@@ -197,17 +182,15 @@ void ExposeCaches(const NodeStatus& s, Exposition& out) {
   }
   of_each(Counter("cache_load_errors_total", "Keys whose load has failed."),
           &CacheStatus::load_errors);
-  of_each(Counter("cache_dropped_fills_total",
-                  "Loaded values that the group has not stored."),
+  of_each(Counter("cache_dropped_fills_total", "Loaded values that the group has not stored."),
           &CacheStatus::dropped_fills);
-  of_each(
-      Gauge("cache_pending_fills", "Loaded values that only this node has."),
-      &CacheStatus::pending_fills);
+  of_each(Gauge("cache_pending_fills", "Loaded values that only this node has."),
+          &CacheStatus::pending_fills);
   of_each(Gauge("cache_pending_bytes", "The memory of the pending fills."),
           &CacheStatus::pending_bytes);
-  of_each(Gauge("cache_undelivered_invalidations",
-                "Invalidations that the group has not taken yet."),
-          &CacheStatus::undelivered_invalidations);
+  of_each(
+      Gauge("cache_undelivered_invalidations", "Invalidations that the group has not taken yet."),
+      &CacheStatus::undelivered_invalidations);
 }
 
 void ExposeSentinel(const NodeStatus& s, Exposition& out) {
@@ -216,38 +199,32 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
           std::ranges::count_if(s.members, [](const MemberStatus& member) {
             return member.kind != MemberKind::kReadReplica;
           }));
-  out.Add(Gauge("promotable_members",
-                "Members that could take the master's place."),
+  out.Add(Gauge("promotable_members", "Members that could take the master's place."),
           std::ranges::count(s.candidates, "", &Candidate::ineligible_reason));
-  out.Add(
-      Gauge("possible_loss",
-            "Whether the master was promoted without all that a quorum held."),
-      !s.possible_loss.empty());
+  out.Add(Gauge("possible_loss", "Whether the master was promoted without all that a quorum held."),
+          !s.possible_loss.empty());
   if (s.role.role == NodeRole::kMaster) {
-    out.Add(
-        Gauge("copies", "The master, and the replicas that follow it."),
-        1 + std::ranges::count_if(s.replicas, [](const ReplicaStatus& each) {
-          return each.linked && !each.syncing;
-        }));
+    out.Add(Gauge("copies", "The master, and the replicas that follow it."),
+            1 + std::ranges::count_if(s.replicas, [](const ReplicaStatus& each) {
+              return each.linked && !each.syncing;
+            }));
   }
   out.Add(Gauge("differing_copies", "Copies that differed in the last check."),
           DifferingCopies(s.last_check).size());
   for (const PeerStatus& peer : s.peers) {
-    out.Add(Gauge("peer_up", "Whether another node answers this one."),
-            !peer.sdown, {{"peer", peer.name}});
+    out.Add(Gauge("peer_up", "Whether another node answers this one."), !peer.sdown,
+            {{"peer", peer.name}});
   }
   for (const PeerStatus& peer : s.peers) {
     out.Add(Gauge("peer_refused", "Whether one of the two refuses the other."),
             !peer.refusal.empty(), {{"peer", peer.name}});
   }
   if (s.last_failover.has_value()) {
-    out.Add(Gauge("last_failover_timestamp_seconds",
-                  "When the last failover or attempt ended."),
+    out.Add(Gauge("last_failover_timestamp_seconds", "When the last failover or attempt ended."),
             absl::ToUnixSeconds(s.last_failover->ended));
     const FailoverReport& last = *s.last_failover;
-    const bool unplanned =
-        !last.old_master.empty() && !last.new_master.empty() &&
-        last.cause.find(sentinel::event_names::kHandsOver) == std::string::npos;
+    const bool unplanned = !last.old_master.empty() && !last.new_master.empty() &&
+                           last.cause.find(sentinel::event_names::kHandsOver) == std::string::npos;
     out.Add(Gauge("unplanned_failover_epoch",
                   "The epoch of the last failover; 0 if that was a handover."),
             unplanned ? last.epoch : 0);
@@ -255,17 +232,12 @@ void ExposeSentinel(const NodeStatus& s, Exposition& out) {
 }
 
 void ExposeUpgrade(const NodeStatus& s, Exposition& out) {
-  static constexpr const char* kCauses[] = {"old_version", "not_connected",
-                                            "rollback_window"};
-  std::set<std::pair<std::string, UpgradeHold::Cause>>
-      seen;  // names may repeat
+  static constexpr const char* kCauses[] = {"old_version", "not_connected", "rollback_window"};
+  std::set<std::pair<std::string, UpgradeHold::Cause>> seen;  // names may repeat
   for (const UpgradeHold& hold : s.upgrade_holds) {
     if (!seen.emplace(hold.name, hold.cause).second) continue;
-    out.Add(Gauge("upgrade_held",
-                  "A node that keeps the group at the older protocol."),
-            true,
-            {{"peer", hold.name},
-             {"cause", kCauses[static_cast<int>(hold.cause)]}});
+    out.Add(Gauge("upgrade_held", "A node that keeps the group at the older protocol."), true,
+            {{"peer", hold.name}, {"cause", kCauses[static_cast<int>(hold.cause)]}});
   }
 }
 
@@ -274,9 +246,8 @@ void ExposeUpgrade(const NodeStatus& s, Exposition& out) {
 std::string Metrics(const NodeStatus& status) {
   Exposition out(status);
   ExposeNode(status, out);
-  metrics::ForEachRow<Metric>(
-      status,
-      [&](const Metric& row, const auto& value) { out.Add(row, value); });
+  metrics::ForEachRow<Metric>(status,
+                              [&](const Metric& row, const auto& value) { out.Add(row, value); });
   ExposeData(status, out);
   ExposeOperations(status, out);
   ExposeRecipes(status, out);

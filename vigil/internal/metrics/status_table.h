@@ -49,9 +49,7 @@ struct Info {
 // A metric, named as prometheus.io/docs/practices/naming says: base units, and _total
 // for counters. Rows that differ only in the label must follow each other.
 struct Metric {
-  Metric Where(const char* key, const char* value) const {
-    return {type, name, help, key, value};
-  }
+  Metric Where(const char* key, const char* value) const { return {type, name, help, key, value}; }
 
   const char* type;
   const char* name;  // without "vigil_"
@@ -59,12 +57,8 @@ struct Metric {
   const char* label = nullptr;
   const char* label_value = nullptr;
 };
-inline Metric Counter(const char* name, const char* help) {
-  return {"counter", name, help};
-}
-inline Metric Gauge(const char* name, const char* help) {
-  return {"gauge", name, help};
-}
+inline Metric Counter(const char* name, const char* help) { return {"counter", name, help}; }
+inline Metric Gauge(const char* name, const char* help) { return {"gauge", name, help}; }
 
 // INFO and Prometheus leave the row out unless this holds.
 struct Only {
@@ -81,15 +75,11 @@ void VisitFields(MaybeConst<MemoryStatus> auto& s, auto&& row) {
   row("free_bytes", s.free_bytes, Info{kMemory, "free_memory"});
   row("storage_bytes", s.storage_bytes, Info{kMemory, "storage_memory"});
   row("staging_bytes", s.staging_bytes, Info{kMemory, "staging_memory"});
-  row("forwarding_bytes", s.forwarding_bytes,
-      Info{kMemory, "forwarding_memory"});
+  row("forwarding_bytes", s.forwarding_bytes, Info{kMemory, "forwarding_memory"});
   row("total_bytes", s.total_bytes, Info{kMemory, "total_memory", kHumanBytes},
-      Gauge("memory_footprint_bytes",
-            "About what the node adds to its process."));
-  row("unfreed_values", s.unfreed_values,
-      Info{kMemory, "lazyfree_pending_objects"});
-  row("unfreed_bytes", s.unfreed_bytes,
-      Info{kMemory, "lazyfree_pending_bytes"});
+      Gauge("memory_footprint_bytes", "About what the node adds to its process."));
+  row("unfreed_values", s.unfreed_values, Info{kMemory, "lazyfree_pending_objects"});
+  row("unfreed_bytes", s.unfreed_bytes, Info{kMemory, "lazyfree_pending_bytes"});
   row("freed_values", s.freed_values, Info{kMemory, "lazyfreed_objects"});
   row("limit_bytes", s.limit_bytes, Info{kMemory, "maxmemory", kHumanBytes},
       Gauge("memory_limit_bytes", "The option max_memory; 0: no limit."));
@@ -102,8 +92,7 @@ void VisitFields(MaybeConst<MemoryStatus> auto& s, auto&& row) {
 void VisitFields(MaybeConst<RefusedWrites> auto& s, auto&& row) {
   const auto refused = [&](const char* reason, auto& count, const char* error) {
     row(reason, count, Info{kErrorstats, error, kErrors},
-        Counter("refused_writes_total", "Writes that were not applied.")
-            .Where("reason", reason));
+        Counter("refused_writes_total", "Writes that were not applied.").Where("reason", reason));
   };
   refused("memory", s.memory, "errorstat_OOM");
   refused("replicas", s.replicas, "errorstat_NOREPLICAS");
@@ -116,12 +105,10 @@ void VisitFields(MaybeConst<RefusedWrites> auto& s, auto&& row) {
 
 void VisitFields(MaybeConst<BackPressureStatus> auto& s, auto&& row) {
   row("backlog_bytes", s.backlog_bytes,
-      Gauge("log_backlog_bytes",
-            "Log that is not yet handed to the operating system."));
+      Gauge("log_backlog_bytes", "Log that is not yet handed to the operating system."));
   row("waiting_writes", s.waiting_writes, Info{kStats, "waiting_writes"});
   row("delayed_writes", s.delayed_writes, Info{kStats, "delayed_writes"},
-      Counter("delayed_writes_total",
-              "Writes that back-pressure has held up."));
+      Counter("delayed_writes_total", "Writes that back-pressure has held up."));
   row("delayed", s.delayed, Info{kStats, "delayed_writes_usec", kMicroseconds},
       Counter("write_delay_seconds_total", "The time that they have waited."));
   row("refused", s.refused);
@@ -137,44 +124,36 @@ void VisitFields(MaybeConst<UnreplicatedStatus> auto& s, auto&& row) {
 }
 
 void VisitFields(MaybeConst<ForwardingStatus> auto& s, auto&& row) {
-  const Metric errors =
-      Counter("forwarded_write_errors_total", "Those of them that failed.");
+  const Metric errors = Counter("forwarded_write_errors_total", "Those of them that failed.");
   row("sent", s.sent, Info{kForwarding, "forwarded_writes"},
-      Counter("forwarded_writes_total",
-              "Writes that this node has sent to the master."));
+      Counter("forwarded_writes_total", "Writes that this node has sent to the master."));
   row("retried", s.retried, Info{kForwarding, "forwarded_writes_retried"});
-  row("deduplicated", s.deduplicated,
-      Info{kForwarding, "forwarded_writes_deduplicated"});
+  row("deduplicated", s.deduplicated, Info{kForwarding, "forwarded_writes_deduplicated"});
   row("refused", s.refused, Info{kForwarding, "forwarded_writes_refused"},
       errors.Where("outcome", "refused"));
   row("unknown", s.unknown, Info{kForwarding, "forwarded_writes_unknown"},
       errors.Where("outcome", "unknown"));
-  row("in_flight", s.in_flight,
-      Info{kForwarding, "forwarded_writes_in_flight"});
+  row("in_flight", s.in_flight, Info{kForwarding, "forwarded_writes_in_flight"});
   row("waiting", s.waiting, Info{kForwarding, "forwarded_writes_waiting"});
   row("received", s.received, Info{kForwarding, "forwarded_writes_received"});
-  row("duplicates", s.duplicates,
-      Info{kForwarding, "forwarded_writes_duplicates"});
+  row("duplicates", s.duplicates, Info{kForwarding, "forwarded_writes_duplicates"});
 }
 
 // --- NodeStatus itself, in three parts.
 
 void VisitStore(auto& s, auto&& row) {
-  const Metric index =
-      Gauge("log_index", "The last record that has reached a stage.");
+  const Metric index = Gauge("log_index", "The last record that has reached a stage.");
   row("persistent", s.persistent, Info{kPersistence, "persistent"});
   row("last_index", s.last_index, Info{kPersistence, "last_index"},
       index.Where("stage", "appended"));
-  row("persisted_index", s.persisted_index,
-      Info{kPersistence, "persisted_index"}, index.Where("stage", "persisted"));
+  row("persisted_index", s.persisted_index, Info{kPersistence, "persisted_index"},
+      index.Where("stage", "persisted"));
   row("durable_index", s.durable_index, Info{kPersistence, "durable_index"},
       index.Where("stage", "durable"));
   row("commit_index", s.commit_index, Info{kReplication, "commit_index"},
       index.Where("stage", "committed"));
-  row("log_first_index", s.log_first_index,
-      Info{kPersistence, "log_first_index_in_memory"});
-  row("state_disk_bytes", s.state_disk_bytes,
-      Info{kPersistence, "state_disk_bytes"});
+  row("log_first_index", s.log_first_index, Info{kPersistence, "log_first_index_in_memory"});
+  row("state_disk_bytes", s.state_disk_bytes, Info{kPersistence, "state_disk_bytes"});
   row("log_disk_bytes", s.log_disk_bytes, Info{kPersistence, "log_disk_bytes"});
   row("checkpoint_index", s.checkpoint_index, Only{s.persistent},
       Info{kPersistence, "checkpoint_index"});
@@ -194,34 +173,26 @@ void VisitActivity(auto& s, auto&& row) {
       Counter("keyspace_hits_total", "Keys that reads have found."));
   row("misses", s.misses, Info{kStats, "keyspace_misses"},
       Counter("keyspace_misses_total", "Keys that reads have not found."));
-  row("dropped_log_lines", s.dropped_log_lines,
-      Info{kStats, "dropped_log_lines"},
-      Counter("dropped_log_lines_total",
-              "Lines that the logger was too slow for."));
-  row("callback_exceptions", s.callback_exceptions,
-      Info{kStats, "callback_exceptions"},
-      Counter("callback_exceptions_total",
-              "Exceptions that callbacks of the application threw."));
+  row("dropped_log_lines", s.dropped_log_lines, Info{kStats, "dropped_log_lines"},
+      Counter("dropped_log_lines_total", "Lines that the logger was too slow for."));
+  row("callback_exceptions", s.callback_exceptions, Info{kStats, "callback_exceptions"},
+      Counter("callback_exceptions_total", "Exceptions that callbacks of the application threw."));
   row("expired_keys", s.expired_keys, Info{kStats, "expired_keys"},
-      Counter("expired_keys_total",
-              "Expired keys that this node has deleted."));
+      Counter("expired_keys_total", "Expired keys that this node has deleted."));
   row("evicted_keys", s.evicted_keys, Info{kStats, "evicted_keys"},
       Counter("evicted_keys_total", "Keys that this node has evicted."));
   row("back_pressure", s.back_pressure);
   row("full_syncs", s.full_syncs, Info{kStats, "full_syncs_taken"},
       Counter("full_syncs_total", "Full syncs of this node."));
-  row("resumed_full_syncs", s.resumed_full_syncs,
-      Info{kStats, "full_syncs_resumed"});
+  row("resumed_full_syncs", s.resumed_full_syncs, Info{kStats, "full_syncs_resumed"});
   row("rewinds", s.rewinds, Info{kStats, "rewinds_taken"},
       Counter("rewinds_total", "Rewinds of this node."));
   row("repairs", s.repairs, Info{kStats, "repairs"},
       Counter("repairs_total", "Times that this node gave up damaged data."));
   row("dropped_writes", s.dropped_writes, Info{kStats, "dropped_writes"},
-      Counter("dropped_writes_total",
-              "Writes of this node that a failover has lost."));
+      Counter("dropped_writes_total", "Writes of this node that a failover has lost."));
   row("dropped_bytes", s.dropped_bytes, Info{kStats, "dropped_bytes"});
-  row("dropped_records_unread", s.dropped_records_unread,
-      Info{kStats, "dropped_records_unread"});
+  row("dropped_records_unread", s.dropped_records_unread, Info{kStats, "dropped_records_unread"});
   row("dropped_file", s.dropped_file);
   row("forwarding", s.forwarding);
   row("operations", s.operations);
@@ -239,26 +210,21 @@ void VisitGroup(auto& s, auto&& row) {
   const Only master{s.role.role == NodeRole::kMaster};
   const Only replica{!master.holds};
   const Only in_group{!s.server.group.empty()};
-  row("missing_records", s.missing_records, master,
-      Info{kReplication, "missing_records"},
-      Gauge("missing_records",
-            "Records of the previous master that this one never got."));
-  row("good_replicas", s.good_replicas, master,
-      Info{kReplication, "min_slaves_good_slaves"},
+  row("missing_records", s.missing_records, master, Info{kReplication, "missing_records"},
+      Gauge("missing_records", "Records of the previous master that this one never got."));
+  row("good_replicas", s.good_replicas, master, Info{kReplication, "min_slaves_good_slaves"},
       Gauge("good_replicas", "Replicas that count for min_replicas_to_write."));
   row("unreplicated", s.unreplicated, master);
   row("linked", s.linked, replica,
       Gauge("replication_linked", "Whether this replica's stream is up."));
   row("syncing", s.syncing, replica,
-      Gauge("replication_syncing",
-            "Whether it is in a full sync or a rewind."));
+      Gauge("replication_syncing", "Whether it is in a full sync or a rewind."));
   row("lag", s.lag, replica,
       Gauge("replication_lag_records", "Records that it knows to be missing."));
   row("odown", s.odown, in_group,
       Gauge("sentinel_odown", "Whether a quorum sees the master down."));
   row("tilt", s.tilt, in_group,
-      Gauge("sentinel_tilt",
-            "Whether the sentinel distrusts its timers after a stall."));
+      Gauge("sentinel_tilt", "Whether the sentinel distrusts its timers after a stall."));
   row("role", s.role);
   row("loading", s.loading);
   row("chained", s.chained);
@@ -271,8 +237,7 @@ void VisitGroup(auto& s, auto&& row) {
   row("group_id", s.group_id);
   row("protocol", s.protocol, Info{kReplication, "group_protocol"},
       Gauge("group_protocol", "The protocol that the group uses."));
-  row("newest_protocol", s.newest_protocol,
-      Info{kReplication, "newest_protocol"},
+  row("newest_protocol", s.newest_protocol, Info{kReplication, "newest_protocol"},
       Gauge("newest_protocol", "The newest protocol that this node knows."));
   row("upgrade_holds", s.upgrade_holds);
   row("kind", s.kind);
@@ -293,8 +258,7 @@ void VisitGroup(auto& s, auto&& row) {
   const Only witnessed{s.witnesses > 0 || s.witnesses_needed > 0};
   row("witnesses", s.witnesses, witnessed, Info{kReplication, "witnesses"},
       Gauge("witnesses", "Sentinels or witnesses that this node hears."));
-  row("witnesses_needed", s.witnesses_needed, witnessed,
-      Info{kReplication, "witnesses_needed"},
+  row("witnesses_needed", s.witnesses_needed, witnessed, Info{kReplication, "witnesses_needed"},
       Gauge("witnesses_needed", "Sentinels or witnesses that must agree."));
 }
 
@@ -314,16 +278,15 @@ concept OneOf = (std::same_as<T, Types> || ...);
 // Calls show(column, value) for each row that has a `Column`: an Info or a Metric.
 template <typename Column>
 void ForEachRow(const HasRows auto& status, const auto& show) {
-  VisitFields(status, [&]<typename T, typename... Columns>(
-                          const char*, const T& value, Columns... all) {
-    [[maybe_unused]] const std::tuple<Columns...> columns{all...};
-    if constexpr (OneOf<Only, Columns...>) {
-      if (!std::get<Only>(columns).holds) return;
-    }
-    if constexpr (OneOf<Column, Columns...>)
-      show(std::get<Column>(columns), value);
-    if constexpr (HasRows<T>) ForEachRow<Column>(value, show);
-  });
+  VisitFields(status,
+              [&]<typename T, typename... Columns>(const char*, const T& value, Columns... all) {
+                [[maybe_unused]] const std::tuple<Columns...> columns{all...};
+                if constexpr (OneOf<Only, Columns...>) {
+                  if (!std::get<Only>(columns).holds) return;
+                }
+                if constexpr (OneOf<Column, Columns...>) show(std::get<Column>(columns), value);
+                if constexpr (HasRows<T>) ForEachRow<Column>(value, show);
+              });
 }
 
 }  // namespace vigil::metrics

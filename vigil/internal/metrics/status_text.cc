@@ -8,35 +8,29 @@
 namespace vigil {
 
 std::string ToString(const Candidate& candidate) {
-  return absl::StrCat(candidate.name, " at position ", candidate.epoch, "/",
-                      candidate.index, ", priority ", candidate.priority, ": ",
-                      candidate.ineligible_reason.empty()
-                          ? "can be promoted"
-                          : candidate.ineligible_reason);
+  return absl::StrCat(
+      candidate.name, " at position ", candidate.epoch, "/", candidate.index, ", priority ",
+      candidate.priority, ": ",
+      candidate.ineligible_reason.empty() ? "can be promoted" : candidate.ineligible_reason);
 }
 
 std::string ToString(const FailoverReport& report) {
   std::string text = absl::StrCat("epoch ", report.epoch, ": ");
   if (report.new_master.empty()) {
     absl::StrAppend(&text, "the failover was aborted");
-  } else if (report.old_master.empty() ||
-             report.old_master == report.new_master) {
+  } else if (report.old_master.empty() || report.old_master == report.new_master) {
     absl::StrAppend(&text, report.new_master, " became master");
   } else {
-    absl::StrAppend(&text, report.new_master, " became master in place of ",
-                    report.old_master);
+    absl::StrAppend(&text, report.new_master, " became master in place of ", report.old_master);
   }
-  absl::StrAppend(
-      &text, "\n  when:  ",
-      absl::FormatTime("%Y-%m-%d %H:%M:%E3S UTC", report.ended,
-                       absl::UTCTimeZone()),
-      ", led by ", report.leader, ", in ",
-      absl::FormatDuration(absl::Trunc(report.took, absl::Microseconds(100))),
-      "\n  cause: ", report.cause, "\n");
+  absl::StrAppend(&text, "\n  when:  ",
+                  absl::FormatTime("%Y-%m-%d %H:%M:%E3S UTC", report.ended, absl::UTCTimeZone()),
+                  ", led by ", report.leader, ", in ",
+                  absl::FormatDuration(absl::Trunc(report.took, absl::Microseconds(100))),
+                  "\n  cause: ", report.cause, "\n");
   for (const Candidate& candidate : report.candidates)
     absl::StrAppend(&text, "  node:  ", ToString(candidate), "\n");
-  for (const std::string& step : report.steps)
-    absl::StrAppend(&text, "  step:  ", step, "\n");
+  for (const std::string& step : report.steps) absl::StrAppend(&text, "  step:  ", step, "\n");
   return text;
 }
 

@@ -22,8 +22,7 @@ namespace vigil {
 class AsyncImpl final : public HookedAsync {
  public:
   AsyncImpl(CommandExecutor& commands, std::shared_ptr<FreshReader> reader,
-            Transactions& transactions, std::shared_ptr<CacheService> caches,
-            std::string name = {})
+            Transactions& transactions, std::shared_ptr<CacheService> caches, std::string name = {})
       : HookedAsync(commands.default_ack()),
         commands_(commands),
         reader_(std::move(reader)),
@@ -31,47 +30,39 @@ class AsyncImpl final : public HookedAsync {
         caches_(std::move(caches)),
         name_(std::move(name)) {}
 
-  AsyncOperation Begin(const Command& command, Done<Outcome> done,
-                       AckDelivery delivery) override {
+  AsyncOperation Begin(const Command& command, Done<Outcome> done, AckDelivery delivery) override {
     return commands_.Begin(command, std::move(done), delivery);
   }
 
-  AsyncOperation BeginAwait(const CallStep& step, Done<bool> done,
-                            AckDelivery delivery) override {
+  AsyncOperation BeginAwait(const CallStep& step, Done<bool> done, AckDelivery delivery) override {
     AckWaiter& acks = *commands_.acks();
     if (absl::Status permit = acks.AcquirePermit(delivery); !permit.ok())
       return OperationOf(std::move(permit));
     const bool is_pause = step.kind == CallStep::kPause;
-    return OperationOf(
-        commands_.turns(),
-        commands_.turns()->Begin(is_pause ? Command{} : *step.command,
-                                 {step.since, step.until, is_pause},
-                                 acks.Answering(std::move(done), delivery)));
+    return OperationOf(commands_.turns(),
+                       commands_.turns()->Begin(is_pause ? Command{} : *step.command,
+                                                {step.since, step.until, is_pause},
+                                                acks.Answering(std::move(done), delivery)));
   }
 
   std::string name() const override { return name_; }
-  AsyncOperation BeginUpdate(Items<KeyName> keys, Body body,
-                             const TransactOptions& options,
+  AsyncOperation BeginUpdate(Items<KeyName> keys, Body body, const TransactOptions& options,
                              Done<Receipt> done) override {
-    return transactions_.Begin(*this, keys, std::move(body), options,
-                               std::move(done));
+    return transactions_.Begin(*this, keys, std::move(body), options, std::move(done));
   }
 
-  absl::StatusOr<Answer> Accept(
-      absl::AnyInvocable<void(absl::Status)> done) override {
+  absl::StatusOr<Answer> Accept(absl::AnyInvocable<void(absl::Status)> done) override {
     if (absl::Status s = commands_.acks()->AcquirePermit(); !s.ok()) return s;
     return Answer(commands_.acks()->Answering(std::move(done)));
   }
   std::shared_ptr<CacheService> caches() const override { return caches_; }
 
-  AsyncOperation BeginRead(const Freshness& freshness,
-                           std::function<void()> read, Duration timeout,
+  AsyncOperation BeginRead(const Freshness& freshness, std::function<void()> read, Duration timeout,
                            Done<ReadPoint> done) override {
     if (absl::Status permit = commands_.acks()->AcquirePermit(); !permit.ok())
       return OperationOf(std::move(permit));
-    return OperationOf(
-        reader_, reader_->Begin(freshness, std::move(read), timeout,
-                                commands_.acks()->Answering(std::move(done))));
+    return OperationOf(reader_, reader_->Begin(freshness, std::move(read), timeout,
+                                               commands_.acks()->Answering(std::move(done))));
   }
 
  private:

@@ -29,8 +29,7 @@ namespace {
 // For work that runs without a node.
 engine::TaskRegistry::Listener ListenerOf(const OnProgress& on_progress) {
   if (!on_progress) return nullptr;
-  return [on_progress,
-          exceptions = ExceptionsWithoutNode()](const TaskStatus& work) {
+  return [on_progress, exceptions = ExceptionsWithoutNode()](const TaskStatus& work) {
     exceptions.Run("on_progress", [&] { on_progress(work); });
   };
 }
@@ -56,18 +55,16 @@ absl::Time BackupTimeIn(const engine::MetaMap& labels) {
 absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
   const auto state = replication::FromBackupLabels(manifest.labels);
   if (!state.ok()) return state.status();
-  return BackupInfo{
-      .group = state->group == replication::kUnnamed ? "" : state->group,
-      .lineage = ToString(state->lineage),
-      .position = ToLogPosition(state->history.PositionAt(manifest.last_index)),
-      .files = manifest.files.size(),
-      .bytes = manifest.bytes(),
-      .created_at = BackupTimeIn(manifest.labels),
-      .keys = engine::KeysIn(manifest.labels)};
+  return BackupInfo{.group = state->group == replication::kUnnamed ? "" : state->group,
+                    .lineage = ToString(state->lineage),
+                    .position = ToLogPosition(state->history.PositionAt(manifest.last_index)),
+                    .files = manifest.files.size(),
+                    .bytes = manifest.bytes(),
+                    .created_at = BackupTimeIn(manifest.labels),
+                    .keys = engine::KeysIn(manifest.labels)};
 }
 
-absl::Status WriteIdentity(const engine::BackupManifest& manifest,
-                           const Options& node) {
+absl::Status WriteIdentity(const engine::BackupManifest& manifest, const Options& node) {
   const auto backed_up = replication::FromBackupLabels(manifest.labels);
   if (!backed_up.ok()) return backed_up.status();
   auto storage = engine::OpenRocksDbStorage(node.data_dir);
@@ -90,8 +87,7 @@ void Remove(const std::string& dir) {
 }
 
 // Copies the data and their labels to `dir`, or leaves nothing there.
-absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
-                          const Limit& limit) {
+absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir, const Limit& limit) {
   const auto labels = replication::BackupLabels(engine);
   if (!labels.ok()) return labels.status();
   engine::MetaMap dated = *labels;
@@ -106,8 +102,7 @@ absl::Status BackUpEngine(engine::Engine& engine, const std::string& dir,
       "this node's epoch or role changed while the backup was made; try again");
 }
 
-absl::StatusOr<BackupInfo> VerifyFiles(const std::string& dir,
-                                       engine::TaskRegistry& tasks,
+absl::StatusOr<BackupInfo> VerifyFiles(const std::string& dir, engine::TaskRegistry& tasks,
                                        const Limit& limit) {
   const auto manifest = engine::VerifyBackup(dir, tasks, limit);
   if (!manifest.ok()) return manifest.status();
@@ -115,19 +110,17 @@ absl::StatusOr<BackupInfo> VerifyFiles(const std::string& dir,
 }
 
 absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
-                                   engine::TaskRegistry& tasks,
-                                   const Limit& limit) {
+                                   engine::TaskRegistry& tasks, const Limit& limit) {
   std::vector<std::string> dropped = replication::IdentityMeta();
   dropped.push_back(kSentinelMeta);
   dropped.push_back(kLastBackupMeta);  // of another node, and not this backup
   engine::MetaMap expected;
   if (!node.is_private()) expected["group"] = node.group;
-  const auto manifest =
-      engine::RestoreBackup({.backup_dir = dir,
-                             .data_dir = node.data_dir,
-                             .expected_labels = std::move(expected),
-                             .dropped_meta = std::move(dropped)},
-                            tasks, limit);
+  const auto manifest = engine::RestoreBackup({.backup_dir = dir,
+                                               .data_dir = node.data_dir,
+                                               .expected_labels = std::move(expected),
+                                               .dropped_meta = std::move(dropped)},
+                                              tasks, limit);
   if (!manifest.ok()) return manifest.status();
   // If the process ends before this, the directory has data but no identity,
   // and Node::Open refuses it.
@@ -143,8 +136,7 @@ struct Task {
   const char* what;
   std::function<void()> undo;
 };
-using Doing = std::function<absl::StatusOr<BackupInfo>(engine::TaskRegistry&,
-                                                       const Limit&)>;
+using Doing = std::function<absl::StatusOr<BackupInfo>(engine::TaskRegistry&, const Limit&)>;
 
 // Runs `doing` on a thread of its own, and waits for it as long as `options`
 // allow.
@@ -172,23 +164,21 @@ absl::StatusOr<BackupInfo> Bounded(const Task& task, const TaskOptions& options,
 
 }  // namespace
 
-absl::Status NodeAdminImpl::Backup(const std::string& dir,
-                                   const TaskOptions& options) {
+absl::Status NodeAdminImpl::Backup(const std::string& dir, const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
   const std::string to = AbsolutePath(dir);
   const Limit limit = Limit::In(options.timeout, options.cancel);
   engine::Engine& engine = *parts_.engine;
-  const absl::Status made = parts_.backups.Do(
-      limit, std::bind_front(BackUpEngine, std::ref(engine), to),
-      /*undo=*/std::bind_front(Remove, to));
+  const absl::Status made =
+      parts_.backups.Do(limit, std::bind_front(BackUpEngine, std::ref(engine), to),
+                        /*undo=*/std::bind_front(Remove, to));
   // Only now is it certain that the backup stays. It is good even if the node's own disk is
   // full or fails, which the status reports anyway.
   if (!made.ok() || !engine.shortage().ok()) return made;
   const auto record = [&engine, now = parts_.clock.Wall()](const Limit&) {
     return engine.WriteMeta(kLastBackupMeta, std::to_string(now.ms));
   };
-  parts_.backups.Do(Limit::In(absl::Seconds(1), options.cancel), record)
-      .IgnoreError();
+  parts_.backups.Do(Limit::In(absl::Seconds(1), options.cancel), record).IgnoreError();
   return made;
 }
 
@@ -196,35 +186,29 @@ std::optional<absl::Time> LastBackupOf(const engine::Engine& engine) {
   return ParseUnixMillis(engine.ReadMeta(kLastBackupMeta));
 }
 
-absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
-                                        const OnProgress& on_progress,
+absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir, const OnProgress& on_progress,
                                         const TaskOptions& options) {
-  return Bounded({.thread = "vigil-verify", .what = "the check of the backup"},
-                 options, on_progress,
-                 std::bind_front(VerifyFiles, AbsolutePath(dir)));
+  return Bounded({.thread = "vigil-verify", .what = "the check of the backup"}, options,
+                 on_progress, std::bind_front(VerifyFiles, AbsolutePath(dir)));
 }
 
-absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir,
-                                         const Options& node,
+absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir, const Options& node,
                                          const OnProgress& on_progress,
                                          const TaskOptions& options) {
   if (absl::Status valid = node.Validate(); !valid.ok()) return valid;
   if (node.data_dir.empty()) {
-    return absl::InvalidArgumentError(
-        "data_dir is empty; allowed: a directory");
+    return absl::InvalidArgumentError("data_dir is empty; allowed: a directory");
   }
   if (!node.join.empty()) {
     return absl::InvalidArgumentError(
-        "join is set; allowed: empty, with all members of the new group in "
-        "members. The nodes may then be opened with join. Nothing was "
-        "restored");
+        "join is set; allowed: empty, with all members of the new group in members. The nodes may "
+        "then be opened with join. Nothing was restored");
   }
   const Options to = WithAbsolutePaths(node);
   return Bounded({.thread = "vigil-restore",
                   .what = "the restore",
                   .undo = [data_dir = to.data_dir] { Remove(data_dir); }},
-                 options, on_progress,
-                 std::bind_front(Restore, AbsolutePath(dir), to));
+                 options, on_progress, std::bind_front(Restore, AbsolutePath(dir), to));
 }
 
 }  // namespace vigil

@@ -13,8 +13,7 @@ bool MayBeOvertaken(const Command& command) {
          (command.rule == internal::kBatchRule && command.receipt.index != 0);
 }
 
-constexpr engine::TransactionScope kReadOnly{
-    .mode = engine::TransactionScope::Mode::kRead};
+constexpr engine::TransactionScope kReadOnly{.mode = engine::TransactionScope::Mode::kRead};
 
 absl::StatusOr<Outcome> OrStatus(const absl::Status& status, Outcome& outcome) {
   if (!status.ok()) return status;
@@ -31,51 +30,40 @@ CommandExecutor::CommandExecutor(const Ports& ports, const Options& options)
       presence_(ports.presence),
       port_(engine_, replicator_, ports.not_master),
       writer_(engine_, port_, ports.clock, options.writer),
-      forwarder_(std::make_shared<Forwarder>(options.forwarder, ports.transport,
-                                             &replicator_, &server_,
-                                             ports.clock)),
-      acks_(std::make_shared<AckWaiter>(
-          [this] { return writer_.progress(); }, engine_.durable(),
-          &ports.callbacks, ports.clock, options.max_async_operations)),
+      forwarder_(std::make_shared<Forwarder>(options.forwarder, ports.transport, &replicator_,
+                                             &server_, ports.clock)),
+      acks_(std::make_shared<AckWaiter>([this] { return writer_.progress(); }, engine_.durable(),
+                                        &ports.callbacks, ports.clock,
+                                        options.max_async_operations)),
       turns_(std::make_shared<TurnWaiter>(engine_, *acks_, clock_)),
-      server_(engine_, replicator_, writer_, ports.clock,
-              options.forwarder.core.writes_max) {
+      server_(engine_, replicator_, writer_, ports.clock, options.forwarder.core.writes_max) {
   acks_->AlsoRun([turns = turns_] { return turns->Run(); });
 }
 
-[[gnu::noinline]] absl::Status CommandExecutor::Read(const Command& command,
-                                                     Outcome& outcome) {
+[[gnu::noinline]] absl::Status CommandExecutor::Read(const Command& command, Outcome& outcome) {
   if (!presence_.HasData()) return presence_.NoData();
   absl::StatusOr<uint64_t> read = engine_.Execute(command, outcome, kReadOnly);
   if (recent_reads_.open())
-    ForEachKey(command,
-               [this](const KeyName& key) { recent_reads_.Note(key); });
+    ForEachKey(command, [this](const KeyName& key) { recent_reads_.Note(key); });
   // A full sync may have freed the data meanwhile.
   if (!presence_.HasData()) return presence_.NoData();
   return std::move(read).status();
 }
 
-absl::Status CommandExecutor::Execute(const Command& command,
-                                      Outcome& outcome) {
-  if (command.wait > absl::ZeroDuration())
-    return AwaitElement(command, outcome);
+absl::Status CommandExecutor::Execute(const Command& command, Outcome& outcome) {
+  if (command.wait > absl::ZeroDuration()) return AwaitElement(command, outcome);
   if (command.kind == Command::Kind::kRead) return Read(command, outcome);
-  return writer_.Execute(
-      command, outcome, [&](absl::StatusOr<Written>* written) {
-        if (written->ok())
-          return Conclude(command, AwaitAck(**written), outcome);
-        if (!forwarder_->Takes(written->status(), command.timeout))
-          return written->status();
-        return TakeOutcome(forwarder_->Await(command), outcome);
-      });
+  return writer_.Execute(command, outcome, [&](absl::StatusOr<Written>* written) {
+    if (written->ok()) return Conclude(command, AwaitAck(**written), outcome);
+    if (!forwarder_->Takes(written->status(), command.timeout)) return written->status();
+    return TakeOutcome(forwarder_->Await(command), outcome);
+  });
 }
 
-[[gnu::noinline]] absl::Status CommandExecutor::AwaitElement(
-    const Command& command, Outcome& outcome) {
+[[gnu::noinline]] absl::Status CommandExecutor::AwaitElement(const Command& command,
+                                                             Outcome& outcome) {
   const auto attempt = [this](const Command& each) { return Execute(each); };
-  const auto await = [&](const WaitStep& step) {
-    return turns_->Await(command, step);
-  };
+  const auto await = [&](const WaitStep& step) { return turns_->Await(command, step); };
   return TakeOutcome(WaitLoop::Run(command, clock_, attempt, await), outcome);
 }
 
@@ -92,64 +80,55 @@ absl::StatusOr<Receipt> CommandExecutor::AwaitAck(Written& written) {
     const bool to_disk = ack.to_disk;
     const auto ticket = engine_.sync_waiters().TicketFor(ack.receipt.index);
     const uint64_t seen = replicator_.commit_moved().Seen();
-    if (auto answer = Evaluate(ack, writer_.progress()))
-      return *std::move(answer);
+    if (auto answer = Evaluate(ack, writer_.progress())) return *std::move(answer);
     if (ack.to_disk != to_disk) continue;  // synced: now wait for the group
     if (admission().closed()) return Cancelled(ack);
     if (to_disk ? !engine_.sync_waiters().Await(ticket, deadline)
-                : !replicator_.commit_moved().WaitPast(seen, deadline,
-                                                       ack.receipt.index)) {
+                : !replicator_.commit_moved().WaitPast(seen, deadline, ack.receipt.index)) {
       UpdateAck(ack, writer_.progress());
       return TimedOut(ack);
     }
   }
 }
 
-AsyncOperation CommandExecutor::Begin(const Command& command,
-                                      Async::Done<Outcome> done,
+AsyncOperation CommandExecutor::Begin(const Command& command, Async::Done<Outcome> done,
                                       AckDelivery delivery) {
   if (forwarder_->draining()) {
-    return OperationOf(absl::CancelledError(
-        "the node is being destroyed; nothing was applied"));
+    return OperationOf(absl::CancelledError("the node is being destroyed; nothing was applied"));
   }
   if (absl::Status permit = acks_->AcquirePermit(delivery); !permit.ok())
     return OperationOf(std::move(permit));
   Outcome outcome;
   if (command.kind == Command::Kind::kRead) {
-    acks_->AnswerWith(std::move(done),
-                      OrStatus(Read(command, outcome), outcome), delivery);
+    acks_->AnswerWith(std::move(done), OrStatus(Read(command, outcome), outcome), delivery);
     return OperationOf(absl::OkStatus());
   }
-  absl::StatusOr<Written> written = writer_.Apply(
-      command, {.on_full = OnFull::kRefuse, .defer_send = true}, outcome);
+  absl::StatusOr<Written> written =
+      writer_.Apply(command, {.on_full = OnFull::kRefuse, .defer_send = true}, outcome);
   if (forwarder_->Takes(written.status(), command.timeout)) {
-    auto answer = [acks = acks_, delivery, done = std::move(done)](
-                      absl::StatusOr<Outcome> forwarded) mutable {
+    auto answer = [acks = acks_, delivery,
+                   done = std::move(done)](absl::StatusOr<Outcome> forwarded) mutable {
       acks->AnswerWith(std::move(done), std::move(forwarded), delivery);
     };
-    const OnFull on_full =
-        MayBeOvertaken(command) ? OnFull::kWait : OnFull::kRefuse;
-    return OperationOf(forwarder_,
-                       forwarder_->Begin(command, on_full, std::move(answer)));
+    const OnFull on_full = MayBeOvertaken(command) ? OnFull::kWait : OnFull::kRefuse;
+    return OperationOf(forwarder_, forwarder_->Begin(command, on_full, std::move(answer)));
   }
   if (!written.ok()) {
     acks_->AnswerWith(std::move(done), written.status(), delivery);
     return OperationOf(absl::OkStatus());
   }
-  auto answer = [done = std::move(done), command, outcome = std::move(outcome)](
-                    absl::StatusOr<Receipt> receipt) mutable {
+  auto answer = [done = std::move(done), command,
+                 outcome = std::move(outcome)](absl::StatusOr<Receipt> receipt) mutable {
     if (done) done(OrStatus(Conclude(command, receipt, outcome), outcome));
   };
   return AnswerAtAck(*written, std::move(answer), delivery);
 }
 
-AsyncOperation CommandExecutor::AnswerAtAck(const Written& written,
-                                            Async::Done<Receipt> done,
+AsyncOperation CommandExecutor::AnswerAtAck(const Written& written, Async::Done<Receipt> done,
                                             AckDelivery delivery) {
-  if (written.ack.to_group == Ack::kQuorum)
-    acks_->OncePerGroup([this] { port_.AskQuorum(); });
-  return OperationOf(acks_, acks_->Await(written.ack, written.deadline.at(),
-                                         std::move(done), delivery));
+  if (written.ack.to_group == Ack::kQuorum) acks_->OncePerGroup([this] { port_.AskQuorum(); });
+  return OperationOf(acks_,
+                     acks_->Await(written.ack, written.deadline.at(), std::move(done), delivery));
 }
 
 void CommandExecutor::Send(const Command& command, Forwarder::Done done) {
@@ -159,8 +138,7 @@ void CommandExecutor::Send(const Command& command, Forwarder::Done done) {
     const absl::StatusOr<Written> written =
         writer_.Apply(command, {.on_full = OnFull::kRefuse}, outcome);
     if (written.ok()) return done(std::move(outcome));
-    if (!forwarder_->Takes(written.status(), command.timeout))
-      return done(written.status());
+    if (!forwarder_->Takes(written.status(), command.timeout)) return done(written.status());
   }
   forwarder_->Begin(command, OnFull::kRefuse, std::move(done));
 }

@@ -42,8 +42,7 @@ class CommandExecutor {
     ForwardTransport& transport;
     Executor& callbacks;
     const Clock& clock;
-    std::function<absl::Status()>
-        not_master;  // the error that names the master
+    std::function<absl::Status()> not_master;  // the error that names the master
     const DataPresence& presence;
   };
   struct Options {
@@ -70,9 +69,7 @@ class CommandExecutor {
 
   // Writes that wait at a bound are judged again.
   void SetBounds(const WriteBounds& bounds);
-  void Suspend(std::string reason) {
-    writer_.admission().Suspend(std::move(reason));
-  }
+  void Suspend(std::string reason) { writer_.admission().Suspend(std::move(reason)); }
 
   // As AckWaiter::Moved.
   void OnCommitMoved();

@@ -15,62 +15,50 @@
 
 namespace vigil {
 
-absl::Status NodeAdminImpl::Change(const replication::ChangeRequest& request,
-                                   Duration timeout) {
+absl::Status NodeAdminImpl::Change(const replication::ChangeRequest& request, Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
   const std::stop_token closing = parts_.closing.get_token();
   if (closing.stop_requested())
-    return absl::CancelledError(
-        "the node is being destroyed; nothing was changed");
+    return absl::CancelledError("the node is being destroyed; nothing was changed");
   if (parts_.options.is_private() && request.kind != Kind::kRetain &&
       request.kind != Kind::kFinishUpgrade) {
     return absl::FailedPreconditionError(
-        "a private store has no address and no other members; nothing was "
-        "changed. Open its data_dir with a group, a node_id and itself in "
-        "members, and the new node with join");
+        "a private store has no address and no other members; nothing was changed. Open its "
+        "data_dir with a group, a node_id and itself in members, and the new node with join");
   }
   if (request.kind == Kind::kMove) {
-    if (absl::Status s = ValidateAddress("address", request.address); !s.ok())
-      return s;
+    if (absl::Status s = ValidateAddress("address", request.address); !s.ok()) return s;
   }
   const MonoTime deadline = DeadlineIn(timeout);
   const auto answer = std::make_shared<OneShot<absl::Status>>();
   parts_.replicator->ChangeMembers(
       request, deadline, [answer, &parts = parts_](const absl::Status& made) {
-        answer->Set(absl::IsFailedPrecondition(made) ? parts.NotMaster()
-                                                     : made);
+        answer->Set(absl::IsFailedPrecondition(made) ? parts.NotMaster() : made);
       });
   // The node may be gone after this wait.
-  if (answer->Await({deadline + DeadlineTimer::kGrace, closing}))
-    return answer->Get();
+  if (answer->Await({deadline + DeadlineTimer::kGrace, closing})) return answer->Get();
   if (closing.stop_requested()) {
     return absl::CancelledError(
-        "the node is being destroyed; it is unknown whether the change was "
-        "made");
+        "the node is being destroyed; it is unknown whether the change was made");
   }
   return absl::DeadlineExceededError(
-      "no answer came in time, perhaps because the disk hangs; it is unknown "
-      "whether the change was made");
+      "no answer came in time, perhaps because the disk hangs; it is unknown whether the change "
+      "was made");
 }
 
 MonoTime NodeAdminImpl::DeadlineIn(absl::Duration timeout) const {
-  return parts_.clock.Mono() +
-         std::clamp(timeout, absl::ZeroDuration(), absl::Hours(24));
+  return parts_.clock.Mono() + std::clamp(timeout, absl::ZeroDuration(), absl::Hours(24));
 }
 
-absl::Status NodeAdminImpl::Failover(const std::string& target,
-                                     Duration timeout) {
+absl::Status NodeAdminImpl::Failover(const std::string& target, Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
   if (parts_.handovers)
-    return parts_.handovers->Failover(target, timeout,
-                                      parts_.closing.get_token());
+    return parts_.handovers->Failover(target, timeout, parts_.closing.get_token());
   return absl::FailedPreconditionError(
-      "a private store has no other member to hand over to; nothing was "
-      "changed");
+      "a private store has no other member to hand over to; nothing was changed");
 }
 
-absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(
-    const RecoverOptions& options) {
+absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(const RecoverOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
   if (!parts_.monitor) {
     return absl::FailedPreconditionError(
@@ -84,19 +72,16 @@ absl::StatusOr<RecoveryReport> NodeAdminImpl::Recover(
                         .epoch = plan->position.epoch.number,
                         .index = plan->position.index,
                         .possible_loss = plan->possible_loss};
-  for (const replication::Member& member : plan->survivors)
-    report.survivors.push_back(member.name);
+  for (const replication::Member& member : plan->survivors) report.survivors.push_back(member.name);
   if (const std::optional<RecoveryReport>& agreed = options.confirmed;
       agreed && (report.survivors != agreed->survivors ||
-                 std::pair(report.epoch, report.index) <
-                     std::pair(agreed->epoch, agreed->index))) {
+                 std::pair(report.epoch, report.index) < std::pair(agreed->epoch, agreed->index))) {
     return absl::AbortedError(
-        "the survivors or their data have changed since the dry run; nothing "
-        "was changed; look at a new one");
+        "the survivors or their data have changed since the dry run; nothing was changed; look at "
+        "a new one");
   }
   if (options.dry_run) return report;
-  const absl::StatusOr<std::string> master =
-      parts_.monitor->Recover(*plan, deadline);
+  const absl::StatusOr<std::string> master = parts_.monitor->Recover(*plan, deadline);
   if (!master.ok()) return master.status();
   report.master = *master;
   return report;
@@ -111,8 +96,7 @@ absl::StatusOr<CheckReport> NodeAdminImpl::Check(const TaskOptions& options) {
   const Limit limit = Limit::In(options.timeout, options.cancel);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   parts_.replicator->Check([answer, &parts = parts_](const auto& report) {
-    answer->Set(absl::IsFailedPrecondition(report.status()) ? parts.NotMaster()
-                                                            : report);
+    answer->Set(absl::IsFailedPrecondition(report.status()) ? parts.NotMaster() : report);
   });
   // The node may be gone after this wait.
   if (answer->Await(limit)) return answer->Get();
@@ -121,8 +105,7 @@ absl::StatusOr<CheckReport> NodeAdminImpl::Check(const TaskOptions& options) {
 
 absl::Status NodeAdminImpl::TakeOver(Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
-  const replication::Configuration group =
-      parts_.replicator->view().configuration;
+  const replication::Configuration group = parts_.replicator->view().configuration;
   if (!parts_.options.sentinel.takeover_after ||
       (group.policy && !group.Is(replication::Mode::kAvailable))) {
     return absl::FailedPreconditionError(
@@ -135,8 +118,7 @@ absl::Status NodeAdminImpl::TakeOver(Duration timeout) {
 absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
   if (guard_.refuses()) return guard_.Refusal();
   const replication::MemberView own = parts_.replicator->view();
-  const absl::Status set =
-      parts_.live_options->Set(changes, own.configuration.size());
+  const absl::Status set = parts_.live_options->Set(changes, own.configuration.size());
   if (!set.ok() || own.role != replication::Role::kMaster ||
       !(changes.max_memory || changes.eviction))
     return set;
@@ -146,14 +128,13 @@ absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
   if (changes.eviction) request.spared = asked.spared;
   const absl::Status recorded = Change(request, absl::Seconds(10));
   if (recorded.ok()) return recorded;
-  return absl::DeadlineExceededError(absl::StrCat(
-      "this node has the new options, but the group may keep its former "
-      "max_memory and eviction; set them again: ",
-      recorded.message()));
+  return absl::DeadlineExceededError(
+      absl::StrCat("this node has the new options, but the group may keep its former max_memory "
+                   "and eviction; set them again: ",
+                   recorded.message()));
 }
 
-absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security,
-                                           Duration timeout) {
+absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security, Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
   return parts_.security->Update(security, Limit::In(timeout));
 }
@@ -165,19 +146,17 @@ absl::Status NodeAdminImpl::Checkpoint(const TaskOptions& options) {
     return absl::FailedPreconditionError(
         "a node without data_dir has no disk to write a checkpoint to");
   }
-  return parts_.checkpoints.Do(
-      Limit::In(options.timeout, options.cancel), [&engine](const Limit&) {
-        const absl::Status written = engine.Checkpoint();
-        return written.ok() ? engine.Sync() : written;
-      });
+  return parts_.checkpoints.Do(Limit::In(options.timeout, options.cancel), [&engine](const Limit&) {
+    const absl::Status written = engine.Checkpoint();
+    return written.ok() ? engine.Sync() : written;
+  });
 }
 
 absl::Status NodeAdminImpl::SyncLog(const TaskOptions& options) {
   if (guard_.refuses()) return guard_.Refusal();
   engine::Engine& engine = *parts_.engine;
   if (engine.memory_only())
-    return absl::FailedPreconditionError(
-        "a node without data_dir has no disk to sync");
+    return absl::FailedPreconditionError("a node without data_dir has no disk to sync");
   return parts_.syncs.Do(Limit::In(options.timeout, options.cancel),
                          [&engine](const Limit&) { return engine.Sync(); });
 }
@@ -193,8 +172,7 @@ absl::Status NodeAdminImpl::ConfigSet(const OptionTexts& options) {
 
 absl::StatusOr<OptionTexts> NodeAdminImpl::ConfigGet() const {
   if (guard_.forked()) return guard_.Refusal();
-  Options shown =
-      WithLimits(GetOptions(), ToLimitsInForce(parts_.engine->limits()));
+  Options shown = WithLimits(GetOptions(), ToLimitsInForce(parts_.engine->limits()));
   shown.eviction = parts_.engine->eviction();
   return FormatOptions(shown);
 }

@@ -17,16 +17,13 @@ class NodeAdminImpl final : public NodeAdmin {
   absl::Status AddMember(const std::string& name, Duration timeout) override {
     return Change({Kind::kAddMember, name, {}}, timeout);
   }
-  absl::Status AddReadReplica(const std::string& name,
-                              Duration timeout) override {
+  absl::Status AddReadReplica(const std::string& name, Duration timeout) override {
     return Change({Kind::kAddReader, name, {}}, timeout);
   }
-  absl::Status RemoveMember(const std::string& name,
-                            Duration timeout) override {
+  absl::Status RemoveMember(const std::string& name, Duration timeout) override {
     return Change({Kind::kRemove, name, {}}, timeout);
   }
-  absl::Status ReplaceMember(const std::string& name,
-                             const std::string& newcomer,
+  absl::Status ReplaceMember(const std::string& name, const std::string& newcomer,
                              Duration timeout) override {
     return Change({Kind::kReplace, name, newcomer}, timeout);
   }
@@ -35,15 +32,13 @@ class NodeAdminImpl final : public NodeAdmin {
     return Change({Kind::kMove, name, {}, address}, timeout);
   }
   absl::Status Failover(const std::string& target, Duration timeout) override;
-  absl::StatusOr<RecoveryReport> Recover(
-      const RecoverOptions& options) override;
+  absl::StatusOr<RecoveryReport> Recover(const RecoverOptions& options) override;
   absl::Status FinishUpgrade(Duration timeout) override {
     return Change({Kind::kFinishUpgrade, {}, {}}, timeout);
   }
   absl::StatusOr<CheckReport> Check(const TaskOptions& options) override;
   // In backup.cc, beside what reads a backup.
-  absl::Status Backup(const std::string& dir,
-                      const TaskOptions& options) override;
+  absl::Status Backup(const std::string& dir, const TaskOptions& options) override;
   absl::Status Checkpoint(const TaskOptions& options) override;
   absl::Status SyncLog(const TaskOptions& options) override;
   absl::Status ConfigSet(const OptionTexts& options) override;
@@ -51,14 +46,12 @@ class NodeAdminImpl final : public NodeAdmin {
   absl::Status TakeOver(Duration timeout) override;
   absl::Status SetOptions(const OptionChanges& changes) override;
   Options GetOptions() const override;
-  absl::Status UpdateSecurity(const SecurityOptions& security,
-                              Duration timeout) override;
+  absl::Status UpdateSecurity(const SecurityOptions& security, Duration timeout) override;
 
  private:
   using Kind = replication::ChangeRequest::Kind;
 
-  absl::Status Change(const replication::ChangeRequest& request,
-                      Duration timeout);
+  absl::Status Change(const replication::ChangeRequest& request, Duration timeout);
   MonoTime DeadlineIn(absl::Duration timeout) const;
 
   NodeParts& parts_;

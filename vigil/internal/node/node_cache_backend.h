@@ -27,15 +27,13 @@ class NodeCacheBackend final : public CacheBackend {
     Executor& callbacks;
     const Clock& clock;
     Logger logger;
-    std::function<std::vector<sentinel::PeerReport>()>
-        peers;  // as its sentinel sees them
+    std::function<std::vector<sentinel::PeerReport>()> peers;  // as its sentinel sees them
   };
   explicit NodeCacheBackend(Ports ports) : ports_(std::move(ports)) {}
 
   const Clock& clock() const override { return ports_.clock; }
   CacheLimits limits() const override {
-    return CacheLimits::OfNode(ports_.engine.limits(),
-                               ports_.engine.max_memory());
+    return CacheLimits::OfNode(ports_.engine.limits(), ports_.engine.max_memory());
   }
   void Warn(const std::string& text) override {
     LogMessage(ports_.logger, LogSeverity::kWarning, text);
@@ -44,12 +42,8 @@ class NodeCacheBackend final : public CacheBackend {
     ports_.callbacks.PostAfter(delay, std::move(task));
   }
 
-  const engine::CacheReader* data() const override {
-    return &ports_.engine.caches();
-  }
-  std::optional<LogEnd> log_end() const override {
-    return ports_.replicator.log_end();
-  }
+  const engine::CacheReader* data() const override { return &ports_.engine.caches(); }
+  std::optional<LogEnd> log_end() const override { return ports_.replicator.log_end(); }
   void NoteHit(std::string_view key) override {
     ports_.commands.recent_reads().Note({key, {engine::kCacheDatabase}});
   }
@@ -57,9 +51,7 @@ class NodeCacheBackend final : public CacheBackend {
 
   bool reaches_master() const override;
   absl::Status CheckDeliverable() const override;
-  bool keeps_quorum_acks() const override {
-    return ports_.replicator.write_terms().strict;
-  }
+  bool keeps_quorum_acks() const override { return ports_.replicator.write_terms().strict; }
   void Send(const Command& command, Done<Outcome> done) override {
     ports_.commands.Send(command, std::move(done));
   }

@@ -25,26 +25,22 @@ namespace {
 // that keeps up, even on a busy machine.
 constexpr absl::Duration kReportGrace = absl::Milliseconds(500);
 
-void EndWithin(absl::Duration timeout, const Logger& logger,
-               const std::function<void()>& end) {
-  const auto task =
-      BlockingTask::Begin("vigil-end", "the end of the node",
-                          Limit::In(timeout), [end](const Limit&) {
-                            end();
-                            return absl::OkStatus();
-                          });
+void EndWithin(absl::Duration timeout, const Logger& logger, const std::function<void()>& end) {
+  const auto task = BlockingTask::Begin("vigil-end", "the end of the node", Limit::In(timeout),
+                                        [end](const Limit&) {
+                                          end();
+                                          return absl::OkStatus();
+                                        });
   const absl::Status ended = task->Await();
   if (absl::IsResourceExhausted(ended)) return end();  // there was no thread
   if (!ended.ok()) LogMessage(logger, LogSeverity::kWarning, ended.ToString());
 }
 
 // A start that was given up may still be in RocksDB, whose static objects exit() destroys.
-void AwaitAtExit(const std::weak_ptr<BlockingTask>& task,
-                 absl::Duration timeout) {
+void AwaitAtExit(const std::weak_ptr<BlockingTask>& task, absl::Duration timeout) {
   const ExitHook hook(
       [task, timeout] {
-        if (const auto running = task.lock())
-          running->AwaitEnd(SystemClock().Mono() + timeout);
+        if (const auto running = task.lock()) running->AwaitEnd(SystemClock().Mono() + timeout);
       },
       timeout);
 }
@@ -54,8 +50,7 @@ Value ToValue(engine::Entry&& entry) {
 }
 
 // Not inlined: g++ would take the destroying delete for a mismatch.
-[[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options,
-                                                    const Clock* clock) {
+[[gnu::noinline]] std::unique_ptr<NodeImpl> NewNode(const Options& options, const Clock* clock) {
   return std::unique_ptr<NodeImpl>(::new NodeImpl(options, clock));
 }
 
@@ -63,8 +58,7 @@ Value ToValue(engine::Entry&& entry) {
 
 int OwnThreadSlot() { return ThisThreadSlot(); }
 
-absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options,
-                                                 const TaskOptions& work) {
+absl::StatusOr<std::unique_ptr<Node>> Node::Open(const Options& options, const TaskOptions& work) {
   return OpenOnSharedPort(nullptr, options, work);
 }
 
@@ -73,37 +67,37 @@ absl::Status CheckCertificates(const TlsOptions& tls) {
   return valid.ok() ? CertificatesOf(tls).status() : valid;
 }
 
-absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(
-    std::shared_ptr<SharedPort> port, const Options& options,
-    const TaskOptions& work) {
+absl::StatusOr<std::unique_ptr<Node>> OpenOnSharedPort(std::shared_ptr<SharedPort> port,
+                                                       const Options& options,
+                                                       const TaskOptions& work) {
   if (absl::Status valid = options.Validate(); !valid.ok()) return valid;
   return NodeImpl::Open(
       options, work,
-      [max_memory = options.max_memory](const std::string& data_dir,
-                                        const Logger& logger) {
+      [max_memory = options.max_memory](const std::string& data_dir, const Logger& logger) {
         return engine::OpenRocksDbStorage(data_dir, logger, max_memory,
                                           replication::CheckStoredProtocol);
       },
       /*network=*/nullptr, std::move(port));
 }
 
-absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
-    const Options& options, const TaskOptions& work, OpenStorage open_storage,
-    std::unique_ptr<NodeNetwork> network,
-    std::shared_ptr<SharedPort> shared_port, const Clock* clock) {
+absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(const Options& options,
+                                                     const TaskOptions& work,
+                                                     OpenStorage open_storage,
+                                                     std::unique_ptr<NodeNetwork> network,
+                                                     std::shared_ptr<SharedPort> shared_port,
+                                                     const Clock* clock) {
   if (absl::Status s = CheckHeadroomToOpen(options); !s.ok()) return s;
   auto node = NewNode(WithAbsolutePaths(options), clock);
   node->parts_->network = std::move(network);
   node->parts_->shared_port = std::move(shared_port);
   const auto gate = node->parts_->callbacks.gate;
   const Reporter reporter = node->parts_->callbacks.reporter;
-  const auto held =
-      std::make_shared<std::unique_ptr<NodeImpl>>(std::move(node));
+  const auto held = std::make_shared<std::unique_ptr<NodeImpl>>(std::move(node));
   const auto task = BlockingTask::Begin(
       "vigil-open", "the start", Limit::In(work.timeout, work.cancel),
       [held, open_storage = std::move(open_storage)](const Limit& limit) {
-        const absl::Status started = CatchOutOfMemory(
-            [&] { return (*held)->parts_->Start(open_storage, limit); });
+        const absl::Status started =
+            CatchOutOfMemory([&] { return (*held)->parts_->Start(open_storage, limit); });
         if (!started.ok()) held->reset();
         return started;
       },
@@ -118,11 +112,9 @@ absl::StatusOr<std::unique_ptr<Node>> NodeImpl::Open(
   reporter.Flush(kReportGrace);
   NodeParts& parts = *(*held)->parts_;
   parts.callbacks.executor.Begin();
-  parts.admin_server.Open(
-      **held, {parts.commands->turns().get(), &*parts.changes, &*parts.engine});
+  parts.admin_server.Open(**held, {parts.commands->turns().get(), &*parts.changes, &*parts.engine});
   // Only now, when the node has used its libraries.
-  (*held)->exit_hook_.emplace([halted = held->get()] { halted->Halt(); },
-                              options.close_timeout);
+  (*held)->exit_hook_.emplace([halted = held->get()] { halted->Halt(); }, options.close_timeout);
   return std::move(*held);
 }
 
@@ -166,18 +158,15 @@ absl::Status NodeImpl::Stop() {
   if (guard_.refuses()) return guard_.Refusal();
   if (InCallback())
     return absl::FailedPreconditionError(
-        "Close was called from a callback of the node, which it would wait "
-        "for");
+        "Close was called from a callback of the node, which it would wait for");
   AnnounceClose();
   std::call_once(close_once_, [this] {
     const absl::Duration timeout = close_timeout() - parts_->DrainWrites();
     parts_->EndCallbacks();
-    closer_ = BlockingTask::Begin(
-        "vigil-end", "the end of the node", Limit::In(timeout),
-        [parts = parts_](const Limit&) { return parts->Stop(); });
+    closer_ = BlockingTask::Begin("vigil-end", "the end of the node", Limit::In(timeout),
+                                  [parts = parts_](const Limit&) { return parts->Stop(); });
     closed_ = closer_->Await();
-    if (absl::IsResourceExhausted(closed_))
-      closed_ = parts_->Stop();  // there was no thread
+    if (absl::IsResourceExhausted(closed_)) closed_ = parts_->Stop();  // there was no thread
   });
   return closed_;
 }
@@ -195,14 +184,12 @@ void NodeImpl::Halt() {
 
 // --- Reads
 
-absl::StatusOr<Value> NodeImpl::Get(std::string_view key,
-                                    const ReadOptions& options) const {
+absl::StatusOr<Value> NodeImpl::Get(std::string_view key, const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
   if (!HasDatabase(options)) return NotFound(had_data);
-  std::optional<engine::Entry> entry =
-      parts_->engine->Get(key, options.database);
+  std::optional<engine::Entry> entry = parts_->engine->Get(key, options.database);
   if (!entry) return NotFound(had_data);
   if (entry->type != ValueType::kString) return engine::WrongTypeError();
   NoteRead(key, options);
@@ -214,8 +201,7 @@ absl::StatusOr<PinnedValue> Node::GetPinned(std::string_view key,
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
   const bool had_data = self.HasData();
-  if (!had_data && self.parts_->presence->loads_from_source())
-    return self.NoData();
+  if (!had_data && self.parts_->presence->loads_from_source()) return self.NoData();
   if (!self.HasDatabase(options)) return self.NotFound(had_data);
   auto entry = self.parts_->engine->GetPinned(key, options.database);
   if (!entry) return self.NotFound(had_data);
@@ -223,8 +209,7 @@ absl::StatusOr<PinnedValue> Node::GetPinned(std::string_view key,
   self.NoteRead(key, options);
   PinnedValue value;
   // To release a large value takes a lock of the engine.
-  auto keep = std::make_shared<const ProcessLocal<engine::PinnedEntry>>(
-      *std::move(entry));
+  auto keep = std::make_shared<const ProcessLocal<engine::PinnedEntry>>(*std::move(entry));
   value.data_ = (*keep)->value();
   value.version_ = (*keep)->version();
   value.expires_at_ = ToTime((*keep)->expires_at());
@@ -239,42 +224,35 @@ absl::StatusOr<Values> NodeImpl::GetMany(Items<std::string_view> keys,
   if (!HasDatabase(options)) return values;
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
-  parts_->engine->VisitMany(
-      keys, options.database, [&](size_t i, const engine::EntryView& entry) {
-        internal::Access::Put(values, i,
-                              {.data = entry.value,
-                               .version = entry.version,
-                               .expires_at = ToTime(entry.expires_at)});
-      });
+  parts_->engine->VisitMany(keys, options.database, [&](size_t i, const engine::EntryView& entry) {
+    internal::Access::Put(
+        values, i,
+        {.data = entry.value, .version = entry.version, .expires_at = ToTime(entry.expires_at)});
+  });
   for (const std::string_view key : keys) NoteRead(key, options);
   const auto found = [](const auto& value) { return value.has_value(); };
   if (!SawAll(had_data) && !std::ranges::all_of(values, found)) return NoData();
   return values;
 }
 
-absl::StatusOr<std::string> NodeImpl::GetRange(
-    std::string_view key, uint64_t offset, uint64_t length,
-    const ReadOptions& options) const {
+absl::StatusOr<std::string> NodeImpl::GetRange(std::string_view key, uint64_t offset,
+                                               uint64_t length, const ReadOptions& options) const {
   const auto value = GetPinned(key, options);
   if (!value.ok()) return value.status();
   const std::string_view data = value->data();
-  return std::string(
-      data.substr(std::min<uint64_t>(offset, data.size()), length));
+  return std::string(data.substr(std::min<uint64_t>(offset, data.size()), length));
 }
 
-absl::StatusOr<bool> NodeImpl::Exists(std::string_view key,
-                                      const ReadOptions& options) const {
+absl::StatusOr<bool> NodeImpl::Exists(std::string_view key, const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
-  if (HasDatabase(options) && parts_->engine->Exists(key, options.database))
-    return true;
+  if (HasDatabase(options) && parts_->engine->Exists(key, options.database)) return true;
   if (!SawAll(had_data)) return NoData();
   return false;
 }
 
-absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key,
-                                          const ReadOptions& options) const {
+absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key, const ReadOptions& options) const {
   if (guard_.refuses()) return guard_.Refusal();
   const bool had_data = HasData();
   if (!had_data && parts_->presence->loads_from_source()) return NoData();
@@ -284,23 +262,20 @@ absl::StatusOr<KeyInfo> NodeImpl::Inspect(std::string_view key,
   return *info;
 }
 
-absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(
-    std::string_view key, const ReadOptions& options) const {
+absl::StatusOr<absl::Duration> NodeImpl::TimeToLive(std::string_view key,
+                                                    const ReadOptions& options) const {
   const auto info = Inspect(key, options);
   if (!info.ok()) return info.status();
   const absl::Time now = absl::FromUnixMillis(parts_->clock.Wall().ms);
   return std::max(info->expires_at - now, absl::ZeroDuration());
 }
 
-absl::StatusOr<bool> Node::Touch(std::string_view key,
-                                 const ReadOptions& options) const {
+absl::StatusOr<bool> Node::Touch(std::string_view key, const ReadOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
   const bool had_data = self.HasData();
-  if (!had_data && self.parts_->presence->loads_from_source())
-    return self.NoData();
-  if (self.HasDatabase(options) &&
-      self.parts_->engine->Touch(key, options.database)) {
+  if (!had_data && self.parts_->presence->loads_from_source()) return self.NoData();
+  if (self.HasDatabase(options) && self.parts_->engine->Touch(key, options.database)) {
     self.NoteRead(key, options);
     return true;
   }
@@ -312,9 +287,8 @@ absl::StatusOr<ScanPage> Node::Scan(const ScanOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
   if (options.type && *options.type > ValueType::kStream) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("type is ", static_cast<int>(*options.type),
-                     "; allowed: a value of ValueType"));
+    return absl::InvalidArgumentError(absl::StrCat("type is ", static_cast<int>(*options.type),
+                                                   "; allowed: a value of ValueType"));
   }
   if (!self.HasData()) return self.NoData();
   if (!self.HasDatabase({options.database})) return ScanPage{};
@@ -328,8 +302,7 @@ absl::StatusOr<std::string> Node::RandomKey(const ReadOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
   const bool had_data = self.HasData();
-  if (!had_data && self.parts_->presence->loads_from_source())
-    return self.NoData();
+  if (!had_data && self.parts_->presence->loads_from_source()) return self.NoData();
   if (!self.HasDatabase(options)) return self.NotFound(had_data);
   auto key = self.parts_->engine->RandomKey(options.database);
   if (!key) return self.NotFound(had_data);
@@ -350,39 +323,32 @@ absl::StatusOr<uint64_t> NodeImpl::Digest() const {
   const bool had_data = HasData();
   const engine::Digest::Bucket all = parts_->engine->DigestNow();
   if (!SawAll(had_data)) return NoData();
-  return all.keys == 0
-             ? 0
-             : all.sum;  // deleted collections leave pages for a while
+  return all.keys == 0 ? 0 : all.sum;  // deleted collections leave pages for a while
 }
 
-absl::Status Node::ForEach(
-    const std::function<void(std::string_view, const Value&)>& visit,
-    const ReadOptions& options) const {
+absl::Status Node::ForEach(const std::function<void(std::string_view, const Value&)>& visit,
+                           const ReadOptions& options) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
   if (!self.HasDatabase(options)) return absl::OkStatus();
   if (!self.HasData()) return self.NoData();
   self.parts_->engine->ForEach(
       [&](std::string_view key, const engine::Entry& entry) {
-        if (entry.type == ValueType::kString)
-          visit(key, ToValue(engine::Entry(entry)));
+        if (entry.type == ValueType::kString) visit(key, ToValue(engine::Entry(entry)));
       },
       options.database);
   return self.HasData() ? absl::OkStatus() : self.NoData();
 }
 
-absl::StatusOr<ReadPoint> Node::Read(const Freshness& freshness,
-                                     const std::function<void()>& read,
+absl::StatusOr<ReadPoint> Node::Read(const Freshness& freshness, const std::function<void()>& read,
                                      Duration timeout) const {
   const NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return self.guard_.Refusal();
   return self.parts_->reader->Read(freshness, read, timeout);
 }
 
-absl::StatusOr<FreshValue> Node::Get(std::string_view key,
-                                     const Freshness& freshness,
-                                     const ReadOptions& options,
-                                     Duration timeout) const {
+absl::StatusOr<FreshValue> Node::Get(std::string_view key, const Freshness& freshness,
+                                     const ReadOptions& options, Duration timeout) const {
   absl::StatusOr<Value> value;
   const absl::StatusOr<ReadPoint> point = Read(
       freshness, [&] { value = Get(key, options); }, timeout);
@@ -391,34 +357,30 @@ absl::StatusOr<FreshValue> Node::Get(std::string_view key,
   return FreshValue{*std::move(value), *point};
 }
 
-absl::Status Node::Scan(const ScanOptions& options,
-                        const PageVisitor& visit) const {
+absl::Status Node::Scan(const ScanOptions& options, const PageVisitor& visit) const {
   for (ScanOptions next = options;;) {
     const absl::StatusOr<ScanPage> page = Scan(next);
-    if (!page.ok() || !visit(page->keys) || page->cursor == 0)
-      return page.status();
+    if (!page.ok() || !visit(page->keys) || page->cursor == 0) return page.status();
     next.cursor = page->cursor;
   }
 }
 
 // --- Writes
 
-absl::StatusOr<TransactResult> Node::Transact(Items<KeyName> keys,
-                                              Transaction::Body body,
+absl::StatusOr<TransactResult> Node::Transact(Items<KeyName> keys, Transaction::Body body,
                                               const TransactOptions& options) {
   const absl::StatusOr<CommitResult> result =
       NodeImpl::Of(*this).TransactInLoop(keys, body, options,
                                          /*manual_flush=*/false);
   if (!result.ok()) return result.status();
-  return TransactResult{result->receipt, result->changed, result->pending,
-                        result->ack};
+  return TransactResult{result->receipt, result->changed, result->pending, result->ack};
 }
 
 absl::StatusOr<Subscription> NodeImpl::RegisterProcedure(std::string_view name,
                                                          Procedure procedure) {
   if (guard_.refuses()) return guard_.Refusal();
-  return OfThisProcess(parts_->commands->writer().procedures().Register(
-      name, std::move(procedure)));
+  return OfThisProcess(
+      parts_->commands->writer().procedures().Register(name, std::move(procedure)));
 }
 
 int Node::CountReplicas(const LogPosition& write) const {
@@ -445,8 +407,7 @@ NodeAdmin& Node::admin() { return NodeImpl::Of(*this).admin_; }
 
 void Node::SetHealth(const absl::Status& health) {
   NodeImpl& self = NodeImpl::Of(*this);
-  if (!self.guard_.refuses() && self.parts_->handovers)
-    self.parts_->handovers->SetHealth(health);
+  if (!self.guard_.refuses() && self.parts_->handovers) self.parts_->handovers->SetHealth(health);
 }
 
 RoleView Node::role() const {
@@ -458,15 +419,13 @@ RoleView Node::role() const {
 Subscription Node::OnRole(std::function<void(const RoleView&)> listener) {
   NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return {};
-  return NodeImpl::OfThisProcess(
-      self.parts_->callbacks.roles.Subscribe(std::move(listener)));
+  return NodeImpl::OfThisProcess(self.parts_->callbacks.roles.Subscribe(std::move(listener)));
 }
 
 Subscription Node::OnEvent(std::function<void(const Event&)> listener) {
   NodeImpl& self = NodeImpl::Of(*this);
   if (self.guard_.refuses()) return {};
-  return NodeImpl::OfThisProcess(
-      self.parts_->callbacks.events.Subscribe(std::move(listener)));
+  return NodeImpl::OfThisProcess(self.parts_->callbacks.events.Subscribe(std::move(listener)));
 }
 
 NodeStatus Node::status() const {
@@ -480,32 +439,23 @@ NodeStatus Node::status() const {
 }
 
 Subscription NodeImpl::OfThisProcess(Subscription subscription) {
-  auto held =
-      std::make_shared<ProcessLocal<Subscription>>(std::move(subscription));
+  auto held = std::make_shared<ProcessLocal<Subscription>>(std::move(subscription));
   return Subscription([held = std::move(held)]() mutable { held.reset(); });
 }
 
-absl::Status NodeImpl::WaitInline(const Receipt& receipt, Ack ack,
-                                  Duration timeout,
+absl::Status NodeImpl::WaitInline(const Receipt& receipt, Ack ack, Duration timeout,
                                   absl::AnyInvocable<void(absl::Status)> done) {
-  auto answer = [done = std::move(done)](const auto& outcome) mutable {
-    done(outcome.status());
-  };
+  auto answer = [done = std::move(done)](const auto& outcome) mutable { done(outcome.status()); };
   internal::Request wait = internal::WaitRequest(receipt, ack, timeout);
-  return parts_->async
-      ->Execute(wait.command(), std::move(answer), AckDelivery::kInline)
-      .status();
+  return parts_->async->Execute(wait.command(), std::move(answer), AckDelivery::kInline).status();
 }
 
-Subscription NodeImpl::WakeOnChange(absl::Span<const KeyName> keys,
-                                    std::string_view queue,
+Subscription NodeImpl::WakeOnChange(absl::Span<const KeyName> keys, std::string_view queue,
                                     std::function<void()> wake) {
   if (guard_.refuses()) return {};
   const std::shared_ptr<engine::KeyWaiters> waiters = parts_->engine->waiters();
-  const auto ticket =
-      waiters->Join(keys, queue, parts_->clock.Mono(), std::move(wake));
-  return OfThisProcess(
-      Subscription([waiters, ticket] { waiters->Leave(ticket); }));
+  const auto ticket = waiters->Join(keys, queue, parts_->clock.Mono(), std::move(wake));
+  return OfThisProcess(Subscription([waiters, ticket] { waiters->Leave(ticket); }));
 }
 
 Subscription NodeImpl::ListenToKeys(KeyListener listener) {

@@ -38,12 +38,10 @@ class NodeImpl final : public HookedNode {
   static absl::StatusOr<std::unique_ptr<Node>> Open(
       const Options& options, const TaskOptions& work, OpenStorage open_storage,
       std::unique_ptr<NodeNetwork> network = nullptr,
-      std::shared_ptr<SharedPort> shared_port = nullptr,
-      const Clock* clock = nullptr);
+      std::shared_ptr<SharedPort> shared_port = nullptr, const Clock* clock = nullptr);
 
   NodeImpl(const Options& options, const Clock* clock)
-      : HookedNode(options.default_ack),
-        parts_(new NodeParts(options, clock)) {}
+      : HookedNode(options.default_ack), parts_(new NodeParts(options, clock)) {}
   // Returns after close_timeout at the latest.
   ~NodeImpl() override;
   // Runs the destructor, except in a forked child and during exit().
@@ -55,26 +53,21 @@ class NodeImpl final : public HookedNode {
 
   // Whether this thread is in a callback of this node.
   bool InCallback() const {
-    return parts_->callbacks.executor.IsCurrentThread() ||
-           parts_->callbacks.gate->IsInside();
+    return parts_->callbacks.executor.IsCurrentThread() || parts_->callbacks.gate->IsInside();
   }
 
   absl::Duration close_timeout() const { return parts_->options.close_timeout; }
 
   using Node::Get;
-  absl::StatusOr<Value> Get(std::string_view key,
-                            const ReadOptions& options) const override;
+  absl::StatusOr<Value> Get(std::string_view key, const ReadOptions& options) const override;
   absl::StatusOr<Values> GetMany(Items<std::string_view> keys,
                                  const ReadOptions& options) const override;
-  absl::StatusOr<std::string> GetRange(
-      std::string_view key, uint64_t offset, uint64_t length,
-      const ReadOptions& options) const override;
-  absl::StatusOr<bool> Exists(std::string_view key,
-                              const ReadOptions& options) const override;
-  absl::StatusOr<KeyInfo> Inspect(std::string_view key,
-                                  const ReadOptions& options) const override;
-  absl::StatusOr<absl::Duration> TimeToLive(
-      std::string_view key, const ReadOptions& options) const override;
+  absl::StatusOr<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
+                                       const ReadOptions& options) const override;
+  absl::StatusOr<bool> Exists(std::string_view key, const ReadOptions& options) const override;
+  absl::StatusOr<KeyInfo> Inspect(std::string_view key, const ReadOptions& options) const override;
+  absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
+                                            const ReadOptions& options) const override;
 
   absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options) const override;
   absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
@@ -82,8 +75,7 @@ class NodeImpl final : public HookedNode {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->transactions->Update(keys, body, options);
   }
-  absl::StatusOr<CommitResult> TransactInLoop(Items<KeyName> keys,
-                                              Transaction::Body body,
+  absl::StatusOr<CommitResult> TransactInLoop(Items<KeyName> keys, Transaction::Body body,
                                               const TransactOptions& options,
                                               bool manual_flush) override {
     if (guard_.refuses()) return guard_.Refusal();
@@ -109,14 +101,10 @@ class NodeImpl final : public HookedNode {
     return parts_->engine->owes_failure_mark() ? absl::OkStatus() : health;
   }
   Eviction eviction() const override { return parts_->engine->eviction(); }
-  LimitsInForce limits() const override {
-    return ToLimitsInForce(parts_->engine->limits());
-  }
+  LimitsInForce limits() const override { return ToLimitsInForce(parts_->engine->limits()); }
   absl::StatusOr<Subscription> RegisterProcedure(std::string_view name,
                                                  Procedure procedure) override;
-  bool SyncsEachWrite() const override {
-    return parts_->commands->writer().sync_all();
-  }
+  bool SyncsEachWrite() const override { return parts_->commands->writer().sync_all(); }
   absl::Status WaitInline(const Receipt& receipt, Ack ack, Duration timeout,
                           absl::AnyInvocable<void(absl::Status)> done) override;
   Async& async() override { return *parts_->async; }
@@ -131,24 +119,20 @@ class NodeImpl final : public HookedNode {
     parts_->callbacks.closing.Publish();
   }
 
-  Subscription WakeOnChange(absl::Span<const KeyName> keys,
-                            std::string_view queue,
+  Subscription WakeOnChange(absl::Span<const KeyName> keys, std::string_view queue,
                             std::function<void()> wake) override;
   Subscription ListenToKeys(KeyListener listener) override;
 
-  absl::StatusOr<Subscription> Watch(
-      const WatchOptions& options,
-      std::function<void(const ChangeBatch&)> callback) override {
+  absl::StatusOr<Subscription> Watch(const WatchOptions& options,
+                                     std::function<void(const ChangeBatch&)> callback) override {
     if (guard_.refuses()) return guard_.Refusal();
     return OfThisProcess(parts_->changes->Watch(options, std::move(callback)));
   }
 
-  absl::StatusOr<Subscription> Subscribe(
-      std::string_view channel,
-      std::function<void(std::string_view)> callback) override {
+  absl::StatusOr<Subscription> Subscribe(std::string_view channel,
+                                         std::function<void(std::string_view)> callback) override {
     if (guard_.refuses()) return guard_.Refusal();
-    return OfThisProcess(
-        parts_->messages->Subscribe(channel, std::move(callback)));
+    return OfThisProcess(parts_->messages->Subscribe(channel, std::move(callback)));
   }
 
  private:
@@ -157,21 +141,17 @@ class NodeImpl final : public HookedNode {
   friend NodeParts& PartsOf(const Node& node);
 
   static NodeImpl& Of(Node& node) { return static_cast<NodeImpl&>(node); }
-  static const NodeImpl& Of(const Node& node) {
-    return static_cast<const NodeImpl&>(node);
-  }
+  static const NodeImpl& Of(const Node& node) { return static_cast<const NodeImpl&>(node); }
 
   absl::Status Stop();  // Node::Close
-  absl::Status ExecuteCommand(const Command& command,
-                              Outcome& outcome) override {
+  absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override {
     if (guard_.refuses()) return guard_.Refusal();
     return parts_->commands->Execute(command, outcome);
   }
   // A forked child must not cancel a subscription: that takes a lock, and waits for the
   // callback thread.
   static Subscription OfThisProcess(Subscription subscription);
-  static absl::StatusOr<Subscription> OfThisProcess(
-      absl::StatusOr<Subscription> subscribed) {
+  static absl::StatusOr<Subscription> OfThisProcess(absl::StatusOr<Subscription> subscribed) {
     if (!subscribed.ok()) return subscribed;
     return OfThisProcess(*std::move(subscribed));
   }
@@ -182,12 +162,8 @@ class NodeImpl final : public HookedNode {
     parts_->commands->recent_reads().Note({key, options});
   }
   bool HasData() const { return parts_->presence->HasData(); }
-  absl::Status NotFound(bool had_data) const {
-    return parts_->presence->NotFound(had_data);
-  }
-  bool SawAll(bool had_data) const {
-    return parts_->presence->SawAll(had_data);
-  }
+  absl::Status NotFound(bool had_data) const { return parts_->presence->NotFound(had_data); }
+  bool SawAll(bool had_data) const { return parts_->presence->SawAll(had_data); }
   absl::Status NoData() const { return parts_->presence->NoData(); }
 
   NodeParts* const parts_;  // owned, but another thread deletes it

@@ -24,41 +24,37 @@ namespace {
 
 // Debian and others give a machine's own name the address 127.0.1.1 in
 // /etc/hosts. A node that listens there is reached by no other machine.
-void LogEndpoints(const std::vector<std::string>& endpoints,
-                  const Options& options, const Logger& logger) {
+void LogEndpoints(const std::vector<std::string>& endpoints, const Options& options,
+                  const Logger& logger) {
   using replication::IsLocalOnly;
-  const std::string line =
-      absl::StrCat("listening on ", absl::StrJoin(endpoints, " and "));
-  const bool local_group = std::ranges::all_of(options.members, IsLocalOnly,
-                                               &MemberAddress::address) &&
-                           std::ranges::all_of(options.join, IsLocalOnly);
+  const std::string line = absl::StrCat("listening on ", absl::StrJoin(endpoints, " and "));
+  const bool local_group =
+      std::ranges::all_of(options.members, IsLocalOnly, &MemberAddress::address) &&
+      std::ranges::all_of(options.join, IsLocalOnly);
   if (local_group || !std::ranges::all_of(endpoints, IsLocalOnly))
     return LogMessage(logger, LogSeverity::kNotice, line);
-  LogMessage(logger, LogSeverity::kWarning,
-             absl::StrCat(line,
-                          ", which is loopback only: nodes on other machines "
-                          "cannot reach this one at ",
-                          AddressOf(options, options.node_id),
-                          ". If they have to, correct the host's address in "
-                          "/etc/hosts, or set listen to \"0.0.0.0:port\""));
+  LogMessage(
+      logger, LogSeverity::kWarning,
+      absl::StrCat(line,
+                   ", which is loopback only: nodes on other machines cannot reach this one at ",
+                   AddressOf(options, options.node_id),
+                   ". If they have to, correct the host's address in /etc/hosts, or set listen to "
+                   "\"0.0.0.0:port\""));
 }
 
 class GrpcNetwork final : public NodeNetwork {
  public:
-  GrpcNetwork(const Options& options,
-              const replication::Credentials& credentials, const Clock& clock,
-              const Logger& logger, SharedPort* shared_port)
+  GrpcNetwork(const Options& options, const replication::Credentials& credentials,
+              const Clock& clock, const Logger& logger, SharedPort* shared_port)
       : options_(options),
         credentials_(credentials),
         clock_(clock),
         logger_(logger),
         shared_port_(shared_port),
-        streams_(replication::MakeGrpcTransport(server_.loop(), credentials,
-                                                MastersMessageBytesMax())),
-        to_master_(MakeGrpcForwardTransport(server_.loop(), credentials,
-                                            MastersMessageBytesMax())),
-        to_sentinels_(
-            sentinel::MakeGrpcTransport(server_.loop(), credentials)) {
+        streams_(
+            replication::MakeGrpcTransport(server_.loop(), credentials, MastersMessageBytesMax())),
+        to_master_(MakeGrpcForwardTransport(server_.loop(), credentials, MastersMessageBytesMax())),
+        to_sentinels_(sentinel::MakeGrpcTransport(server_.loop(), credentials)) {
     server_.loop().resolver().SetSeeds(options.join);
     if (shared_port_) SetSeed(shared_port_->route().operators_seed);
   }
@@ -75,37 +71,30 @@ class GrpcNetwork final : public NodeNetwork {
     if (!shared_port_) return server_.Bind(address);
     const absl::StatusOr<int> ready = shared_port_->Listen();
     if (!ready.ok()) return ready.status();
-    server_.Share(PortOf(address).value_or(0),
-                  {*ready, [this] { return shared_port_->Accept(); }});
+    server_.Share(PortOf(address).value_or(0), {*ready, [this] { return shared_port_->Accept(); }});
     return absl::OkStatus();
   }
   int port() const override { return server_.port(); }
   absl::Status Listen(const Handlers& handlers) override {
     const std::string own = AddressOf(options_, options_.node_id);
-    authenticator_ =
-        replication::MakeAuthenticator(credentials_, own, clock_, logger_);
-    services_ = {
-        replication::MakeLinkService(handlers.replicator, *authenticator_,
-                                     options_.compress_replication),
-        sentinel::MakeSentinelService(handlers.monitor, *authenticator_),
-        MakeForwardService(handlers.forwarding, *authenticator_,
-                           [&engine = handlers.engine] {
-                             return CommandBytesMax(engine.limits());
-                           }),
-        admin::MakeAdminService(handlers.admin, *authenticator_)};
+    authenticator_ = replication::MakeAuthenticator(credentials_, own, clock_, logger_);
+    services_ = {replication::MakeLinkService(handlers.replicator, *authenticator_,
+                                              options_.compress_replication),
+                 sentinel::MakeSentinelService(handlers.monitor, *authenticator_),
+                 MakeForwardService(
+                     handlers.forwarding, *authenticator_,
+                     [&engine = handlers.engine] { return CommandBytesMax(engine.limits()); }),
+                 admin::MakeAdminService(handlers.admin, *authenticator_)};
     std::vector<replication::GrpcService*> all = {authenticator_.get()};
     for (const auto& service : services_) all.push_back(service.get());
     // gRPC cannot change it later. The group's next limits are those that its voters ask for.
     const size_t message_bytes_max =
         std::max(MessageBytesMax(options_),
-                 MessageBytesMax(WithLimits(
-                     options_, ToLimitsInForce(handlers.engine.limits()))));
+                 MessageBytesMax(WithLimits(options_, ToLimitsInForce(handlers.engine.limits()))));
     const absl::Status listens =
         server_.Listen(options_.listen.empty() ? own : options_.listen, all,
-                       authenticator_->connections(), credentials_,
-                       message_bytes_max, logger_);
-    if (listens.ok() && !shared_port_)
-      LogEndpoints(server_.endpoints(), options_, logger_);
+                       authenticator_->connections(), credentials_, message_bytes_max, logger_);
+    if (listens.ok() && !shared_port_) LogEndpoints(server_.endpoints(), options_, logger_);
     return listens;
   }
   void Shutdown() override {
@@ -133,11 +122,11 @@ class GrpcNetwork final : public NodeNetwork {
 
 }  // namespace
 
-std::unique_ptr<NodeNetwork> MakeGrpcNetwork(
-    const Options& options, const replication::Credentials& credentials,
-    const Clock& clock, const Logger& logger, SharedPort* shared_port) {
-  return std::make_unique<GrpcNetwork>(options, credentials, clock, logger,
-                                       shared_port);
+std::unique_ptr<NodeNetwork> MakeGrpcNetwork(const Options& options,
+                                             const replication::Credentials& credentials,
+                                             const Clock& clock, const Logger& logger,
+                                             SharedPort* shared_port) {
+  return std::make_unique<GrpcNetwork>(options, credentials, clock, logger, shared_port);
 }
 
 }  // namespace vigil

@@ -52,23 +52,22 @@ class NodeNetwork {
 };
 
 // The arguments must outlive it. `shared_port` may be null.
-std::unique_ptr<NodeNetwork> MakeGrpcNetwork(
-    const Options& options, const replication::Credentials& credentials,
-    const Clock& clock, const Logger& logger, SharedPort* shared_port);
+std::unique_ptr<NodeNetwork> MakeGrpcNetwork(const Options& options,
+                                             const replication::Credentials& credentials,
+                                             const Clock& clock, const Logger& logger,
+                                             SharedPort* shared_port);
 
 // NoNetwork: the transports of a private store, through which nobody can be
 // reached. Thread-safe.
 class NoNetwork final : public replication::Transport, public ForwardTransport {
  public:
-  std::unique_ptr<replication::Link> Dial(
-      const std::string&, replication::LinkId link,
-      replication::LinkHandler& handler) override {
+  std::unique_ptr<replication::Link> Dial(const std::string&, replication::LinkId link,
+                                          replication::LinkHandler& handler) override {
     handler.OnClosed(link, kWhy);
     return std::make_unique<ClosedLink>();
   }
 
-  void Send(const std::string&, const ForwardBatch& batch,
-            Listener& listener) override {
+  void Send(const std::string&, const ForwardBatch& batch, Listener& listener) override {
     listener.OnBroken(batch.number, NotSentError(batch, kWhy));
   }
   void KeepOnly(const std::string&) override {}

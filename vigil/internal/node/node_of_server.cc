@@ -15,20 +15,18 @@ NodeParts& PartsOf(const Node& node) { return *NodeImpl::Of(node).parts_; }
 
 NodeFacts FactsOf(const Node& node) {
   NodeParts& parts = PartsOf(node);
-  return ToNodeFacts(parts.replicator->status(), parts.monitor
-                                                     ? parts.monitor->status()
-                                                     : sentinel::Status{});
+  return ToNodeFacts(parts.replicator->status(),
+                     parts.monitor ? parts.monitor->status() : sentinel::Status{});
 }
 
-std::map<std::string, NodeFacts> ProbeNodes(
-    const Node& node, const std::set<std::string>& addresses,
-    absl::Duration timeout, const std::string& claimer) {
+std::map<std::string, NodeFacts> ProbeNodes(const Node& node,
+                                            const std::set<std::string>& addresses,
+                                            absl::Duration timeout, const std::string& claimer) {
   NodeParts& parts = PartsOf(node);
   std::map<std::string, NodeFacts> answers;
   if (!parts.network) return answers;
   for (const auto& [address, pong] :
-       PingAll(addresses, parts.options.group,
-               {.opinion = {}, .claimed_by = claimer},
+       PingAll(addresses, parts.options.group, {.opinion = {}, .claimed_by = claimer},
                parts.network->to_sentinels(), Limit::In(timeout))) {
     answers[address] = ToNodeFacts(pong.view);
     answers[address].note = pong.note;
@@ -60,16 +58,13 @@ ExtraWrites ExtraWritesIn(const std::string& data_dir, const Node* node) {
       slice = engine::LogSlice{};
     return slice;
   };
-  if (const auto first = read(1, 1); first.ok() && first->first == 0)
-    return ExtraWrites::kNoLog;
-  const auto state = replication::MemberStateIn(
-      storage.ReadMeta().value_or(engine::MetaMap{}));
+  if (const auto first = read(1, 1); first.ok() && first->first == 0) return ExtraWrites::kNoLog;
+  const auto state = replication::MemberStateIn(storage.ReadMeta().value_or(engine::MetaMap{}));
   uint64_t common = 0;
   // An epoch names the identity of its leader, so equal epochs mean equal records in any lineage.
   if (node != nullptr && state.ok()) {
     NodeParts& parts = PartsOf(*node);
-    common = CommonIndex(state->history, UINT64_MAX,
-                         parts.replicator->log_facts().history,
+    common = CommonIndex(state->history, UINT64_MAX, parts.replicator->log_facts().history,
                          parts.engine->durable_index());
   }
   if (!engine::MayHaveWritesAfter(common, read)) return ExtraWrites::kNone;

@@ -30,50 +30,39 @@ namespace {
 // not synced may be gone. If the system has no such word, returns a new one each
 // time, which is safe: it looks like another boot.
 std::string BootIdentity() {
-  const std::string line =
-      ReadWholeFile("/proc/sys/kernel/random/boot_id").value_or("");
+  const std::string line = ReadWholeFile("/proc/sys/kernel/random/boot_id").value_or("");
   const std::string word = line.substr(0, line.find('\n'));
   return word.empty() ? absl::StrCat("unknown-", RandomFromSystem()) : word;
 }
 
-CommandExecutor::Options MakeCommandOptions(const Options& options,
-                                            const engine::Engine& engine) {
+CommandExecutor::Options MakeCommandOptions(const Options& options, const engine::Engine& engine) {
   // Blocking calls count as forwarded writes, too, although the option is not
   // meant to limit them: so allow one for each slot.
-  const size_t forwarded_max =
-      std::max<size_t>(options.max_async_operations, kSessionSlots);
+  const size_t forwarded_max = std::max<size_t>(options.max_async_operations, kSessionSlots);
   const bool forwards = options.forward_writes && !options.is_private();
-  return {
-      .writer = {.sync_all = options.fsync == Fsync::kAlways,
-                 .bounds = BoundsIn(options),
-                 .forwards = forwards,
-                 .refuses_when_isolated = options.refuse_writes_when_isolated},
-      .forwarder = {.enabled = forwards,
-                    .session = {RandomFromSystem(), RandomFromSystem()},
-                    .seed = RandomFromSystem(),
-                    .command_bytes_max =
-                        [&engine] { return CommandBytesMax(engine.limits()); },
-                    .pipelining =
-                        [&engine] {
-                          return engine.limits().formats.Allows(
-                              kProtocolWithBatchWindow);
-                        },
-                    .core = {.writes_max = forwarded_max,
-                             .bytes_max = ForwardedBytesMax(options)}},
-      .max_async_operations = options.max_async_operations,
-      .default_ack = options.default_ack};
+  return {.writer = {.sync_all = options.fsync == Fsync::kAlways,
+                     .bounds = BoundsIn(options),
+                     .forwards = forwards,
+                     .refuses_when_isolated = options.refuse_writes_when_isolated},
+          .forwarder = {
+              .enabled = forwards,
+              .session = {RandomFromSystem(), RandomFromSystem()},
+              .seed = RandomFromSystem(),
+              .command_bytes_max = [&engine] { return CommandBytesMax(engine.limits()); },
+              .pipelining =
+                  [&engine] { return engine.limits().formats.Allows(kProtocolWithBatchWindow); },
+              .core = {.writes_max = forwarded_max, .bytes_max = ForwardedBytesMax(options)}},
+          .max_async_operations = options.max_async_operations,
+          .default_ack = options.default_ack};
 }
 
 // The route to the master, even if that is this node: a write that was sent to
 // another master before may end here.
-std::optional<ForwardRoute> RouteTo(
-    const replication::ReplicatorStatus& status) {
-  if (status.view.role == replication::Role::kMaster && !status.settled_master)
-    return std::nullopt;
+std::optional<ForwardRoute> RouteTo(const replication::ReplicatorStatus& status) {
+  if (status.view.role == replication::Role::kMaster && !status.settled_master) return std::nullopt;
   if (status.master_address.empty()) return std::nullopt;
-  return ForwardRoute{.epoch = status.view.epoch,
-                      .address = status.master_address,
-                      .here = status.settled_master};
+  return ForwardRoute{
+      .epoch = status.view.epoch, .address = status.master_address, .here = status.settled_master};
 }
 
 // Whether a write would be applied, and seen here, without waiting for a
@@ -88,8 +77,7 @@ bool ReachesMaster(const replication::Replicator& replicator) {
 // has accepted but a quorum does not hold yet: those of the last few milliseconds
 // that did not wait for a quorum. So wait for the quorum now. (Redis:
 // shutdown-timeout.)
-void AwaitQuorumBeforeClose(const engine::Engine& engine,
-                            replication::Replicator& replicator,
+void AwaitQuorumBeforeClose(const engine::Engine& engine, replication::Replicator& replicator,
                             const Clock& clock, MonoTime deadline) {
   // Isolation does not wake this thread, so it polls.
   constexpr absl::Duration kPollInterval = absl::Milliseconds(50);
@@ -103,15 +91,14 @@ void AwaitQuorumBeforeClose(const engine::Engine& engine,
         replicator.isolated()) {
       return;
     }
-    replicator.commit_moved().WaitPast(seen, clock.Mono() + kPollInterval,
-                                       last);
+    replicator.commit_moved().WaitPast(seen, clock.Mono() + kPollInterval, last);
   }
 }
 
 // Acknowledged writes may still be in memory only, while the disk lacks space or
 // descriptors for a moment. A disk that is merely slow is waited for later.
-void OutlastShortage(engine::Engine& engine, const engine::Shortage& shortage,
-                     const Clock& clock, MonoTime deadline) {
+void OutlastShortage(engine::Engine& engine, const engine::Shortage& shortage, const Clock& clock,
+                     MonoTime deadline) {
   // Long enough for the sync to run into a shortage, if there is one.
   constexpr absl::Duration kPollInterval = absl::Milliseconds(100);
   const uint64_t last = engine.last_index();
@@ -119,14 +106,12 @@ void OutlastShortage(engine::Engine& engine, const engine::Shortage& shortage,
   for (int unblocked = 0; unblocked < 2 && clock.Mono() < deadline;) {
     const uint64_t seen = engine.durable().Seen();
     if (engine.durable_index() >= last || !engine.storage_health().ok()) return;
-    if (!engine.durable().WaitPast(
-            seen, std::min(deadline, clock.Mono() + kPollInterval)))
+    if (!engine.durable().WaitPast(seen, std::min(deadline, clock.Mono() + kPollInterval)))
       unblocked = shortage.blocked() ? 0 : unblocked + 1;
   }
 }
 
-absl::Status SyncAndMarkClean(engine::Engine& engine,
-                              replication::Replicator& replicator,
+absl::Status SyncAndMarkClean(engine::Engine& engine, replication::Replicator& replicator,
                               MonoTime deadline) {
   replicator.ForgetReportedWrites();
   const uint64_t last = engine.last_index();
@@ -135,8 +120,7 @@ absl::Status SyncAndMarkClean(engine::Engine& engine,
        seen = engine.durable().Seen()) {
     if (absl::Status s = engine.storage_health(); !s.ok()) return s;
     if (!engine.durable().WaitPast(seen, deadline))
-      return absl::DeadlineExceededError(
-          "the log was not synced within close_timeout");
+      return absl::DeadlineExceededError("the log was not synced within close_timeout");
   }
   absl::Status clean = replication::MarkClean(engine, replicator.state());
   clean.Update(engine.storage_health());
@@ -145,18 +129,14 @@ absl::Status SyncAndMarkClean(engine::Engine& engine,
 
 }  // namespace
 
-absl::Status NodeParts::Start(const OpenStorage& open_storage,
-                              const Limit& limit) {
+absl::Status NodeParts::Start(const OpenStorage& open_storage, const Limit& limit) {
   auto read = SecurityOf(options.security);
   if (!read.ok()) return read.status();
   security.emplace(options.security, *std::move(read), clock, callbacks.logger);
-  if (const std::string small = WarningOfSmallContainer(options);
-      !small.empty())
+  if (const std::string small = WarningOfSmallContainer(options); !small.empty())
     LogMessage(callbacks.logger, LogSeverity::kWarning, small);
-  absl::Status loaded =
-      engine::WithRecoveryHint(OpenEngine(open_storage, limit));
-  if (engine::HasAdvice(loaded) && options.auto_repair &&
-      !options.is_private()) {
+  absl::Status loaded = engine::WithRecoveryHint(OpenEngine(open_storage, limit));
+  if (engine::HasAdvice(loaded) && options.auto_repair && !options.is_private()) {
     loaded = SetDamagedDataAside(loaded, limit);
     if (loaded.ok()) loaded = OpenEngine(open_storage, limit);
   }
@@ -167,21 +147,18 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   // Before this node can be promoted, or reached.
   if (absl::Status s = RegisterProcedures(); !s.ok()) return s;
   if (absl::Status s = OpenMonitor(); !s.ok()) return s;
-  live_options.emplace(options, std::bind_front(&NodeParts::ApplyOptions, this),
-                       callbacks.logger);
+  live_options.emplace(options, std::bind_front(&NodeParts::ApplyOptions, this), callbacks.logger);
   if (absl::Status s = limit.Check(); !s.ok()) return s;
   PublishRole();  // before other nodes can change the role
   if (promotion) promotion->Advance(replicator->status().view);
   if (!options.is_private()) {
-    const absl::Status listens = network->Listen(
-        {*replicator, *monitor, commands->server(), admin_server, *engine});
+    const absl::Status listens =
+        network->Listen({*replicator, *monitor, commands->server(), admin_server, *engine});
     if (!listens.ok()) return listens;
   }
-  replicator->Start([this] { Tick(); },
-                    [this] {
-                      return changes->has_subscribers() ||
-                             commands->admission().has_bounds();
-                    });
+  replicator->Start(
+      [this] { Tick(); },
+      [this] { return changes->has_subscribers() || commands->admission().has_bounds(); });
   started_ = true;
   // Before the sentinel starts, which would compete with it.
   if (promotion) {
@@ -190,8 +167,7 @@ absl::Status NodeParts::Start(const OpenStorage& open_storage,
   // Only now: whoever opens a node wants an answer.
   if (shortage_ != nullptr) shortage_->BeginWaits();
   if (monitor) monitor->Start();
-  if (monitor)
-    handovers.emplace(*replicator, *monitor, clock, callbacks.logger);
+  if (monitor) handovers.emplace(*replicator, *monitor, clock, callbacks.logger);
   return absl::OkStatus();
 }
 
@@ -261,8 +237,7 @@ void NodeParts::HandOver(absl::Duration timeout) {
   handovers->Leave(timeout);
   if (!shared_port || !was_master) return;
   const replication::Configuration group = replicator->view().configuration;
-  const replication::Member* const successor =
-      group.Find(monitor->status().master);
+  const replication::Member* const successor = group.Find(monitor->status().master);
   if (successor != nullptr && successor->name != options.node_id)
     shared_port->OnHandedOver(successor->address);
 }
@@ -293,24 +268,20 @@ absl::Status NodeParts::StopOnce() {
   if (changes) changes->Stop();
   // 7. The disk: everything is synced, and the state is marked as clean.
   if (!started_) return absl::OkStatus();
-  const absl::Status clean =
-      SyncAndMarkClean(*engine, *replicator, clock.Mono() + half);
+  const absl::Status clean = SyncAndMarkClean(*engine, *replicator, clock.Mono() + half);
   if (!clean.ok()) {
     engine->TryFailureMark();
-    LogMessage(
-        callbacks.logger, LogSeverity::kWarning,
-        absl::StrCat("not closed cleanly: ", clean.ToString(),
-                     engine->owes_failure_mark()
-                         ? ". The disk did not take a note of its failure. "
-                           "Unless fsync is kAlways, reboot the machine before "
-                           "you open this node again"
-                         : ""));
+    LogMessage(callbacks.logger, LogSeverity::kWarning,
+               absl::StrCat("not closed cleanly: ", clean.ToString(),
+                            engine->owes_failure_mark()
+                                ? ". The disk did not take a note of its failure. Unless fsync is "
+                                  "kAlways, reboot the machine before you open this node again"
+                                : ""));
   }
   return clean;
 }
 
-absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
-                                   const Limit& limit) {
+absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage, const Limit& limit) {
   std::unique_ptr<engine::Storage> storage;
   if (!options.data_dir.empty()) {
     auto opened = open_storage(options.data_dir, callbacks.logger);
@@ -319,44 +290,37 @@ absl::Status NodeParts::OpenEngine(const OpenStorage& open_storage,
     storage->JudgeRepairsBy(replication::IsRepairComplete);
   }
   engine::Shortage* const shortage = storage ? storage->shortage() : nullptr;
-  auto opened = engine::Engine::Open(
-      MakeEngineOptions(options), std::move(storage), clock, callbacks.logger,
-      callbacks.on_progress, limit);
+  auto opened = engine::Engine::Open(MakeEngineOptions(options), std::move(storage), clock,
+                                     callbacks.logger, callbacks.on_progress, limit);
   if (!opened.ok()) return opened.status();
   engine = *std::move(opened);
   shortage_ = shortage;
   return absl::OkStatus();
 }
 
-absl::Status NodeParts::SetDamagedDataAside(const absl::Status& damage,
-                                            const Limit& limit) {
+absl::Status NodeParts::SetDamagedDataAside(const absl::Status& damage, const Limit& limit) {
   MakeNetwork();
-  const absl::Status agreed =
-      AwaitQuorumWithoutSelf(options, network->to_sentinels(), limit);
+  const absl::Status agreed = AwaitQuorumWithoutSelf(options, network->to_sentinels(), limit);
   if (!agreed.ok()) {
     return engine::WithAdvice(
-        {damage.code(), absl::StrCat(damage.message(),
-                                     ". It does not do so by itself, because ",
+        {damage.code(), absl::StrCat(damage.message(), ". It does not do so by itself, because ",
                                      agreed.message())});
   }
-  replication::KeepPendingFiles(
-      absl::StrCat(options.data_dir, "/", replication::kDroppedFolder));
-  const absl::StatusOr<std::string> folder =
-      engine::SetDamagedFilesAside(options.data_dir);
+  replication::KeepPendingFiles(absl::StrCat(options.data_dir, "/", replication::kDroppedFolder));
+  const absl::StatusOr<std::string> folder = engine::SetDamagedFilesAside(options.data_dir);
   if (!folder.ok()) return folder.status();
   repaired_at_start_ = true;
   LogMessage(callbacks.logger, LogSeverity::kWarning,
-             absl::StrCat("this node begins empty, and takes the data of its "
-                          "group. Its old files are in '",
-                          *folder, "', which you may remove. The cause: ",
-                          damage.message()));
+             absl::StrCat(
+                 "this node begins empty, and takes the data of its group. Its old files are in '",
+                 *folder, "', which you may remove. The cause: ", damage.message()));
   return absl::OkStatus();
 }
 
 void NodeParts::MakeNetwork() {
   if (network) return;
-  network = MakeGrpcNetwork(options, security->credentials(), clock,
-                            callbacks.logger, shared_port.get());
+  network =
+      MakeGrpcNetwork(options, security->credentials(), clock, callbacks.logger, shared_port.get());
 }
 
 // Binds the port before any part is told this node's address.
@@ -379,8 +343,7 @@ absl::Status NodeParts::OpenNetwork() {
 absl::Status NodeParts::OpenReplicator() {
   const uint64_t lineage_tag =
       shared_port && !options.is_private()
-          ? LineageTagOf(shared_port->route(),
-                         replication::WasRestored(*engine))
+          ? LineageTagOf(shared_port->route(), replication::WasRestored(*engine))
           : 0;
   auto state = replication::OpenMemberState(
       *engine, {.group = options.group,
@@ -396,24 +359,21 @@ absl::Status NodeParts::OpenReplicator() {
                 .may_rename = shared_port != nullptr});
   if (!state.ok()) return state.status();
   if (state->expelled) {
-    LogMessage(callbacks.logger, LogSeverity::kWarning,
-               replication::OldCopyAdvice(true));
+    LogMessage(callbacks.logger, LogSeverity::kWarning, replication::OldCopyAdvice(true));
   }
   restored_ = replication::AwaitsRestoredGroup(*engine, *state);
   const bool alone = replication::IsAlone(*state, engine->last_index());
   if (!options.join.empty() && alone && !shared_port) {
-    LogMessage(
-        callbacks.logger, LogSeverity::kWarning,
-        "join is ignored: this node has a group of its own, with no other "
-        "members. To have it join another group, give it an empty data_dir");
+    LogMessage(callbacks.logger, LogSeverity::kWarning,
+               "join is ignored: this node has a group of its own, with no other members. To have "
+               "it join another group, give it an empty data_dir");
   }
   databases_in_use_ = engine->DatabasesInUse();
-  rollback_until_ =
-      replication::RollbackUntil(*state, options.rollback_window, clock);
+  rollback_until_ = replication::RollbackUntil(*state, options.rollback_window, clock);
   const replication::Options opened = ReplicationOptionsOf(options);
   replicator.emplace(
-      opened, *std::move(state), *engine,
-      network ? network->streams() : no_network, clock, callbacks.logger,
+      opened, *std::move(state), *engine, network ? network->streams() : no_network, clock,
+      callbacks.logger,
       [this] {
         policy->Update();
         PublishRole();
@@ -425,20 +385,11 @@ absl::Status NodeParts::OpenReplicator() {
         commands->OnCommitMoved();
       },
       replication::DroppedOptions{
-          .dir = options.data_dir.empty()
-                     ? ""
-                     : replication::DroppedDirIn(options.data_dir),
-          .listener =
-              MakeDroppedFeed(callbacks.executor, callbacks.on_dropped_writes),
-          .done_again =
-              [this](const auto& record) {
-                return IsDoneAgain(*engine, record);
-              }},
-      [this](std::string_view attachment) {
-        commands->forwarder().OnAttachment(attachment);
-      });
-  policy.emplace(opened.policy, options, *engine, *replicator,
-                 callbacks.logger);
+          .dir = options.data_dir.empty() ? "" : replication::DroppedDirIn(options.data_dir),
+          .listener = MakeDroppedFeed(callbacks.executor, callbacks.on_dropped_writes),
+          .done_again = [this](const auto& record) { return IsDoneAgain(*engine, record); }},
+      [this](std::string_view attachment) { commands->forwarder().OnAttachment(attachment); });
+  policy.emplace(opened.policy, options, *engine, *replicator, callbacks.logger);
   if (alone) promotion.emplace(*replicator);
   return absl::OkStatus();
 }
@@ -449,29 +400,20 @@ void NodeParts::OpenOperations() {
   presence.emplace(*engine, *replicator);
   now.emplace(*engine, *replicator, clock, [this] { changes->Wake(); });
   const auto facts = [this] { return replicator->log_facts(); };
-  const auto ask_now = [this](absl::Duration patience) {
-    return now->Ask(patience);
-  };
+  const auto ask_now = [this](absl::Duration patience) { return now->Ask(patience); };
   changes.emplace(*engine, facts, executor, ask_now);
   messages.emplace(*changes, facts, ask_now, executor.exceptions());
   auto command_options = MakeCommandOptions(options, *engine);
-  command_options.forwarder.on_out_of_memory = [this] {
-    engine->FailForLackOfMemory();
-  };
+  command_options.forwarder.on_out_of_memory = [this] { engine->FailForLackOfMemory(); };
   commands.emplace(
-      CommandExecutor::Ports{
-          *engine, *replicator, network ? network->to_master() : no_network,
-          executor, clock, [this] { return NotMaster(); }, *presence},
+      CommandExecutor::Ports{*engine, *replicator, network ? network->to_master() : no_network,
+                             executor, clock, [this] { return NotMaster(); }, *presence},
       command_options);
   reader = std::make_shared<FreshReader>(*engine, *replicator, executor, clock);
-  transactions.emplace(
-      Transactions::Ports{*engine, *commands, *reader, clock, *presence});
+  transactions.emplace(Transactions::Ports{*engine, *commands, *reader, clock, *presence});
   cache_backend.emplace(NodeCacheBackend::Ports{
       *engine, *replicator, *commands, executor, clock, callbacks.logger,
-      [this] {
-        return monitor ? monitor->status().peers
-                       : std::vector<sentinel::PeerReport>();
-      }});
+      [this] { return monitor ? monitor->status().peers : std::vector<sentinel::PeerReport>(); }});
   caches = std::make_shared<CacheService>(*cache_backend, RandomFromSystem());
   async.emplace(*commands, reader, *transactions, caches,
                 options.is_private() ? "" : options.node_id);
@@ -482,9 +424,9 @@ void NodeParts::OpenOperations() {
 absl::Status NodeParts::RegisterProcedures() {
   for (const auto& [name, procedure] : options.procedures) {
     auto registered = commands->writer().procedures().Register(
-        name, [gate = callbacks.gate, procedure = procedure](
-                  Transaction& transaction, absl::Span<const KeyName> keys,
-                  std::string_view argument) {
+        name,
+        [gate = callbacks.gate, procedure = procedure](
+            Transaction& transaction, absl::Span<const KeyName> keys, std::string_view argument) {
           std::optional<absl::StatusOr<std::string>> result;
           gate->Pass([&] { result = procedure(transaction, keys, argument); });
           if (!result) result = absl::CancelledError("the node is closed");
@@ -496,8 +438,7 @@ absl::Status NodeParts::RegisterProcedures() {
   return absl::OkStatus();
 }
 
-replication::Options NodeParts::ReplicationOptionsOf(
-    const Options& from) const {
+replication::Options NodeParts::ReplicationOptionsOf(const Options& from) const {
   replication::Options to = MakeReplicationOptions(from);
   // It belongs to the boot identity that was saved at the start.
   to.all_synced = MakeReplicationOptions(options).all_synced;
@@ -527,8 +468,7 @@ sentinel::Options NodeParts::SentinelOptionsOf(const Options& from) const {
 absl::Status NodeParts::OpenMonitor() {
   if (options.is_private()) return absl::OkStatus();
   sentinel::PersistentState state;
-  if (const std::string saved = engine->ReadMeta(kSentinelMeta);
-      !saved.empty()) {
+  if (const std::string saved = engine->ReadMeta(kSentinelMeta); !saved.empty()) {
     auto read = sentinel::DecodePersistentState(saved);
     if (!read.ok()) return read.status();
     state = *read;
@@ -538,31 +478,27 @@ absl::Status NodeParts::OpenMonitor() {
     return engine->WriteMeta(kSentinelMeta, bytes);
   };
   const auto announce = [this](const sentinel::SentinelEvent& event) {
-    Announce(sentinel::event_names::IsStep(event.name, event.text)
-                 ? LogSeverity::kDebug
-                 : LogSeverity::kNotice,
+    Announce(sentinel::event_names::IsStep(event.name, event.text) ? LogSeverity::kDebug
+                                                                   : LogSeverity::kNotice,
              event.name, event.text);
   };
   monitor.emplace(
       to, state,
-      sentinel::Monitor::Ports{
-          .transport = network->to_sentinels(),
-          .member = *replicator,
-          .clock = clock,
-          .save = save,
-          .announce = announce,
-          .on_out_of_memory = [this] { engine->FailForLackOfMemory(); },
-          .note = [this] { return shared_port ? shared_port->note() : ""; }});
+      sentinel::Monitor::Ports{.transport = network->to_sentinels(),
+                               .member = *replicator,
+                               .clock = clock,
+                               .save = save,
+                               .announce = announce,
+                               .on_out_of_memory = [this] { engine->FailForLackOfMemory(); },
+                               .note = [this] { return shared_port ? shared_port->note() : ""; }});
   return absl::OkStatus();
 }
 
 absl::Status NodeParts::AwaitMastership(const Limit& limit) {
-  const std::stop_callback wake(limit.stop,
-                                [this] { role_published_.Notify(); });
+  const std::stop_callback wake(limit.stop, [this] { role_published_.Notify(); });
   for (;;) {
     const uint64_t seen = role_published_.Seen();
-    if (callbacks.roles.latest().role == NodeRole::kMaster)
-      return absl::OkStatus();
+    if (callbacks.roles.latest().role == NodeRole::kMaster) return absl::OkStatus();
     if (absl::Status s = engine->storage_health(); !s.ok()) return s;
     if (!replicator->status().view.healthy)
       return absl::InternalError("the disk failed; the log says how");
@@ -576,15 +512,14 @@ absl::Status NodeParts::Detach(const Limit& limit) {
   const NodeId before = replicator->view().id;
   replicator->Detach();
   const absl::Status promoted = [&] {
-    for (uint64_t seen = role_published_.Seen();
-         replicator->view().id == before; seen = role_published_.Seen()) {
+    for (uint64_t seen = role_published_.Seen(); replicator->view().id == before;
+         seen = role_published_.Seen()) {
       if (absl::Status s = limit.Check(); !s.ok()) return s;
       role_published_.WaitPast(seen, limit.deadline);
     }
     return AwaitMastership(limit);
   }();
-  const bool is_loading =
-      absl::IsDeadlineExceeded(promoted) && replicator->view().id != before;
+  const bool is_loading = absl::IsDeadlineExceeded(promoted) && replicator->view().id != before;
   return is_loading ? absl::OkStatus() : promoted;
 }
 
@@ -594,21 +529,17 @@ absl::Status NodeParts::AwaitReady(absl::Duration timeout) {
   const MonoTime deadline = clock.Mono() + timeout;
   for (;;) {
     const uint64_t seen = role_published_.Seen();
-    if (commands->admission().closed())
-      return absl::CancelledError("the node is closed");
+    if (commands->admission().closed()) return absl::CancelledError("the node is closed");
     if (presence->HasData() && ReachesMaster(*replicator) &&
         !callbacks.roles.latest().master.empty())
       return absl::OkStatus();
     if (clock.Mono() >= deadline) break;
-    role_published_.WaitPast(seen,
-                             std::min(deadline, clock.Mono() + kPollInterval));
+    role_published_.WaitPast(seen, std::min(deadline, clock.Mono() + kPollInterval));
   }
-  const std::string unavailable_reason =
-      CollectReport(*this).unavailable_reason;
-  return absl::DeadlineExceededError("the node is not ready: " +
-                                     (unavailable_reason.empty()
-                                          ? "it has not caught up with a master"
-                                          : unavailable_reason));
+  const std::string unavailable_reason = CollectReport(*this).unavailable_reason;
+  return absl::DeadlineExceededError(
+      "the node is not ready: " +
+      (unavailable_reason.empty() ? "it has not caught up with a master" : unavailable_reason));
 }
 
 void NodeParts::ApplyOptions(const Options& changed) {
@@ -617,8 +548,7 @@ void NodeParts::ApplyOptions(const Options& changed) {
   commands->SetBounds(BoundsIn(changed));
   // After the bounds: this wakes the replicator, which asks whether there are any.
   replicator->SetOptions(ReplicationOptionsOf(changed));
-  if (shared_port && network)
-    network->SetSeed(shared_port->route().operators_seed);
+  if (shared_port && network) network->SetSeed(shared_port->route().operators_seed);
   if (monitor) monitor->SetOptions(SentinelOptionsOf(changed));
 }
 
@@ -635,14 +565,13 @@ void NodeParts::Tick() {
 }
 
 void NodeParts::ReportReads() {
-  const bool wanted = engine->evicts() && !replicator->write_terms().epoch &&
-                      ReachesMaster(*replicator);
+  const bool wanted =
+      engine->evicts() && !replicator->write_terms().epoch && ReachesMaster(*replicator);
   const auto touch = commands->recent_reads().Take(wanted);
   if (touch == nullptr) return;
   // Not on the replicator's thread: whoever calls the forwarder may do all its work.
   callbacks.executor.Post([this, touch] {
-    commands->Send(
-        *touch, [this](const auto&) { commands->recent_reads().OnAnswered(); });
+    commands->Send(*touch, [this](const auto&) { commands->recent_reads().OnAnswered(); });
   });
 }
 
@@ -657,18 +586,13 @@ void NodeParts::PublishRole() {
                        std::bind_front(&NodeParts::Announce, this));
 }
 
-void NodeParts::Announce(LogSeverity severity, const std::string& name,
-                         const std::string& text) {
+void NodeParts::Announce(LogSeverity severity, const std::string& name, const std::string& text) {
   LogMessage(callbacks.logger, severity, absl::StrCat(name, " ", text));
-  const Event event{.name = name,
-                    .text = text,
-                    .time = absl::FromUnixMillis(clock.Wall().ms)};
+  const Event event{.name = name, .text = text, .time = absl::FromUnixMillis(clock.Wall().ms)};
   callbacks.events.Publish(event);
   admin_server.polls().OnEvent(event);
 }
 
-absl::Status NodeParts::NotMaster() const {
-  return NotMasterError(callbacks.roles.latest());
-}
+absl::Status NodeParts::NotMaster() const { return NotMasterError(callbacks.roles.latest()); }
 
 }  // namespace vigil

@@ -101,16 +101,13 @@ admin::NodeReport CollectReport(NodeParts& parts);
 // node needs less: NodeReport::ready. REQUIRES: as for CollectReport.
 bool IsReadyForProbes(NodeParts& parts);
 
-using OpenStorage =
-    std::function<absl::StatusOr<std::unique_ptr<engine::Storage>>(
-        const std::string& data_dir, const Logger& logger)>;
+using OpenStorage = std::function<absl::StatusOr<std::unique_ptr<engine::Storage>>(
+    const std::string& data_dir, const Logger& logger)>;
 
 class NodeParts {
  public:
   NodeParts(const Options& valid, const Clock* other_clock)
-      : options(valid),
-        clock(other_clock ? *other_clock : system_clock),
-        callbacks(valid) {}
+      : options(valid), clock(other_clock ? *other_clock : system_clock), callbacks(valid) {}
   // Ends all parts, however long the disk takes.
   ~NodeParts();
 
@@ -173,8 +170,7 @@ class NodeParts {
   ExclusiveTask backups{"vigil-backup", "backup"};
   ExclusiveTask checkpoints{"vigil-save", "checkpoint"};
   ExclusiveTask syncs{"vigil-save", "sync of the log"};
-  std::stop_source
-      closing;  // ends the waits for handovers and changes of members
+  std::stop_source closing;  // ends the waits for handovers and changes of members
   std::optional<AsyncImpl> async;
   std::optional<sentinel::Monitor> monitor;
   std::optional<LivePolicy> policy;
@@ -185,8 +181,7 @@ class NodeParts {
   absl::Status StopOnce();
   void HandOver(absl::Duration timeout);
   absl::Status OpenEngine(const OpenStorage& open_storage, const Limit& limit);
-  absl::Status SetDamagedDataAside(const absl::Status& damage,
-                                   const Limit& limit);
+  absl::Status SetDamagedDataAside(const absl::Status& damage, const Limit& limit);
   void MakeNetwork();
   absl::Status OpenNetwork();
   absl::Status OpenReplicator();
@@ -200,8 +195,7 @@ class NodeParts {
   void Tick();
   void ReportReads();
   void PublishRole();
-  void Announce(LogSeverity severity, const std::string& name,
-                const std::string& text);
+  void Announce(LogSeverity severity, const std::string& name, const std::string& text);
 
   engine::Shortage* shortage_ = nullptr;  // that of the engine's storage
   bool started_ = false;                  // and not abandoned

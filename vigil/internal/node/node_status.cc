@@ -16,9 +16,7 @@
 namespace vigil {
 namespace {
 
-uint64_t Behind(uint64_t ahead, uint64_t here) {
-  return ahead > here ? ahead - here : 0;
-}
+uint64_t Behind(uint64_t ahead, uint64_t here) { return ahead > here ? ahead - here : 0; }
 
 // What `member` is in the group. Members are compared by identity, not by name.
 MemberKind KindOf(const replication::Configuration& configuration,
@@ -27,9 +25,8 @@ MemberKind KindOf(const replication::Configuration& configuration,
     return std::ranges::count(members, member.id, &replication::Member::id) > 0;
   };
   if (is_in(configuration.members)) {
-    return configuration.joint() && !is_in(configuration.before)
-               ? MemberKind::kJoining
-               : MemberKind::kMember;
+    return configuration.joint() && !is_in(configuration.before) ? MemberKind::kJoining
+                                                                 : MemberKind::kMember;
   }
   if (is_in(configuration.before)) return MemberKind::kLeaving;
   if (is_in(configuration.readers)) return MemberKind::kReadReplica;
@@ -41,29 +38,26 @@ void ReportMembers(const replication::ReplicatorStatus& from, NodeStatus& to) {
   to.kind = KindOf(members, {.id = from.view.id});
   to.members_version = members.version;
   for (const replication::Member& member : members.everybody()) {
-    to.members.push_back({.name = member.name,
-                          .address = member.address,
-                          .kind = members.version == 0
-                                      ? MemberKind::kMember
-                                      : KindOf(members, member)});
+    to.members.push_back(
+        {.name = member.name,
+         .address = member.address,
+         .kind = members.version == 0 ? MemberKind::kMember : KindOf(members, member)});
   }
   to.members_change = members.joint() ? "committing" : from.change_waits_for;
 }
 
-void ReportReplicas(const replication::ReplicatorStatus& from, MonoTime now,
-                    NodeStatus& to) {
+void ReportReplicas(const replication::ReplicatorStatus& from, MonoTime now, NodeStatus& to) {
   for (const auto& [member, progress] : from.replicas) {
-    to.replicas.push_back(
-        {.name = member.name,
-         .address = member.address,
-         .kind = KindOf(from.view.configuration, member),
-         .linked = progress.linked,
-         .syncing = progress.linked && !progress.formed,
-         .match_index = progress.held,
-         // Both values are of the replicator's last step.
-         .lag = Behind(from.view.position.index, progress.held),
-         .heartbeat_age = now - progress.heard,
-         .durable_index = progress.durable});
+    to.replicas.push_back({.name = member.name,
+                           .address = member.address,
+                           .kind = KindOf(from.view.configuration, member),
+                           .linked = progress.linked,
+                           .syncing = progress.linked && !progress.formed,
+                           .match_index = progress.held,
+                           // Both values are of the replicator's last step.
+                           .lag = Behind(from.view.position.index, progress.held),
+                           .heartbeat_age = now - progress.heard,
+                           .durable_index = progress.durable});
   }
 }
 
@@ -77,22 +71,18 @@ void ReportSentinel(const sentinel::Status& from, NodeStatus& to) {
   }
 }
 
-void ReportFailover(const sentinel::Status& from, WallTime now,
-                    NodeStatus& to) {
+void ReportFailover(const sentinel::Status& from, WallTime now, NodeStatus& to) {
   to.odown = from.odown;
   to.tilt = from.tilt;
   to.candidates = from.candidates;
   if (!from.last_failover.has_value()) return;
   to.last_failover = from.last_failover->report;
-  to.last_failover->ended =
-      absl::FromUnixMillis(now.ms) - from.last_failover->age;
+  to.last_failover->ended = absl::FromUnixMillis(now.ms) - from.last_failover->age;
 }
 
-void ReportProfiles(const sentinel::Status& from, const Options& options,
-                    NodeStatus& to) {
+void ReportProfiles(const sentinel::Status& from, const Options& options, NodeStatus& to) {
   for (MemberStatus& member : to.members) {
-    const auto peer =
-        std::ranges::find(from.peers, member.name, &sentinel::PeerReport::name);
+    const auto peer = std::ranges::find(from.peers, member.name, &sentinel::PeerReport::name);
     if (peer != from.peers.end()) {
       member.labels = peer->profile.labels;
       member.version = peer->profile.version;
@@ -109,49 +99,40 @@ std::string UnavailableReasonOfNode(const replication::ReplicatorStatus& from,
                                     const Options& options) {
   if (from.view.role == replication::Role::kReplica) {
     if (!from.view.healthy)
-      return "this node has a failed disk, has run out of memory, or a "
-             "transaction or a thread of it "
-             "hangs";
+      return "this node has a failed disk, has run out of memory, or a transaction or a thread of "
+             "it hangs";
     return from.master_address.empty() ? "this node follows no master yet" : "";
   }
-  if (!from.settled_master)
-    return "this node was promoted, and waits for a quorum to follow it";
+  if (!from.settled_master) return "this node was promoted, and waits for a quorum to follow it";
   if (from.good_replicas < options.min_replicas_to_write) {
-    return absl::StrCat(
-        "this node is master, but has ", from.good_replicas,
-        " good replicas; needed: ", options.min_replicas_to_write,
-        " (min_replicas_to_write)");
+    return absl::StrCat("this node is master, but has ", from.good_replicas,
+                        " good replicas; needed: ", options.min_replicas_to_write,
+                        " (min_replicas_to_write)");
   }
-  return from.isolated
-             ? "this node is master, but too few members follow it for a quorum"
-             : "";
+  return from.isolated ? "this node is master, but too few members follow it for a quorum" : "";
 }
 
 // A stalled master still serves reads and takes writes without a quorum, so it stays ready.
-void ReportStall(const replication::ReplicatorStatus& from,
-                 std::string& unavailable_reason) {
+void ReportStall(const replication::ReplicatorStatus& from, std::string& unavailable_reason) {
   if (!from.stalled || !unavailable_reason.empty()) return;
   unavailable_reason =
-      "this node is master, but cannot commit its writes. Unless its replicas "
-      "are in a full sync, a disk hangs or the network drops large packets; "
-      "try `ping -M do -s 1472` between the members";
+      "this node is master, but cannot commit its writes. Unless its replicas are in a full sync, "
+      "a disk hangs or the network drops large packets; try `ping -M do -s 1472` between the "
+      "members";
 }
 
 // REQUIRES: `to` has the sentinel's part.
-void ReportUnavailability(const NodeParts& parts,
-                          const replication::ReplicatorStatus& from,
+void ReportUnavailability(const NodeParts& parts, const replication::ReplicatorStatus& from,
                           const Options& options, NodeStatus& to) {
   if (std::string why = parts.commands->admission().suspension(); !why.empty())
     to.unavailable_reason = std::move(why);
-  if (to.unavailable_reason.empty())
-    to.unavailable_reason = UnavailableReasonOfNode(from, options);
+  if (to.unavailable_reason.empty()) to.unavailable_reason = UnavailableReasonOfNode(from, options);
 }
 
 // The lineage alone is not enough: a group that is restored from a backup keeps the lineage.
 std::string GroupIdOf(const replication::MemberView& view) {
   if (!view.lineage || !view.configuration.policy) return {};
-  return absl::StrCat(ToString(view.lineage), "-",
-                      view.configuration.policy->founded_ms);
+  return absl::StrCat(ToString(view.lineage), "-", view.configuration.policy->founded_ms);
 }
 
 ServerStatus ServerStatusOf(const Options& options, absl::Duration uptime) {
@@ -180,21 +161,15 @@ void ReportEngine(const engine::Engine& engine, NodeStatus& to) {
 
 // `rule` describes the queue or lock whose key begins with `prefix`.
 template <typename Status>
-void ReportRecipes(engine::Engine& engine, const char* prefix,
-                   internal::RuleId rule, std::vector<Status>& to) {
-  for (const std::string& name :
-       engine.RecipeNames(prefix, NodeStatus::kMaxRecipes)) {
-    const std::string key = prefix + name,
-                      owner = internal::kOwnerPrefix + name;
-    internal::Request read({.kind = Command::Kind::kRead,
-                            .rule = rule,
-                            .key = {key, {kProtectedDatabase}}});
-    if (std::is_same_v<Status, LockStatus>)
-      read.AddKey({owner, {kProtectedDatabase}});
+void ReportRecipes(engine::Engine& engine, const char* prefix, internal::RuleId rule,
+                   std::vector<Status>& to) {
+  for (const std::string& name : engine.RecipeNames(prefix, NodeStatus::kMaxRecipes)) {
+    const std::string key = prefix + name, owner = internal::kOwnerPrefix + name;
+    internal::Request read(
+        {.kind = Command::Kind::kRead, .rule = rule, .key = {key, {kProtectedDatabase}}});
+    if (std::is_same_v<Status, LockStatus>) read.AddKey({owner, {kProtectedDatabase}});
     Outcome outcome;
-    if (engine
-            .Execute(read.command(), outcome,
-                     {.mode = engine::TransactionScope::Mode::kRead})
+    if (engine.Execute(read.command(), outcome, {.mode = engine::TransactionScope::Mode::kRead})
             .ok())
       to.emplace_back(outcome.As<Status>()).name = name;
   }
@@ -232,21 +207,19 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   const std::shared_ptr<const Options> options = parts.live_options->get();
   const replication::ReplicatorStatus from = parts.replicator->status();
   // Read before the engine's status, so that it is not above last_index.
-  const uint64_t commit =
-      from.view.role == replication::Role::kMaster
-          ? std::max(from.view.commit, parts.replicator->commit_point().index)
-          : from.view.commit;
-  NodeStatus to{
-      .role = ToRoleView(from),
-      .linked = from.view.linked,
-      .syncing = from.syncing,
-      .loading = parts.engine->loading() || !parts.presence->HasData(),
-      .chained = from.chained,
-      .commit_index = commit,
-      .refusal = from.refusal,
-      .missing_records = from.missing_records,
-      .good_replicas = from.good_replicas,
-      .server = ServerStatusOf(parts.options, parts.clock.Mono() - opened)};
+  const uint64_t commit = from.view.role == replication::Role::kMaster
+                              ? std::max(from.view.commit, parts.replicator->commit_point().index)
+                              : from.view.commit;
+  NodeStatus to{.role = ToRoleView(from),
+                .linked = from.view.linked,
+                .syncing = from.syncing,
+                .loading = parts.engine->loading() || !parts.presence->HasData(),
+                .chained = from.chained,
+                .commit_index = commit,
+                .refusal = from.refusal,
+                .missing_records = from.missing_records,
+                .good_replicas = from.good_replicas,
+                .server = ServerStatusOf(parts.options, parts.clock.Mono() - opened)};
   static_cast<ReplicaCounters&>(to) = from.counters;
   static_cast<DroppedCounters&>(to) = from.dropped;
   ReportEngine(*parts.engine, to);
@@ -256,8 +229,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
     to.misses += cache.misses;
   }
   ReportWrites(*parts.commands, to);
-  ReportRecipes(*parts.engine, internal::kQueuePrefix, "queue.status",
-                to.queues);
+  ReportRecipes(*parts.engine, internal::kQueuePrefix, "queue.status", to.queues);
   ReportRecipes(*parts.engine, internal::kLockPrefix, "lock.status", to.locks);
   to.lag = Behind(from.master_last, to.last_index);
   if (from.view.lineage) to.lineage = ToString(from.view.lineage);
@@ -283,14 +255,13 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
   to.watchers = parts.changes->status();
   ReportMembers(from, to);
   ReportReplicas(from, parts.clock.Mono(), to);
-  const sentinel::Status monitor =
-      parts.monitor ? parts.monitor->status() : sentinel::Status{};
+  const sentinel::Status monitor = parts.monitor ? parts.monitor->status() : sentinel::Status{};
   ReportSentinel(monitor, to);
   ReportFailover(monitor, parts.clock.Wall(), to);
   ReportProfiles(monitor, *options, to);
   to.witnesses = monitor.witnesses;
-  to.witnesses_needed = sentinel::WitnessesNeeded(
-      from.view.configuration, monitor, parts.shared_port != nullptr);
+  to.witnesses_needed =
+      sentinel::WitnessesNeeded(from.view.configuration, monitor, parts.shared_port != nullptr);
   if (parts.network) to.server.port = parts.network->port();
   ReportUnavailability(parts, from, *options, to);
   ReportStall(from, to.unavailable_reason);
@@ -307,25 +278,23 @@ admin::NodeReport CollectReport(NodeParts& parts) {
   ReportSentinel(monitor, status);
   ReportProfiles(monitor, options, status);
   ReportUnavailability(parts, from, options, status);
-  admin::NodeReport to{
-      .group = options.group,
-      .name = options.node_id,
-      .address = AddressOf(options, options.node_id),
-      .master = status.role.master,
-      .master_address = status.role.master_address,
-      .epoch = from.view.epoch.number,
-      .epoch_leader = from.view.epoch.leader.value,
-      .members = std::move(status.members),
-      .members_version = status.members_version,
-      .unavailable_reason = status.unavailable_reason,
-      .ready =
-          status.unavailable_reason.empty() && from.view.healthy &&
-          status.kind != MemberKind::kNewcomer &&
-          (from.settled_master || (from.view.caught_up && from.view.formed)),
-      .command_bytes_max = CommandBytesMax(parts.engine->limits()),
-      .leads = from.view.role == replication::Role::kMaster,
-      .protocol = replication::OwnProtocol(),
-      .refuses_quorum_acks = !from.strict};
+  admin::NodeReport to{.group = options.group,
+                       .name = options.node_id,
+                       .address = AddressOf(options, options.node_id),
+                       .master = status.role.master,
+                       .master_address = status.role.master_address,
+                       .epoch = from.view.epoch.number,
+                       .epoch_leader = from.view.epoch.leader.value,
+                       .members = std::move(status.members),
+                       .members_version = status.members_version,
+                       .unavailable_reason = status.unavailable_reason,
+                       .ready = status.unavailable_reason.empty() && from.view.healthy &&
+                                status.kind != MemberKind::kNewcomer &&
+                                (from.settled_master || (from.view.caught_up && from.view.formed)),
+                       .command_bytes_max = CommandBytesMax(parts.engine->limits()),
+                       .leads = from.view.role == replication::Role::kMaster,
+                       .protocol = replication::OwnProtocol(),
+                       .refuses_quorum_acks = !from.strict};
   ReportStall(from, to.unavailable_reason);
   for (const PeerStatus& peer : status.peers) {
     if (peer.sdown) to.sdown.push_back(peer.name);
@@ -337,8 +306,7 @@ bool IsReadyForProbes(NodeParts& parts) {
   if (!CollectReport(parts).ready) return false;
   // No quorum waits for a read replica.
   const replication::MemberView view = parts.replicator->view();
-  return view.configuration.IsReader(view.id) ||
-         parts.monitor->status().established;
+  return view.configuration.IsReader(view.id) || parts.monitor->status().established;
 }
 
 }  // namespace vigil

@@ -18,19 +18,11 @@ class ReplicatorPort final : public ReplicationPort {
  public:
   ReplicatorPort(engine::Engine& engine, replication::Replicator& replicator,
                  std::function<absl::Status()> not_master)
-      : engine_(engine),
-        replicator_(replicator),
-        not_master_(std::move(not_master)) {}
+      : engine_(engine), replicator_(replicator), not_master_(std::move(not_master)) {}
 
-  replication::WriteTerms write_terms() const override {
-    return replicator_.write_terms();
-  }
-  replication::CommitPoint commit_point() const override {
-    return replicator_.commit_point();
-  }
-  replication::EndedEpoch ended_epoch() const override {
-    return replicator_.ended_epoch();
-  }
+  replication::WriteTerms write_terms() const override { return replicator_.write_terms(); }
+  replication::CommitPoint commit_point() const override { return replicator_.commit_point(); }
+  replication::EndedEpoch ended_epoch() const override { return replicator_.ended_epoch(); }
   bool isolated() const override { return replicator_.isolated(); }
   Epoch EpochAt(uint64_t index) const override {
     return replicator_.log_facts().history.EpochAt(index);
@@ -43,12 +35,10 @@ class ReplicatorPort final : public ReplicationPort {
   void AskDurable(uint64_t index) override { replicator_.AskDurable(index); }
   void AskQuorum() override { replicator_.AskQuorum(); }
 
-  void AwaitCommits(MonoTime deadline,
-                    absl::FunctionRef<bool()> done) override {
+  void AwaitCommits(MonoTime deadline, absl::FunctionRef<bool()> done) override {
     for (;;) {
       const uint64_t seen = replicator_.commit_moved().Seen();
-      if (done() || !replicator_.commit_moved().WaitPast(seen, deadline))
-        return;
+      if (done() || !replicator_.commit_moved().WaitPast(seen, deadline)) return;
     }
   }
 

@@ -16,17 +16,13 @@ namespace vigil {
 using TransactionMode = engine::TransactionScope::Mode;
 
 struct Transactions::Call {
-  Call(absl::Span<const KeyName> declared, Transaction::Body run,
-       const TransactOptions& given, const Ports& ports)
-      : body(run),
-        options(given),
-        keys(declared),
-        ack(AckOf(given, ports.commands.default_ack())) {
+  Call(absl::Span<const KeyName> declared, Transaction::Body run, const TransactOptions& given,
+       const Ports& ports)
+      : body(run), options(given), keys(declared), ack(AckOf(given, ports.commands.default_ack())) {
     options.ack = ack;
     valid = CheckTransactOptions(options);
     for (const KeyName& key : declared) {
-      if (!ports.engine.HasDatabase(key.database) &&
-          key.database != engine::kCacheDatabase)
+      if (!ports.engine.HasDatabase(key.database) && key.database != engine::kCacheDatabase)
         valid = ports.engine.CheckDatabase(key.database);
     }
   }
@@ -48,20 +44,17 @@ struct Transactions::Call {
 };
 
 absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
-                                           const Deadline& deadline,
-                                           Proposal* proposal) {
+                                           const Deadline& deadline, Proposal* proposal) {
   bool given_up = false;  // by the body alone
   const bool writes = mode == TransactionMode::kWrite;
   const auto run = [&](engine::Transaction* transaction) -> absl::Status {
     TransactionImpl handle(*transaction, call.options);
     // The bounds count every write. The data cannot go while their shards are locked.
     Writer& writer = ports_.commands.writer();
-    if (call.in_loop && (writes ? !writer.admission().has_bounds()
-                                : ports_.presence.HasData())) {
-      handle.AllowCommits(
-          {.receipt = {ToLogPosition({call.epoch, 0}), Ack::kMemory},
-           .pending = writes && writer.Waits(handle.ack()),
-           .ack = handle.ack()});
+    if (call.in_loop && (writes ? !writer.admission().has_bounds() : ports_.presence.HasData())) {
+      handle.AllowCommits({.receipt = {ToLogPosition({call.epoch, 0}), Ack::kMemory},
+                           .pending = writes && writer.Waits(handle.ack()),
+                           .ack = handle.ack()});
     }
     call.verdict = call.body(handle);
     call.ack = handle.ack();
@@ -83,19 +76,16 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
     }
     return call.verdict;
   };
-  absl::StatusOr<uint64_t> index =
-      ports_.engine.Transact({.keys = call.keys,
-                              .all_keys = call.options.all_keys,
-                              .mode = mode,
-                              .busy_after = call.options.busy_after,
-                              .gate = call.gate,
-                              .from_source = call.from_source,
-                              .manual_flush = call.manual_flush},
-                             run, deadline);
+  absl::StatusOr<uint64_t> index = ports_.engine.Transact({.keys = call.keys,
+                                                           .all_keys = call.options.all_keys,
+                                                           .mode = mode,
+                                                           .busy_after = call.options.busy_after,
+                                                           .gate = call.gate,
+                                                           .from_source = call.from_source,
+                                                           .manual_flush = call.manual_flush},
+                                                          run, deadline);
   // A node that fails has dropped its keys, perhaps before the body looked.
-  if (mode == TransactionMode::kWrite && given_up &&
-      !ports_.engine.health().ok())
-    return index;
+  if (mode == TransactionMode::kWrite && given_up && !ports_.engine.health().ok()) return index;
   if (given_up) return 0;
   return index;
 }
@@ -103,8 +93,7 @@ absl::StatusOr<uint64_t> Transactions::Run(Call& call, TransactionMode mode,
 absl::Status Transactions::RunReadOnly(Call& call) {
   const DataPresence& presence = ports_.presence;
   const auto has_data = [&] {
-    return presence.HasData() ||
-           (call.from_source && presence.loads_from_source());
+    return presence.HasData() || (call.from_source && presence.loads_from_source());
   };
   if (!has_data()) return presence.NoData();
   const auto ran = Run(call, TransactionMode::kRead, {});
@@ -117,29 +106,28 @@ absl::Status Transactions::RunReadOnly(Call& call) {
   return std::move(call.verdict);
 }
 
-absl::StatusOr<Written> Transactions::RunOnMaster(Call& call,
-                                                  absl::Duration timeout,
+absl::StatusOr<Written> Transactions::RunOnMaster(Call& call, absl::Duration timeout,
                                                   OnFull on_full) {
   const bool waits = on_full == OnFull::kWait && timeout > absl::ZeroDuration();
   Command command{.ack = call.options.ack, .timeout = timeout};
-  return ports_.commands.writer().Apply(
-      command,
-      {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
-       .defer_send = !waits,
-       .from_source = call.from_source},
-      [&](const Admitted& admitted) {
-        call.gate = admitted.gate;
-        call.epoch = admitted.epoch;
-        absl::StatusOr<uint64_t> index =
-            Run(call, TransactionMode::kWrite, admitted.deadline);
-        command.ack = call.ack;
-        return index;
-      });
+  return ports_.commands.writer().Apply(command,
+                                        {.on_full = waits ? OnFull::kWait : OnFull::kRefuse,
+                                         .defer_send = !waits,
+                                         .from_source = call.from_source},
+                                        [&](const Admitted& admitted) {
+                                          call.gate = admitted.gate;
+                                          call.epoch = admitted.epoch;
+                                          absl::StatusOr<uint64_t> index =
+                                              Run(call, TransactionMode::kWrite, admitted.deadline);
+                                          command.ack = call.ack;
+                                          return index;
+                                        });
 }
 
-absl::StatusOr<CommitResult> Transactions::Transact(
-    absl::Span<const KeyName> keys, Transaction::Body body,
-    const TransactOptions& options, bool manual_flush) {
+absl::StatusOr<CommitResult> Transactions::Transact(absl::Span<const KeyName> keys,
+                                                    Transaction::Body body,
+                                                    const TransactOptions& options,
+                                                    bool manual_flush) {
   Call call(keys, body, options, ports_);
   call.manual_flush = manual_flush;
   call.in_loop = true;
@@ -148,8 +136,7 @@ absl::StatusOr<CommitResult> Transactions::Transact(
     if (absl::Status s = RunReadOnly(call); !s.ok()) return s;
     return CommitResult{};
   }
-  const absl::StatusOr<Written> written =
-      RunOnMaster(call, absl::ZeroDuration(), OnFull::kRefuse);
+  const absl::StatusOr<Written> written = RunOnMaster(call, absl::ZeroDuration(), OnFull::kRefuse);
   if (!written.ok()) return written.status();
   if (!call.verdict.ok()) return call.verdict;
   const PendingAck& ack = written->ack;
@@ -161,10 +148,8 @@ absl::StatusOr<CommitResult> Transactions::Transact(
                       .popped = call.popped};
 }
 
-absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
-                                             Transaction::Body body,
-                                             const TransactOptions& options,
-                                             bool from_source) {
+absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys, Transaction::Body body,
+                                             const TransactOptions& options, bool from_source) {
   Call call(keys, body, options, ports_);
   call.from_source = from_source;
   if (!call.valid.ok()) return call.valid;
@@ -173,10 +158,8 @@ absl::StatusOr<Receipt> Transactions::Update(absl::Span<const KeyName> keys,
     return Receipt{};
   }
   const MonoTime deadline = ports_.clock.Mono() + options.timeout;
-  absl::StatusOr<Written> written =
-      RunOnMaster(call, options.timeout, OnFull::kWait);
-  if (!from_source &&
-      ports_.commands.forwarder().Takes(written.status(), options.timeout))
+  absl::StatusOr<Written> written = RunOnMaster(call, options.timeout, OnFull::kWait);
+  if (!from_source && ports_.commands.forwarder().Takes(written.status(), options.timeout))
     return RunOnReplica(call, deadline);
   if (!written.ok()) return written.status();
   if (!call.verdict.ok()) written->ack.verdict = call.verdict;
@@ -190,22 +173,19 @@ class Transactions::DryRunner {
       : owner_(owner), call_(call), deadline_(deadline) {}
 
   static Freshness FreshnessAfter(int losses) {
-    return losses > 0 ? Freshness::MaxStaleness(absl::ZeroDuration())
-                      : Freshness::Local();
+    return losses > 0 ? Freshness::MaxStaleness(absl::ZeroDuration()) : Freshness::Local();
   }
   absl::Duration left() const { return deadline_ - owner_.ports_.clock.Mono(); }
 
   void Run() {
     proposal_ = {};
     swapped_at_ = owner_.ports_.engine.last_swap_index();
-    ran_ = owner_.Run(call_, TransactionMode::kPropose, deadline_, &proposal_)
-               .status();
+    ran_ = owner_.Run(call_, TransactionMode::kPropose, deadline_, &proposal_).status();
   }
 
   absl::StatusOr<Proposal> Take(const absl::StatusOr<ReadPoint>& point) {
     if (!point.ok()) return point.status();
-    if (absl::IsFailedPrecondition(ran_))
-      return owner_.ports_.commands.NotMaster();
+    if (absl::IsFailedPrecondition(ran_)) return owner_.ports_.commands.NotMaster();
     if (!ran_.ok()) return ran_;
     proposal_.point = *point;
     proposal_.verdict = call_.verdict;
@@ -224,8 +204,7 @@ class Transactions::DryRunner {
   uint64_t swapped_at_ = 0;
 };
 
-absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
-                                                   MonoTime deadline) {
+absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call, MonoTime deadline) {
   DryRunner dry_run(*this, call, deadline);
   const auto propose = [&](int losses) {
     std::exception_ptr thrown;  // must not unwind the reader
@@ -236,26 +215,23 @@ absl::StatusOr<Receipt> Transactions::RunOnReplica(Call& call,
         thrown = std::current_exception();
       }
     };
-    const absl::StatusOr<ReadPoint> point = ports_.reader.Read(
-        DryRunner::FreshnessAfter(losses), run, dry_run.left());
+    const absl::StatusOr<ReadPoint> point =
+        ports_.reader.Read(DryRunner::FreshnessAfter(losses), run, dry_run.left());
     if (thrown) std::rethrow_exception(thrown);
     return dry_run.Take(point);
   };
   return ProposeUntilAccepted(
-      propose,
-      [&](const Command& batch) { return ports_.commands.Execute(batch); },
-      ports_.clock, deadline);
+      propose, [&](const Command& batch) { return ports_.commands.Execute(batch); }, ports_.clock,
+      deadline);
 }
 
 // Owns the arguments of an Async::Update. On a replica each of its steps is an asynchronous
 // operation with a permit, as in steps.cc, and owns it in turn.
-class Transactions::AsyncUpdate final
-    : public Cancellable,
-      public std::enable_shared_from_this<AsyncUpdate> {
+class Transactions::AsyncUpdate final : public Cancellable,
+                                        public std::enable_shared_from_this<AsyncUpdate> {
  public:
-  AsyncUpdate(Transactions& owner, HookedAsync& async,
-              absl::Span<const KeyName> keys, Async::Body body,
-              const TransactOptions& options, Async::Done<Receipt> done)
+  AsyncUpdate(Transactions& owner, HookedAsync& async, absl::Span<const KeyName> keys,
+              Async::Body body, const TransactOptions& options, Async::Done<Receipt> done)
       : commands_(owner.ports_.commands),
         clock_(owner.ports_.clock),
         async_(async),
@@ -273,8 +249,7 @@ class Transactions::AsyncUpdate final
   Call& call() { return call_; }
   void Attempt() {
     Await(async_.BeginRead(
-        DryRunner::FreshnessAfter(loop_.losses()), [this] { dry_run_.Run(); },
-        dry_run_.left(),
+        DryRunner::FreshnessAfter(loop_.losses()), [this] { dry_run_.Run(); }, dry_run_.left(),
         std::bind_front(&AsyncUpdate::OnRead, shared_from_this())));
   }
   void Finish(absl::StatusOr<Receipt> result) {
@@ -294,14 +269,12 @@ class Transactions::AsyncUpdate final
  private:
   void OnRead(const absl::StatusOr<ReadPoint>& point) {
     if (cancelled_)
-      return Finish(
-          absl::CancelledError("the call was cancelled; nothing was applied"));
+      return Finish(absl::CancelledError("the call was cancelled; nothing was applied"));
     proposal_ = dry_run_.Take(point);
     auto batch = loop_.BatchOf(proposal_, dry_run_.left());
     if (!batch.ok()) return Finish(batch.status());
-    Await(commands_.Begin(
-        batch->command(),
-        std::bind_front(&AsyncUpdate::OnOutcome, shared_from_this())));
+    Await(commands_.Begin(batch->command(),
+                          std::bind_front(&AsyncUpdate::OnOutcome, shared_from_this())));
   }
   void OnOutcome(const absl::StatusOr<Outcome>& outcome) {
     const auto result = loop_.After(*proposal_, outcome, dry_run_.left());
@@ -313,11 +286,9 @@ class Transactions::AsyncUpdate final
   }
   // It is too short to need cancelling.
   void BackOff() {
-    const AsyncOperation pause =
-        async_.Await({.kind = CallStep::kPause,
-                      .until = clock_.Mono() + loop_.Pause(RandomFromSystem())},
-                     std::bind_front(&AsyncUpdate::OnPause, shared_from_this()),
-                     AckDelivery::kPosted);
+    const AsyncOperation pause = async_.Await(
+        {.kind = CallStep::kPause, .until = clock_.Mono() + loop_.Pause(RandomFromSystem())},
+        std::bind_front(&AsyncUpdate::OnPause, shared_from_this()), AckDelivery::kPosted);
     if (!pause.accepted()) Finish(pause.status());
   }
   void OnPause(const absl::StatusOr<bool>& ended) {
@@ -340,8 +311,9 @@ class Transactions::AsyncUpdate final
   const Clock& clock_;
   HookedAsync& async_;
   Async::Body body_;
-  const std::function<absl::Status(Transaction&)> guarded_ =
-      [this](Transaction& t) { return RunCatching(body_, t); };
+  const std::function<absl::Status(Transaction&)> guarded_ = [this](Transaction& t) {
+    return RunCatching(body_, t);
+  };
   Async::Done<Receipt> done_;
   std::vector<std::string> names_;
   std::vector<KeyName> keys_;
@@ -354,14 +326,12 @@ class Transactions::AsyncUpdate final
   std::atomic<bool> cancelled_{false};
 };
 
-AsyncOperation Transactions::Begin(HookedAsync& async,
-                                   absl::Span<const KeyName> keys,
-                                   Async::Body body,
-                                   const TransactOptions& options,
+AsyncOperation Transactions::Begin(HookedAsync& async, absl::Span<const KeyName> keys,
+                                   Async::Body body, const TransactOptions& options,
                                    Async::Done<Receipt> done) {
   CommandExecutor& commands = ports_.commands;
-  const auto update = std::make_shared<AsyncUpdate>(
-      *this, async, keys, std::move(body), options, std::move(done));
+  const auto update =
+      std::make_shared<AsyncUpdate>(*this, async, keys, std::move(body), options, std::move(done));
   if (absl::Status permit = commands.acks()->AcquirePermit(); !permit.ok())
     return OperationOf(std::move(permit));
   const auto finish = std::bind_front(&AsyncUpdate::Finish, update);
@@ -371,13 +341,11 @@ AsyncOperation Transactions::Begin(HookedAsync& async,
     result = call.valid;
   } else if (options.read_only) {
     if (absl::Status s = RunReadOnly(call); !s.ok()) result = s;
-  } else if (auto written = RunOnMaster(call, options.timeout, OnFull::kRefuse);
-             written.ok()) {
+  } else if (auto written = RunOnMaster(call, options.timeout, OnFull::kRefuse); written.ok()) {
     if (!call.verdict.ok()) written->ack.verdict = call.verdict;
     return commands.AnswerAtAck(*written, finish);
   } else if (commands.forwarder().Takes(written.status(), options.timeout)) {
-    commands.acks()->Answer([update](const auto&) { update->Attempt(); },
-                            result);
+    commands.acks()->Answer([update](const auto&) { update->Attempt(); }, result);
     return OperationOf(update, 0);
   } else {
     result = written.status();

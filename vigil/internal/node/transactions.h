@@ -36,19 +36,14 @@ class Transactions {
   explicit Transactions(const Ports& ports) : ports_(ports) {}
 
   // The last arguments are for TransactInLoop and UpdateFromSource (hooks.h).
-  absl::StatusOr<CommitResult> Transact(absl::Span<const KeyName> keys,
-                                        Transaction::Body body,
-                                        const TransactOptions& options,
-                                        bool manual_flush = false);
-  absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys,
-                                 Transaction::Body body,
-                                 const TransactOptions& options,
-                                 bool from_source = false);
+  absl::StatusOr<CommitResult> Transact(absl::Span<const KeyName> keys, Transaction::Body body,
+                                        const TransactOptions& options, bool manual_flush = false);
+  absl::StatusOr<Receipt> Update(absl::Span<const KeyName> keys, Transaction::Body body,
+                                 const TransactOptions& options, bool from_source = false);
 
   // As Async::Update. `async` is that of the same node.
-  AsyncOperation Begin(HookedAsync& async, absl::Span<const KeyName> keys,
-                       Async::Body body, const TransactOptions& options,
-                       Async::Done<Receipt> done);
+  AsyncOperation Begin(HookedAsync& async, absl::Span<const KeyName> keys, Async::Body body,
+                       const TransactOptions& options, Async::Done<Receipt> done);
 
  private:
   struct Call;
@@ -58,11 +53,9 @@ class Transactions {
   // Runs the body. An error is the engine's; the body's is in call.verdict.
   // Returns the index of the record, or 0.
   absl::StatusOr<uint64_t> Run(Call& call, engine::TransactionScope::Mode mode,
-                               const Deadline& deadline,
-                               Proposal* proposal = nullptr);
+                               const Deadline& deadline, Proposal* proposal = nullptr);
   absl::Status RunReadOnly(Call& call);
-  absl::StatusOr<Written> RunOnMaster(Call& call, absl::Duration timeout,
-                                      OnFull on_full);
+  absl::StatusOr<Written> RunOnMaster(Call& call, absl::Duration timeout, OnFull on_full);
   absl::StatusOr<Receipt> RunOnReplica(Call& call, MonoTime deadline);
 
   const Ports ports_;

@@ -23,17 +23,14 @@ class DataPresence {
   // A node that begins empty cannot tell whether its group is new or whether it has
   // lost its data, until it has formed the group or caught up with it.
   // REQUIRES: the replicator has not been started.
-  DataPresence(const engine::Engine& engine,
-               const replication::Replicator& replicator)
+  DataPresence(const engine::Engine& engine, const replication::Replicator& replicator)
       : replicator_(replicator),
         external_replica_phase_(engine.external_replica_phase()),
         absent_(engine.absent()),
         awaits_data_(engine.last_index() == 0) {}
 
   // Every Get asks this.
-  bool HasData() const {
-    return !AwaitsData() && absent_ == 0 && !loads_from_source();
-  }
+  bool HasData() const { return !AwaitsData() && absent_ == 0 && !loads_from_source(); }
 
   // Then even a key that is found may be incomplete.
   bool loads_from_source() const {
@@ -52,8 +49,7 @@ class DataPresence {
     if (!awaits_data_ && !loads_from_source()) return DataNotLoaded();
     return engine::WithReason(
         Reason::kLoading,
-        absl::UnavailableError(
-            "this node does not have the data of its group yet"));
+        absl::UnavailableError("this node does not have the data of its group yet"));
   }
 
  private:

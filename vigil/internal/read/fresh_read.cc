@@ -25,20 +25,19 @@ absl::Status ToError(ReadOutcome outcome, const Freshness& freshness) {
       return absl::DeadlineExceededError(
           "this node did not become as fresh as the read asked for in time");
     case ReadOutcome::kNoMaster:
-      return absl::UnavailableError(
-          "this node could not reach a master in time");
+      return absl::UnavailableError("this node could not reach a master in time");
     case ReadOutcome::kIsolated:
       return engine::WithReason(
           Reason::kNoQuorum,
-          absl::UnavailableError("too few members are in reach to confirm that "
-                                 "this node is master"));
+          absl::UnavailableError(
+              "too few members are in reach to confirm that this node is master"));
     case ReadOutcome::kBusy:
       return absl::ResourceExhaustedError(
           "too many reads wait for this node's replicator; back off");
     case ReadOutcome::kLost:
-      return absl::AbortedError(
-          absl::StrCat("the group does not have index ", freshness.index,
-                       " of epoch ", freshness.epoch, ": a failover lost it"));
+      return absl::AbortedError(absl::StrCat("the group does not have index ", freshness.index,
+                                             " of epoch ", freshness.epoch,
+                                             ": a failover lost it"));
   }
   return absl::InternalError("not an error");
 }
@@ -48,8 +47,7 @@ absl::Status ToError(ReadOutcome outcome, const Freshness& freshness) {
 absl::Status DataNotLoaded() {
   return engine::WithReason(
       Reason::kLoading,
-      absl::UnavailableError(
-          "this node is loading its data, for or after a full sync"));
+      absl::UnavailableError("this node is loading its data, for or after a full sync"));
 }
 
 absl::Duration FreshNode::AgeOf(MonoTime as_of) const {
@@ -63,8 +61,7 @@ void FreshRead::Begin() {
 void FreshRead::Cancel(const absl::Status& why) {
   request_.run([self = shared_from_this(), why] {
     if (self->ended_) return;
-    if (self->waits_for_ != 0)
-      self->node_.replicator.GiveUpRead(self->waits_for_);
+    if (self->waits_for_ != 0) self->node_.replicator.GiveUpRead(self->waits_for_);
     self->Finish(why);
   });
 }
@@ -89,17 +86,13 @@ void FreshRead::Start() {
     case Freshness::kLocal:
       return ReadNow();
     case Freshness::kMaxStaleness:
-      return node_.AgeOf(node_.replicator.fresh_as_of()) <=
-                     freshness.max_staleness
-                 ? ReadNow()
-                 : CatchUp();
+      return node_.AgeOf(node_.replicator.fresh_as_of()) <= freshness.max_staleness ? ReadNow()
+                                                                                    : CatchUp();
     case Freshness::kAtLeast:
       if (freshness.index == 0) return ReadNow();
-      if (absl::Status s = CheckHasLeader(LeastPosition(freshness).epoch);
-          !s.ok())
+      if (absl::Status s = CheckHasLeader(LeastPosition(freshness).epoch); !s.ok())
         return Finish(std::move(s));
-      waits_for_ = node_.replicator.AskRecord(LeastPosition(freshness),
-                                              request_.deadline,
+      waits_for_ = node_.replicator.AskRecord(LeastPosition(freshness), request_.deadline,
                                               Then(&FreshRead::OnRecord));
       return;
     case Freshness::kLinearizable:
@@ -108,8 +101,7 @@ void FreshRead::Start() {
 }
 
 void FreshRead::CatchUp() {
-  waits_for_ =
-      node_.replicator.AskRead(request_.deadline, Then(&FreshRead::OnCaughtUp));
+  waits_for_ = node_.replicator.AskRead(request_.deadline, Then(&FreshRead::OnCaughtUp));
 }
 
 void FreshRead::OnCaughtUp(const ReadAnswer& answer) {
@@ -144,8 +136,7 @@ bool FreshRead::CallRead() {
 void FreshRead::ReadNow() {
   const uint64_t switches = node_.replicator.switches();
   if (switches % 2 == 1) {
-    waits_for_ = node_.replicator.AskSwitched(request_.deadline,
-                                              Then(&FreshRead::OnRecord));
+    waits_for_ = node_.replicator.AskSwitched(request_.deadline, Then(&FreshRead::OnRecord));
     return;
   }
   if (!CallRead()) return;
@@ -159,8 +150,7 @@ void FreshRead::ReadNow() {
        history.EpochAt(freshness.index) != LeastPosition(freshness).epoch)) {
     return Start();
   }
-  Finish(
-      ReadPoint(ToLogPosition(history.PositionAt(seen)), node_.AgeOf(as_of_)));
+  Finish(ReadPoint(ToLogPosition(history.PositionAt(seen)), node_.AgeOf(as_of_)));
 }
 
 void FreshRead::AwaitCommit(const Epoch& epoch) {

@@ -56,8 +56,7 @@ class FreshRead : public std::enable_shared_from_this<FreshRead> {
     Done done;  // called exactly once, as a step
   };
 
-  FreshRead(FreshNode& node, Request request)
-      : node_(node), request_(std::move(request)) {}
+  FreshRead(FreshNode& node, Request request) : node_(node), request_(std::move(request)) {}
 
   MonoTime deadline() const { return request_.deadline; }
   // Call it once.

@@ -9,13 +9,9 @@
 namespace vigil {
 namespace {
 
-absl::Status Closing() {
-  return absl::CancelledError("this node is being destroyed");
-}
+absl::Status Closing() { return absl::CancelledError("this node is being destroyed"); }
 
-absl::Status NoAnswer() {
-  return absl::DeadlineExceededError("no answer came in time");
-}
+absl::Status NoAnswer() { return absl::DeadlineExceededError("no answer came in time"); }
 
 // The steps of a read whose caller waits: the caller's thread runs them.
 class StepsHere {
@@ -54,12 +50,11 @@ absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
   };
   std::optional<absl::StatusOr<ReadPoint>> result;
   const MonoTime deadline = clock_.Mono() + timeout;
-  const uint64_t number =
-      Add({.freshness = freshness,
-           .deadline = deadline,
-           .read = read,
-           .run = run,
-           .done = [&](auto point) { result = std::move(point); }});
+  const uint64_t number = Add({.freshness = freshness,
+                               .deadline = deadline,
+                               .read = read,
+                               .run = run,
+                               .done = [&](auto point) { result = std::move(point); }});
   // If `read` throws, nobody runs the remaining steps.
   const absl::Cleanup forget = [&] {
     if (!result.has_value()) Forget(number);
@@ -76,24 +71,21 @@ absl::StatusOr<ReadPoint> FreshReader::Read(const Freshness& freshness,
   return *std::move(result);
 }
 
-uint64_t FreshReader::Begin(const Freshness& freshness,
-                            std::function<void()> read, absl::Duration timeout,
-                            FreshRead::Done done) {
+uint64_t FreshReader::Begin(const Freshness& freshness, std::function<void()> read,
+                            absl::Duration timeout, FreshRead::Done done) {
   const auto threw = std::make_shared<bool>(false);
   auto guarded = [this, threw, read = std::move(read)] {
     if (read && !executor_.exceptions().Run("Read", read)) *threw = true;
   };
-  auto answer = [threw,
-                 done = std::move(done)](absl::StatusOr<ReadPoint> point) {
+  auto answer = [threw, done = std::move(done)](absl::StatusOr<ReadPoint> point) {
     if (*threw) point = absl::UnknownError("`read` threw an exception");
     done(std::move(point));
   };
-  const uint64_t number =
-      Add({.freshness = freshness,
-           .deadline = clock_.Mono() + timeout,
-           .read = std::move(guarded),
-           .run = [this](auto step) { executor_.Post(std::move(step)); },
-           .done = std::move(answer)});
+  const uint64_t number = Add({.freshness = freshness,
+                               .deadline = clock_.Mono() + timeout,
+                               .read = std::move(guarded),
+                               .run = [this](auto step) { executor_.Post(std::move(step)); },
+                               .done = std::move(answer)});
   late_.Began();
   return number;
 }
@@ -130,8 +122,7 @@ void FreshReader::Cancel(uint64_t number, const absl::Status& why) {
   // Under the lock: Stop() waits for every read in `reads_`, so the executor is
   // still there.
   MutexLock lock(mu_);
-  if (const auto it = reads_.find(number); it != reads_.end())
-    it->second->Cancel(why);
+  if (const auto it = reads_.find(number); it != reads_.end()) it->second->Cancel(why);
 }
 
 bool FreshReader::EndLate(MonoTime due) {

@@ -28,8 +28,8 @@ namespace vigil {
 
 class FreshReader final : public Cancellable {
  public:
-  FreshReader(engine::Engine& engine, replication::Replicator& replicator,
-              Executor& executor, const Clock& clock)
+  FreshReader(engine::Engine& engine, replication::Replicator& replicator, Executor& executor,
+              const Clock& clock)
       : executor_(executor),
         clock_(clock),
         node_{engine, replicator, clock},
@@ -37,13 +37,12 @@ class FreshReader final : public Cancellable {
   ~FreshReader() override { Stop(); }
 
   // As Node::Read: `read` runs on the caller's thread.
-  absl::StatusOr<ReadPoint> Read(const Freshness& freshness,
-                                 const std::function<void()>& read,
+  absl::StatusOr<ReadPoint> Read(const Freshness& freshness, const std::function<void()>& read,
                                  absl::Duration timeout);
   // As Async::Read: `read` and `done` run on the executor. Returns the number
   // for Cancel(). REQUIRES: the caller bounds the number of reads under way.
-  uint64_t Begin(const Freshness& freshness, std::function<void()> read,
-                 absl::Duration timeout, FreshRead::Done done);
+  uint64_t Begin(const Freshness& freshness, std::function<void()> read, absl::Duration timeout,
+                 FreshRead::Done done);
   void Cancel(uint64_t number) override;
   // Answers kCancelled to the reads that wait, and to all that begin later.
   // Idempotent. REQUIRES: the executor runs.

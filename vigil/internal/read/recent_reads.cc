@@ -8,8 +8,7 @@ namespace vigil {
 
 void RecentReads::Add(const KeyName& key) {
   if (key.name.size() > kKeyBytesMax) return;
-  const uint64_t hash =
-      engine::HashKey(static_cast<uint8_t>(key.database), key.name, seed_);
+  const uint64_t hash = engine::HashKey(static_cast<uint8_t>(key.database), key.name, seed_);
   std::atomic<bool>& seen = seen_[hash % seen_.size()];
   if (seen) return;
   MutexLock lock(mu_);
@@ -26,8 +25,7 @@ std::shared_ptr<const Command> RecentReads::Take(bool wanted) {
   under_way_ = true;
   count_ = 0;
   ++seed_;
-  for (std::atomic<bool>& each : seen_)
-    each.store(false, std::memory_order_relaxed);
+  for (std::atomic<bool>& each : seen_) each.store(false, std::memory_order_relaxed);
   // A short time-out, because a node that closes waits for it.
   return CopyCommand({.kind = Command::Kind::kTouch,
                       .more_keys = std::exchange(keys_, {}),

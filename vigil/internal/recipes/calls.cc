@@ -17,11 +17,9 @@ CloseGuard::CloseGuard(Store& store, const std::stop_token& cancel)
                     stop_.request_stop();
                   }),
       on_close_(store.OnClose([this] {
-        if (std::this_thread::get_id() == thread_)
-          return;  // the work itself closes the store
+        if (std::this_thread::get_id() == thread_) return;  // the work itself closes the store
         const MutexLock lock(mu_);
-        while (SystemClock().Mono() < open_until_)
-          changed_.WaitUntil(mu_, open_until_);
+        while (SystemClock().Mono() < open_until_) changed_.WaitUntil(mu_, open_until_);
       })) {}
 
 CloseGuard::~CloseGuard() {

@@ -28,18 +28,15 @@ inline constexpr absl::Duration kBackOff = absl::Milliseconds(100);
 // Of a CallStep::undo. A store that closes waits for it.
 inline constexpr absl::Duration kUndoTimeout = absl::Seconds(1);
 
-inline absl::Status InvalidOption(const std::string& option,
-                                  const std::string& value,
+inline absl::Status InvalidOption(const std::string& option, const std::string& value,
                                   const char* allowed) {
-  return absl::InvalidArgumentError(option + " is " + value +
-                                    "; allowed: " + allowed);
+  return absl::InvalidArgumentError(option + " is " + value + "; allowed: " + allowed);
 }
 
 // Returns `options`, with the Ack that the recipe's writes on `target` wait for.
 template <typename Options>
 Options WithResolvedAck(const WriteCommands& target, Options options) {
-  options.ack =
-      internal::Access::Resolve(target, options.ack, internal::kRecipeAck);
+  options.ack = internal::Access::Resolve(target, options.ack, internal::kRecipeAck);
   return options;
 }
 
@@ -51,22 +48,17 @@ struct OneCall {
   absl::StatusOr<T> Run(WriteCommands& target) const {
     if (!command.ok()) return command.status();
     Outcome outcome;
-    if (absl::Status s = internal::Access::Execute(target, **command, outcome);
-        !s.ok())
-      return s;
+    if (absl::Status s = internal::Access::Execute(target, **command, outcome); !s.ok()) return s;
     return convert(outcome);
   }
   // REQUIRES: `store` is null only if there is no command.
   Deferred<T> Defer(Store* store) const {
     return [store, call = *this](Async::Done<T> done) {
       if (!call.command.ok()) return OperationOf(call.command.status());
-      auto answer = [call, done = std::move(done)](
-                        absl::StatusOr<Outcome> outcome) mutable {
-        if (done)
-          done(outcome.ok() ? call.convert(*outcome) : outcome.status());
+      auto answer = [call, done = std::move(done)](absl::StatusOr<Outcome> outcome) mutable {
+        if (done) done(outcome.ok() ? call.convert(*outcome) : outcome.status());
       };
-      return HooksOf(*store).Execute(**call.command, std::move(answer),
-                                     AckDelivery::kPosted);
+      return HooksOf(*store).Execute(**call.command, std::move(answer), AckDelivery::kPosted);
     };
   }
 

@@ -15,9 +15,8 @@ CallStep Contender::Ask(MonoTime now) {
   sent_ = lease_clock_();
   waits_ = now < deadline_;
   return {CallStep::kExecute,
-          commands_.Make(
-              {.rule = "lock.acquire"}, caller_, commands_.options.ttl, grant_,
-              waits_, now >= free_at_ ? beat_ : 0, commands_.options.holder)};
+          commands_.Make({.rule = "lock.acquire"}, caller_, commands_.options.ttl, grant_, waits_,
+                         now >= free_at_ ? beat_ : 0, commands_.options.holder)};
 }
 
 CallStep Contender::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
@@ -34,42 +33,34 @@ CallStep Contender::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
   const SharedCommand release = Abort(late).undo;
   CallStep next = TryAgain(late, now);
   next.undo = release;
-  caller_ =
-      random_() |
-      1;  // however late that release comes, it must not end a later grant
+  caller_ = random_() | 1;  // however late that release comes, it must not end a later grant
   return next;
 }
 
 CallStep Contender::OnHeartbeat(internal::TupleReader& answer, MonoTime now) {
   const uint64_t beat = answer.Unsigned();
-  const auto ttl = answer.Read<absl::Duration>(),
-             age = answer.Read<absl::Duration>();
+  const auto ttl = answer.Read<absl::Duration>(), age = answer.Read<absl::Duration>();
   if (beat != beat_) {
     free_at_ = beat == 0 ? MonoTime::InfiniteFuture() : now + ttl;
     // Or else callers that do not wait would never get the lock of a dead holder.
     deadline_ = since_ + wait_;
-    if (beat_ == 0 && beat != 0 && age >= ttl)
-      deadline_ = std::max(deadline_, free_at_);
+    if (beat_ == 0 && beat != 0 && age >= ttl) deadline_ = std::max(deadline_, free_at_);
     beat_ = beat;
   }
   if (now >= deadline_ && !waits_) {
-    result = absl::AbortedError(
-        "somebody else holds the lock, or has waited for longer");
+    result = absl::AbortedError("somebody else holds the lock, or has waited for longer");
     return {};
   }
   const absl::Duration own = commands_.options.ttl;
-  const MonoTime again =
-      now + Lease::Period(beat == 0 ? own : std::min(own, ttl));
+  const MonoTime again = now + Lease::Period(beat == 0 ? own : std::min(own, ttl));
   return {CallStep::kAwait,
-          commands_.Make({.kind = Command::Kind::kRead, .rule = "lock.turn"},
-                         caller_),
+          commands_.Make({.kind = Command::Kind::kRead, .rule = "lock.turn"}, caller_),
           std::min({again, free_at_, deadline_}), since_};
 }
 
 CallStep Contender::TryAgain(const absl::Status& error, MonoTime now) {
   if (!IsTransient(error) || now >= deadline_) return Abort(error);
-  return {.kind = CallStep::kPause,
-          .until = std::min(now + kBackOff, deadline_)};
+  return {.kind = CallStep::kPause, .until = std::min(now + kBackOff, deadline_)};
 }
 
 CallStep Contender::Abort(absl::Status why) {

@@ -24,11 +24,8 @@ namespace vigil::recipes {
 
 // The commands of engine/types/recipes/lock.cc. REQUIRES: options.ack is resolved.
 struct LockCommands {
-  SharedCommand Renew(uint64_t grant) const {
-    return Make({.rule = "lock.renew"}, grant);
-  }
-  SharedCommand Release(uint64_t caller, uint64_t grant,
-                        absl::Duration timeout) const {
+  SharedCommand Renew(uint64_t grant) const { return Make({.rule = "lock.renew"}, grant); }
+  SharedCommand Release(uint64_t caller, uint64_t grant, absl::Duration timeout) const {
     return Make({.rule = "lock.release", .timeout = timeout}, caller, grant);
   }
   // Fills in the keys and the Ack, and the time-out unless `command` has one.
@@ -36,8 +33,7 @@ struct LockCommands {
     const std::string key = internal::kLockPrefix + name;
     command.key = {key, {kProtectedDatabase}};
     command.ack = options.ack;
-    if (command.timeout == absl::ZeroDuration())
-      command.timeout = options.timeout;
+    if (command.timeout == absl::ZeroDuration()) command.timeout = options.timeout;
     internal::Request request(command, arguments...);
     request.AddKey({internal::kOwnerPrefix + name, {kProtectedDatabase}});
     return CopyCommand(request.command());
@@ -57,8 +53,7 @@ struct LockGrant {
 class Contender final : public StepMachine {
  public:
   // `random` never returns the same number twice, in any process.
-  Contender(LockCommands commands, absl::Duration wait,
-            std::function<uint64_t()> random,
+  Contender(LockCommands commands, absl::Duration wait, std::function<uint64_t()> random,
             std::function<MonoTime()> lease_clock)
       : commands_(std::move(commands)),
         wait_(wait),

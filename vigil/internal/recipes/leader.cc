@@ -4,8 +4,7 @@
 
 namespace vigil {
 
-absl::Status LeaderElection::WhileLeader(const Job& job,
-                                         const std::stop_token& cancel) const {
+absl::Status LeaderElection::WhileLeader(const Job& job, const std::stop_token& cancel) const {
   const recipes::CloseGuard ending(*store_, cancel);
   while (!ending.token().stop_requested()) {
     const auto guard = lock_.Acquire(absl::InfiniteDuration(), ending.token());
@@ -18,15 +17,13 @@ absl::Status LeaderElection::WhileLeader(const Job& job,
     absl::Status result = job(stop.get_token(), guard->token());
     if (!stop.stop_requested()) return result;
   }
-  return absl::CancelledError(
-      "the call was cancelled, or the store was closed");
+  return absl::CancelledError("the call was cancelled, or the store was closed");
 }
 
 absl::StatusOr<std::string> LeaderElection::Leader() const {
   absl::StatusOr<LockStatus> status = lock_.status();
   if (!status.ok()) return status.status();
-  if (status->heartbeat_age >= status->ttl)
-    return absl::NotFoundError("nobody leads");
+  if (status->heartbeat_age >= status->ttl) return absl::NotFoundError("nobody leads");
   return std::move(status->holder);
 }
 

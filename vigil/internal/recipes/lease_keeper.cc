@@ -31,8 +31,7 @@ absl::StatusOr<LeaseKeeper::Id> LeaseKeeper::Add(Entry entry) {
   if (absl::Status s = timer_.Hold(); !s.ok()) return s;
   MutexLock lock(mu_);
   // The timer runs within Worker::kLinger anyway, and most leases have ended by then.
-  if (std::min(entry.lease.renew_at(), entry.limit) <
-      std::min(timer_at_, Now() + Worker::kLinger))
+  if (std::min(entry.lease.renew_at(), entry.limit) < std::min(timer_at_, Now() + Worker::kLinger))
     timer_.Wake();
   entries_.emplace(++last_id_, std::move(entry));
   return last_id_;
@@ -55,8 +54,7 @@ bool LeaseKeeper::Remove(Id id) {
   }
   lost.request_stop();
   MutexLock lock(mu_);
-  while (entries_.contains(id) && sending_.contains(entries_.at(id).store))
-    sent_.Wait(mu_);
+  while (entries_.contains(id) && sending_.contains(entries_.at(id).store)) sent_.Wait(mu_);
   if (entries_.erase(id) == 0) return false;
   timer_.Release();
   return true;
@@ -85,13 +83,11 @@ MonoTime LeaseKeeper::OnTimer() {
         continue;
       }
       const bool waits = !entry.under_way && entry.lease.renew_at() > now;
-      next = std::min({next, entry.limit, entry.lease.ends_at(),
-                       waits ? entry.lease.renew_at() : next});
+      next = std::min(
+          {next, entry.limit, entry.lease.ends_at(), waits ? entry.lease.renew_at() : next});
       if (waits || entry.under_way || sending_.contains(entry.store)) continue;
       // Otherwise the timer tries again within Worker::kLinger.
-      if (senders_
-              .TryPost(std::bind_front(&LeaseKeeper::Renew, this, entry.store))
-              .ok())
+      if (senders_.TryPost(std::bind_front(&LeaseKeeper::Renew, this, entry.store)).ok())
         sending_.insert(entry.store);
     }
     timer_at_ = next;
@@ -103,8 +99,7 @@ MonoTime LeaseKeeper::OnTimer() {
 void LeaseKeeper::Renew(HookedAsync* store) {
   const MonoTime sent = Now();
   for (const Renewals& each : TakeDue(store, sent)) {
-    const auto done =
-        std::bind_front(&LeaseKeeper::OnRenewed, this, each.ids, sent);
+    const auto done = std::bind_front(&LeaseKeeper::OnRenewed, this, each.ids, sent);
     const AsyncOperation begun = store->Execute({.rule = internal::kBatchRule,
                                                  .value = each.commands,
                                                  .ack = each.ack,
@@ -118,15 +113,14 @@ void LeaseKeeper::Renew(HookedAsync* store) {
   timer_.Wake();
 }
 
-auto LeaseKeeper::TakeDue(HookedAsync* store, MonoTime now)
-    -> std::vector<Renewals> {
+auto LeaseKeeper::TakeDue(HookedAsync* store, MonoTime now) -> std::vector<Renewals> {
   // A batch locks most shards, for about a tenth of a millisecond.
   constexpr size_t kLeasesPerBatch = 64, kBatchBytes = 16 << 10;
   std::vector<Renewals> batches;
   MutexLock lock(mu_);
   for (auto& [id, entry] : entries_) {
-    if (entry.store != store || entry.under_way ||
-        entry.lease.early_at() > now || !entry.lease.ValidAt(now))
+    if (entry.store != store || entry.under_way || entry.lease.early_at() > now ||
+        !entry.lease.ValidAt(now))
       continue;
     const internal::Command& renewal = *entry.renewal;
     if (batches.empty() || batches.back().ack != renewal.ack ||
@@ -137,8 +131,7 @@ auto LeaseKeeper::TakeDue(HookedAsync* store, MonoTime now)
     batch.ids.push_back(id);
     internal::TupleWriter(batch.commands).Add(renewal);
     // Short enough to try again within the lease.
-    batch.timeout =
-        std::min(batch.timeout, (entry.lease.ends_at() - now) * 2 / 3);
+    batch.timeout = std::min(batch.timeout, (entry.lease.ends_at() - now) * 2 / 3);
     entry.under_way = true;
   }
   return batches;

@@ -32,8 +32,7 @@ class LeaseKeeper {
     HookedAsync* store;
     SharedCommand renewal;  // its result is whether the lease still holds
     std::stop_source lost;
-    MonoTime limit =
-        MonoTime::InfiniteFuture();  // it ends then, however renewed
+    MonoTime limit = MonoTime::InfiniteFuture();  // it ends then, however renewed
     bool under_way = false;
   };
   using Id = uint64_t;
@@ -73,8 +72,7 @@ class LeaseKeeper {
   std::set<HookedAsync*> sending_ ABSL_GUARDED_BY(mu_);
   MonoTime timer_at_ ABSL_GUARDED_BY(mu_) = Worker::kIdle;
   Worker timer_{"vigil-lease", [this] { return OnTimer(); }};
-  Executor senders_{
-      {.thread = "vigil-renew", .threads_max = SIZE_MAX, .queues = false}};
+  Executor senders_{{.thread = "vigil-renew", .threads_max = SIZE_MAX, .queues = false}};
 };
 
 }  // namespace vigil::recipes

@@ -15,19 +15,14 @@ namespace recipes {
 // The state of a LockGuard, at an address that does not change.
 class Holder {
  public:
-  Holder(Store& store, LockCommands commands, const LockGrant& grant,
-         std::stop_token cancel)
-      : store_(store),
-        commands_(std::move(commands)),
-        grant_(grant),
-        cancel_(std::move(cancel)) {}
+  Holder(Store& store, LockCommands commands, const LockGrant& grant, std::stop_token cancel)
+      : store_(store), commands_(std::move(commands)), grant_(grant), cancel_(std::move(cancel)) {}
   ~Holder() { Release().IgnoreError(); }
 
   static absl::StatusOr<LockGuard> Of(Store& store, const Contender& contender,
                                       const std::stop_token& cancel) {
     if (!contender.result.ok()) return contender.result.status();
-    auto holder = std::make_shared<Holder>(store, contender.commands(),
-                                           *contender.result, cancel);
+    auto holder = std::make_shared<Holder>(store, contender.commands(), *contender.result, cancel);
     if (absl::Status s = holder->Keep(); !s.ok()) return s;
     return LockGuard(std::move(holder));
   }
@@ -35,20 +30,17 @@ class Holder {
   // Ends the lease. The call is an error if that was done before.
   OneCall<Receipt> End() {
     const bool held = keeper_.IsValid(id_);
-    const absl::Status lost =
-        absl::AbortedError("the lock had been lost, or released before");
+    const absl::Status lost = absl::AbortedError("the lock had been lost, or released before");
     if (!keeper_.Remove(id_)) return {lost, nullptr};
     // Even after a loss, since it may spare the next holder its wait.
-    return {ReleaseCommand(),
-            [held, lost](const Outcome& outcome) -> absl::StatusOr<Receipt> {
+    return {ReleaseCommand(), [held, lost](const Outcome& outcome) -> absl::StatusOr<Receipt> {
               if (!held || !outcome.As<bool>()) return lost;
               return outcome.receipt;
             }};
   }
   absl::Status Release() {
     const OneCall<Receipt> call = End();
-    if (!call.command.ok() || !cancel_.stop_possible())
-      return call.Run(store_).status();
+    if (!call.command.ok() || !cancel_.stop_possible()) return call.Run(store_).status();
     const auto outcome = HooksOf(store_).Finish(**call.command, cancel_);
     return outcome.ok() ? call.convert(*outcome).status() : outcome.status();
   }
@@ -58,12 +50,10 @@ class Holder {
   friend class vigil::LockGuard;
 
   absl::Status Keep() {
-    const auto id = keeper_.Add(
-        {grant_.lease, &HooksOf(store_), commands_.Renew(grant_.grant), lost_});
+    const auto id =
+        keeper_.Add({grant_.lease, &HooksOf(store_), commands_.Renew(grant_.grant), lost_});
     if (!id.ok()) {
-      OneCall<bool>{ReleaseCommand(), &Outcome::As<bool>}
-          .Run(store_)
-          .IgnoreError();
+      OneCall<bool>{ReleaseCommand(), &Outcome::As<bool>}.Run(store_).IgnoreError();
       return id.status();
     }
     id_ = *id;
@@ -74,8 +64,7 @@ class Holder {
   // After a ttl, others need no release.
   SharedCommand ReleaseCommand() const {
     const LockOptions& options = commands_.options;
-    return commands_.Release(grant_.caller, grant_.grant,
-                             std::min(options.ttl, options.timeout));
+    return commands_.Release(grant_.caller, grant_.grant, std::min(options.ttl, options.timeout));
   }
 
   Store& store_;
@@ -97,35 +86,27 @@ std::string ProcessName() {
   return host + ("/" + std::to_string(getpid()));
 }
 
-absl::StatusOr<std::shared_ptr<Contender>> NewContender(Store& store,
-                                                        LockCommands commands,
+absl::StatusOr<std::shared_ptr<Contender>> NewContender(Store& store, LockCommands commands,
                                                         absl::Duration wait) {
   LockOptions& options = commands.options;
   if (options.ttl < absl::Milliseconds(100) || options.ttl > absl::Hours(24))
-    return InvalidOption("ttl", absl::FormatDuration(options.ttl),
-                         "100ms to 24h");
-  if (options.holder.size() > 256)
-    return InvalidOption("holder", "too long", "up to 256 bytes");
+    return InvalidOption("ttl", absl::FormatDuration(options.ttl), "100ms to 24h");
+  if (options.holder.size() > 256) return InvalidOption("holder", "too long", "up to 256 bytes");
   options = WithResolvedAck(store, options);
   if (!IsQuorum(options.ack))
-    return InvalidOption("ack", "one that a failover can lose",
-                         "kQuorum, kQuorumDurable");
+    return InvalidOption("ack", "one that a failover can lose", "kQuorum, kQuorumDurable");
   if (options.timeout <= absl::ZeroDuration())
-    return InvalidOption("timeout", absl::FormatDuration(options.timeout),
-                         "more than 0");
+    return InvalidOption("timeout", absl::FormatDuration(options.timeout), "more than 0");
   if (options.holder.empty()) options.holder = HooksOf(store).name();
   if (options.holder.empty()) options.holder = ProcessName();
-  return std::make_shared<Contender>(std::move(commands), wait,
-                                     RandomFromSystem, LeaseKeeper::Now);
+  return std::make_shared<Contender>(std::move(commands), wait, RandomFromSystem, LeaseKeeper::Now);
 }
 
 }  // namespace
 }  // namespace recipes
 
-absl::StatusOr<LockGuard> Lock::Acquire(Duration wait,
-                                        const std::stop_token& cancel) const {
-  const auto contender =
-      recipes::NewContender(*store_, {name_, options_}, wait);
+absl::StatusOr<LockGuard> Lock::Acquire(Duration wait, const std::stop_token& cancel) const {
+  const auto contender = recipes::NewContender(*store_, {name_, options_}, wait);
   if (!contender.ok()) return contender.status();
   recipes::HooksOf(*store_).Run(**contender, cancel);
   return recipes::Holder::Of(*store_, **contender, cancel);
@@ -133,12 +114,10 @@ absl::StatusOr<LockGuard> Lock::Acquire(Duration wait,
 
 // As a write that changes nothing, so that the master answers, by its clock.
 absl::StatusOr<LockStatus> Lock::status() const {
-  const recipes::LockCommands commands{
-      name_, {.ack = Ack::kMemory, .timeout = options_.timeout}};
+  const recipes::LockCommands commands{name_, {.ack = Ack::kMemory, .timeout = options_.timeout}};
   const SharedCommand command = commands.Make({.rule = "lock.status"});
   auto status =
-      recipes::OneCall<LockStatus>{command, &internal::Outcome::As<LockStatus>}
-          .Run(*store_);
+      recipes::OneCall<LockStatus>{command, &internal::Outcome::As<LockStatus>}.Run(*store_);
   if (status.ok()) status->name = name_;
   return status;
 }
@@ -146,13 +125,11 @@ absl::StatusOr<LockStatus> Lock::status() const {
 Deferred<LockGuard> AsyncLock::Acquire(Duration wait) const {
   return [lock = lock_, wait](Async::Done<LockGuard> done) {
     Store& store = *lock.store_;
-    const auto made =
-        recipes::NewContender(store, {lock.name_, lock.options_}, wait);
+    const auto made = recipes::NewContender(store, {lock.name_, lock.options_}, wait);
     if (!made.ok()) return OperationOf(made.status());
     return recipes::HooksOf(store).Start(
         *made, [&store, contender = *made, done = std::move(done)]() mutable {
-          absl::StatusOr<LockGuard> guard =
-              recipes::Holder::Of(store, *contender, {});
+          absl::StatusOr<LockGuard> guard = recipes::Holder::Of(store, *contender, {});
           if (done) done(std::move(guard));
         });
   };
@@ -166,43 +143,35 @@ Deferred<Receipt> AsyncLock::Release(LockGuard guard) {
 
 Deferred<RemoteLock::Grant> RemoteLock::Acquire(Duration wait) const {
   return [lock = *this, wait](Async::Done<Grant> done) {
-    const auto made =
-        recipes::NewContender(*lock.store_, {lock.name_, lock.options_}, wait);
+    const auto made = recipes::NewContender(*lock.store_, {lock.name_, lock.options_}, wait);
     if (!made.ok()) return OperationOf(made.status());
     return recipes::HooksOf(*lock.store_)
         .Start(*made, [contender = *made, done = std::move(done)]() mutable {
           const absl::StatusOr<recipes::LockGrant>& got = contender->result;
           if (!done) return;
           if (!got.ok()) return done(got.status());
-          done(Grant{
-              {got->caller, got->grant}, got->token, got->lease.length()});
+          done(Grant{{got->caller, got->grant}, got->token, got->lease.length()});
         });
   };
 }
 
 Deferred<bool> RemoteLock::Renew(const Ticket& ticket) const {
-  const recipes::LockCommands commands{
-      name_, recipes::WithResolvedAck(*store_, options_)};
-  return recipes::OneCall<bool>{commands.Renew(ticket.grant),
-                                &internal::Outcome::As<bool>}
-      .Defer(store_);
+  const recipes::LockCommands commands{name_, recipes::WithResolvedAck(*store_, options_)};
+  return recipes::OneCall<bool>{commands.Renew(ticket.grant), &internal::Outcome::As<bool>}.Defer(
+      store_);
 }
 
 Deferred<bool> RemoteLock::Release(const Ticket& ticket) const {
-  const recipes::LockCommands commands{
-      name_, recipes::WithResolvedAck(*store_, options_)};
-  return recipes::OneCall<bool>{
-      commands.Release(ticket.caller, ticket.grant, options_.timeout),
-      &internal::Outcome::As<bool>}
+  const recipes::LockCommands commands{name_, recipes::WithResolvedAck(*store_, options_)};
+  return recipes::OneCall<bool>{commands.Release(ticket.caller, ticket.grant, options_.timeout),
+                                &internal::Outcome::As<bool>}
       .Defer(store_);
 }
 
 bool LockGuard::held() const { return holder_->keeper_.IsValid(holder_->id_); }
 std::stop_token LockGuard::lost() const { return holder_->lost_.get_token(); }
 uint64_t LockGuard::token() const { return holder_->grant_.token; }
-KeyName LockGuard::key() const {
-  return {holder_->owner_, {kProtectedDatabase}};
-}
+KeyName LockGuard::key() const { return {holder_->owner_, {kProtectedDatabase}}; }
 Batch LockGuard::Fenced() const {
   Batch batch = Batch().Check(key().name, token(), {key().database});
   internal::Access::FenceAck(batch) = holder_->commands_.options.ack;

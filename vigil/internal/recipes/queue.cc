@@ -26,32 +26,29 @@ PushOptions WithId(PushOptions options) {
   return options;
 }
 
-absl::StatusOr<std::vector<SharedCommand>> PushesOf(
-    const QueueCommands& queue, Items<std::string_view> jobs,
-    const PushOptions& options) {
+absl::StatusOr<std::vector<SharedCommand>> PushesOf(const QueueCommands& queue,
+                                                    Items<std::string_view> jobs,
+                                                    const PushOptions& options) {
   if (!queue.valid.ok()) return queue.valid;
-  if (!options.id.empty())
-    return recipes::InvalidOption("id", "set", "for PushMany, none");
+  if (!options.id.empty()) return recipes::InvalidOption("id", "set", "for PushMany, none");
   std::vector<SharedCommand> pushes;
   for (const std::string_view data : jobs) {
-    const absl::StatusOr<SharedCommand> push =
-        queue.Push(data, WithId(options)).command;
+    const absl::StatusOr<SharedCommand> push = queue.Push(data, WithId(options)).command;
     if (!push.ok()) return push.status();
     pushes.push_back(*push);
   }
   return pushes;
 }
 
-OneCall<Receipt> PushAsBatch(const QueueCommands& queue,
-                             Items<std::string_view> jobs,
+OneCall<Receipt> PushAsBatch(const QueueCommands& queue, Items<std::string_view> jobs,
                              const PushOptions& options) {
   const auto pushes = PushesOf(queue, jobs, options);
   if (!pushes.ok()) return {pushes.status(), nullptr};
   Batch batch;
   for (const SharedCommand& push : *pushes) internal::Access::Add(batch, *push);
-  return {CopyCommand(internal::Access::CommandOf(
-              batch, {queue.options.ack, queue.options.timeout})),
-          &Outcome::As<Receipt>};
+  return {
+      CopyCommand(internal::Access::CommandOf(batch, {queue.options.ack, queue.options.timeout})),
+      &Outcome::As<Receipt>};
 }
 
 // For the calls that only a store has.
@@ -61,13 +58,10 @@ OneCall<T> OnStore(const StoreOrTransaction& target, OneCall<T> call) {
   return call;
 }
 template <typename T>
-absl::StatusOr<T> Query(const StoreOrTransaction& target,
-                        absl::StatusOr<SharedCommand> command) {
-  return OnStore<T>(target, {std::move(command), &Outcome::As<T>})
-      .Run(target.commands());
+absl::StatusOr<T> Query(const StoreOrTransaction& target, absl::StatusOr<SharedCommand> command) {
+  return OnStore<T>(target, {std::move(command), &Outcome::As<T>}).Run(target.commands());
 }
-Deferred<Receipt> Defer(const StoreOrTransaction& target,
-                        OneCall<Receipt> call) {
+Deferred<Receipt> Defer(const StoreOrTransaction& target, OneCall<Receipt> call) {
   return OnStore(target, std::move(call)).Defer(target.store);
 }
 
@@ -80,29 +74,24 @@ absl::StatusOr<HookedAsync*> HooksToPop(const StoreOrTransaction& target,
 
 // Not beyond those that are dead at first: a job may die again at once.
 absl::StatusOr<uint64_t> MoveDeadLetters(const StoreOrTransaction& target,
-                                         const QueueCommands& queue,
-                                         bool removes,
+                                         const QueueCommands& queue, bool removes,
                                          std::optional<std::string_view> id) {
   uint64_t moved = 0;
   for (uint64_t left = id ? 1 : UINT64_MAX; left > 0;) {
     const auto turn = Query<std::pair<uint64_t, uint64_t>>(
         target, queue.Make({.rule = "queue.redrive"}, removes, left, id));
-    if (!turn.ok())
-      return moved == 0 ? turn.status()
-                        : engine::WithUnknownOutcome(turn.status());
+    if (!turn.ok()) return moved == 0 ? turn.status() : engine::WithUnknownOutcome(turn.status());
     moved += turn->first;
     left = turn->first == 0 ? 0 : std::min(left - turn->first, turn->second);
   }
   return moved;
 }
 
-absl::Status RunHandler(const Queue::Handler& handler, const Job& job,
-                        std::stop_token stop) {
+absl::Status RunHandler(const Queue::Handler& handler, const Job& job, std::stop_token stop) {
   try {
     return handler(job, std::move(stop));
   } catch (const std::exception& thrown) {
-    return absl::UnknownError(
-        absl::StrCat("the handler threw: ", thrown.what()));
+    return absl::UnknownError(absl::StrCat("the handler threw: ", thrown.what()));
   } catch (...) {
     return absl::UnknownError("the handler threw");
   }
@@ -111,22 +100,20 @@ absl::Status RunHandler(const Queue::Handler& handler, const Job& job,
 // Exponential, with "equal jitter", so that jobs that failed together do not return together.
 absl::Duration BackoffAfter(int attempt, const QueueOptions& options) {
   const absl::Duration most = std::min<absl::Duration>(
-      options.backoff * std::exp2(std::min(attempt - 1, 62)),
-      options.max_backoff);
+      options.backoff * std::exp2(std::min(attempt - 1, 62)), options.max_backoff);
   return most * (0.5 + static_cast<double>(RandomFromSystem() % 1000) / 2000);
 }
 
-absl::Status WorkOn(const recipes::Popper& popper,
-                    const Queue::Handler& handler, const QueueCommands& queue,
-                    Store& store, HookedAsync& hooks,
+absl::Status WorkOn(const recipes::Popper& popper, const Queue::Handler& handler,
+                    const QueueCommands& queue, Store& store, HookedAsync& hooks,
                     const std::stop_token& ending) {
   recipes::LeaseKeeper& keeper = recipes::LeaseKeeper::OfThisProcess();
   const Job& job = *popper.result;
   const MonoTime sent = keeper.Now() + (popper.sent - SystemClock().Mono());
   std::stop_source stop;
   const MonoTime limit = keeper.Now() + queue.options.time_limit;
-  const auto id = keeper.Add({recipes::Lease(queue.options.lease, sent), &hooks,
-                              *queue.Extend(job).command, stop, limit});
+  const auto id = keeper.Add(
+      {recipes::Lease(queue.options.lease, sent), &hooks, *queue.Extend(job).command, stop, limit});
   if (!id.ok()) return id.status();
   // The handler may outlast the store. That cannot end while `using_store` is held.
   Mutex using_store;
@@ -137,17 +124,14 @@ absl::Status WorkOn(const recipes::Popper& popper,
     closed = true;
   });
   const std::stop_callback on_end(ending, [&] { stop.request_stop(); });
-  const absl::Status result = ending.stop_requested()
-                                  ? absl::CancelledError("")
-                                  : RunHandler(handler, job, stop.get_token());
-  const std::string late =
-      keeper.Now() < limit ? "" : "the time limit has passed: ";
+  const absl::Status result = ending.stop_requested() ? absl::CancelledError("")
+                                                      : RunHandler(handler, job, stop.get_token());
+  const std::string late = keeper.Now() < limit ? "" : "the time limit has passed: ";
   const SharedCommand end =
       *(result.ok() ? queue.Done(job)
         : ending.stop_requested()
             ? queue.Release(job)
-            : queue.Retry(job, BackoffAfter(job.attempt, queue.options),
-                          late + result.ToString()))
+            : queue.Retry(job, BackoffAfter(job.attempt, queue.options), late + result.ToString()))
            .command;
   // If all this fails, the job comes back when its lease ends.
   const MutexLock lock(using_store);
@@ -160,8 +144,7 @@ absl::Status WorkOn(const recipes::Popper& popper,
 
 }  // namespace
 
-Queue::Queue(StoreOrTransaction target, std::string_view name,
-             const QueueOptions& options)
+Queue::Queue(StoreOrTransaction target, std::string_view name, const QueueOptions& options)
     : target_(target),
       commands_(std::make_shared<QueueCommands>(
           name, recipes::WithResolvedAck(target.commands(), options))) {}
@@ -174,16 +157,13 @@ Queue Queue::In(Transaction& transaction) const {
 
 KeyName Queue::key() const { return {commands_->key, {kProtectedDatabase}}; }
 
-absl::Status Queue::Push(std::string_view data,
-                         const PushOptions& options) const {
+absl::Status Queue::Push(std::string_view data, const PushOptions& options) const {
   OneCall<Receipt> call = commands_->Push(data, WithId(options));
-  if (target_.transaction != nullptr)
-    call.convert = &Outcome::As<Receipt>;  // there is no result
+  if (target_.transaction != nullptr) call.convert = &Outcome::As<Receipt>;  // there is no result
   return call.Run(target_.commands()).status();
 }
 
-absl::Status Queue::PushMany(Items<std::string_view> jobs,
-                             const PushOptions& options) const {
+absl::Status Queue::PushMany(Items<std::string_view> jobs, const PushOptions& options) const {
   if (target_.store != nullptr)
     return PushAsBatch(*commands_, jobs, options).Run(*target_.store).status();
   // One by one, so that a replica leaves each to the master. The transaction makes them one.
@@ -191,38 +171,32 @@ absl::Status Queue::PushMany(Items<std::string_view> jobs,
   if (!pushes.ok()) return pushes.status();
   for (const SharedCommand& push : *pushes) {
     Outcome outcome;
-    if (absl::Status s =
-            internal::Access::Execute(*target_.transaction, *push, outcome);
-        !s.ok())
+    if (absl::Status s = internal::Access::Execute(*target_.transaction, *push, outcome); !s.ok())
       return s;
   }
   return absl::OkStatus();
 }
 
-absl::Status Queue::Work(const Handler& handler,
-                         const std::stop_token& cancel) const {
+absl::Status Queue::Work(const Handler& handler, const std::stop_token& cancel) const {
   const absl::StatusOr<HookedAsync*> hooks = HooksToPop(target_, *commands_);
   if (!hooks.ok()) return hooks.status();
   const recipes::CloseGuard ending(*target_.store, cancel);
   while (!ending.token().stop_requested()) {
-    recipes::Popper popper(commands_, absl::InfiniteDuration(),
-                           RandomFromSystem);
+    recipes::Popper popper(commands_, absl::InfiniteDuration(), RandomFromSystem);
     (*hooks)->Run(popper, ending.token());
     const absl::StatusOr<Job>& job = popper.result;
     if (!job.ok()) return job.status();
-    const absl::Status worked = WorkOn(popper, handler, *commands_,
-                                       *target_.store, **hooks, ending.token());
+    const absl::Status worked =
+        WorkOn(popper, handler, *commands_, *target_.store, **hooks, ending.token());
     if (!worked.ok()) {
       Release(*job).IgnoreError();
       return worked;
     }
   }
-  return absl::CancelledError(
-      "the call was cancelled, or the store was closed");
+  return absl::CancelledError("the call was cancelled, or the store was closed");
 }
 
-absl::StatusOr<Job> Queue::Pop(Duration wait,
-                               const std::stop_token& cancel) const {
+absl::StatusOr<Job> Queue::Pop(Duration wait, const std::stop_token& cancel) const {
   const absl::StatusOr<HookedAsync*> hooks = HooksToPop(target_, *commands_);
   if (!hooks.ok()) return hooks.status();
   recipes::Popper popper(commands_, wait, RandomFromSystem);
@@ -233,34 +207,27 @@ absl::StatusOr<Job> Queue::Pop(Duration wait,
 absl::Status Queue::Done(const Job& job) const {
   return commands_->Done(job).Run(target_.commands()).status();
 }
-absl::Status Queue::Retry(const Job& job, Duration delay,
-                          std::string_view error) const {
+absl::Status Queue::Retry(const Job& job, Duration delay, std::string_view error) const {
   return commands_->Retry(job, delay, error).Run(target_.commands()).status();
 }
 absl::Status Queue::Release(const Job& job) const {
   return commands_->Release(job).Run(target_.commands()).status();
 }
 absl::Status Queue::Extend(const Job& job) const {
-  return OnStore(target_, commands_->Extend(job))
-      .Run(target_.commands())
-      .status();
+  return OnStore(target_, commands_->Extend(job)).Run(target_.commands()).status();
 }
 
 absl::Status Queue::Cancel(std::string_view id) const {
-  return Query<bool>(target_, commands_->Make({.rule = "queue.cancel"}, id))
-      .status();
+  return Query<bool>(target_, commands_->Make({.rule = "queue.cancel"}, id)).status();
 }
 absl::Status Queue::Clear() const {
-  return Query<Receipt>(target_, commands_->Make({.rule = "key.delete"}))
-      .status();
+  return Query<Receipt>(target_, commands_->Make({.rule = "key.delete"})).status();
 }
 
-absl::StatusOr<std::vector<Job>> Queue::DeadLetters(size_t count,
-                                                    size_t skip) const {
+absl::StatusOr<std::vector<Job>> Queue::DeadLetters(size_t count, size_t skip) const {
   return Query<std::vector<Job>>(
-      target_, commands_->Make(
-                   {.kind = Command::Kind::kRead, .rule = "queue.dead_letters"},
-                   count, skip));
+      target_,
+      commands_->Make({.kind = Command::Kind::kRead, .rule = "queue.dead_letters"}, count, skip));
 }
 absl::StatusOr<uint64_t> Queue::Redrive(std::string_view id) const {
   return MoveDeadLetters(target_, *commands_, /*removes=*/false,
@@ -272,26 +239,22 @@ absl::StatusOr<uint64_t> Queue::ClearDeadLetters() const {
 
 absl::StatusOr<QueueStatus> Queue::status() const {
   auto status = Query<QueueStatus>(
-      target_,
-      commands_->Make({.kind = Command::Kind::kRead, .rule = "queue.status"}));
+      target_, commands_->Make({.kind = Command::Kind::kRead, .rule = "queue.status"}));
   if (status.ok()) status->name = commands_->name;
   return status;
 }
 
 Deferred<Job> AsyncQueue::Pop(Duration wait) const {
   return [queue = queue_, wait](Async::Done<Job> done) {
-    const absl::StatusOr<HookedAsync*> hooks =
-        HooksToPop(queue.target_, *queue.commands_);
+    const absl::StatusOr<HookedAsync*> hooks = HooksToPop(queue.target_, *queue.commands_);
     if (!hooks.ok()) return OperationOf(hooks.status());
-    const auto popper = std::make_shared<recipes::Popper>(queue.commands_, wait,
-                                                          RandomFromSystem);
+    const auto popper = std::make_shared<recipes::Popper>(queue.commands_, wait, RandomFromSystem);
     return (*hooks)->Start(popper, [popper, done = std::move(done)]() mutable {
       if (done) done(std::move(popper->result));
     });
   };
 }
-Deferred<Receipt> AsyncQueue::Push(std::string_view data,
-                                   const PushOptions& options) const {
+Deferred<Receipt> AsyncQueue::Push(std::string_view data, const PushOptions& options) const {
   return Defer(queue_.target_, queue_.commands_->Push(data, WithId(options)));
 }
 Deferred<Receipt> AsyncQueue::PushMany(Items<std::string_view> jobs,
@@ -301,8 +264,7 @@ Deferred<Receipt> AsyncQueue::PushMany(Items<std::string_view> jobs,
 Deferred<Receipt> AsyncQueue::Done(const Job& job) const {
   return Defer(queue_.target_, queue_.commands_->Done(job));
 }
-Deferred<Receipt> AsyncQueue::Retry(const Job& job, Duration delay,
-                                    std::string_view error) const {
+Deferred<Receipt> AsyncQueue::Retry(const Job& job, Duration delay, std::string_view error) const {
   return Defer(queue_.target_, queue_.commands_->Retry(job, delay, error));
 }
 Deferred<Receipt> AsyncQueue::Release(const Job& job) const {

@@ -12,21 +12,16 @@ absl::Status CheckFinite(const char* name, absl::Duration delay) {
 
 absl::Status Validate(const QueueOptions& options) {
   if (options.lease < absl::Milliseconds(1) || options.lease > absl::Hours(24))
-    return InvalidOption("lease", absl::FormatDuration(options.lease),
-                         "1ms to 24h");
+    return InvalidOption("lease", absl::FormatDuration(options.lease), "1ms to 24h");
   if (options.max_attempts < 1)
-    return InvalidOption("max_attempts", std::to_string(options.max_attempts),
-                         "1 or more");
+    return InvalidOption("max_attempts", std::to_string(options.max_attempts), "1 or more");
   if (std::min(options.backoff, options.max_backoff) < absl::ZeroDuration())
     return InvalidOption("backoff or max_backoff", "negative", "0 or more");
   if (options.timeout <= absl::ZeroDuration())
-    return InvalidOption("timeout", absl::FormatDuration(options.timeout),
-                         "more than 0");
+    return InvalidOption("timeout", absl::FormatDuration(options.timeout), "more than 0");
   if (options.time_limit <= absl::ZeroDuration())
-    return InvalidOption("time_limit", absl::FormatDuration(options.time_limit),
-                         "more than 0");
-  return CheckFinite("backoff or max_backoff",
-                     std::max(options.backoff, options.max_backoff));
+    return InvalidOption("time_limit", absl::FormatDuration(options.time_limit), "more than 0");
+  return CheckFinite("backoff or max_backoff", std::max(options.backoff, options.max_backoff));
 }
 
 // For a rule whose result is whether it was applied.
@@ -40,47 +35,36 @@ auto OrElse(absl::StatusCode code, const char* message) {
 }  // namespace
 
 QueueCommands::QueueCommands(std::string_view queue, const QueueOptions& given)
-    : name(queue),
-      key(internal::kQueuePrefix + name),
-      options(given),
-      valid(Validate(given)) {}
+    : name(queue), key(internal::kQueuePrefix + name), options(given), valid(Validate(given)) {}
 
-OneCall<Receipt> QueueCommands::Push(std::string_view data,
-                                     const PushOptions& push) const {
+OneCall<Receipt> QueueCommands::Push(std::string_view data, const PushOptions& push) const {
   absl::Status s = CheckFinite("delay", push.delay);
   // Or a client could not push it in a transaction.
   if (data.size() > Queue::kMaxJobBytes)
-    s = InvalidOption("the size of the job", std::to_string(data.size()),
-                      "up to 256 KiB");
-  if (push.id.size() > 256)
-    s = InvalidOption("id", "too long", "up to 256 bytes");
+    s = InvalidOption("the size of the job", std::to_string(data.size()), "up to 256 KiB");
+  if (push.id.size() > 256) s = InvalidOption("id", "too long", "up to 256 bytes");
   if (push.priority < -100 || push.priority > 100)
     s = InvalidOption("priority", std::to_string(push.priority), "-100 to 100");
   if (!s.ok()) return {s, nullptr};
-  return {Make({.rule = "queue.push", .value = data}, push.id, push.priority,
-               push.delay),
+  return {Make({.rule = "queue.push", .value = data}, push.id, push.priority, push.delay),
           OrElse(absl::StatusCode::kAlreadyExists,
                  "a job with this id waits already; nothing was applied")};
 }
 
 OneCall<Receipt> QueueCommands::Retry(const Job& job, absl::Duration delay,
                                       std::string_view error) const {
-  if (absl::Status s = CheckFinite("delay", delay); !s.ok())
-    return {s, nullptr};
+  if (absl::Status s = CheckFinite("delay", delay); !s.ok()) return {s, nullptr};
   return End("queue.retry", job, error.substr(0, 1024), delay);
 }
 
 OneCall<Receipt> QueueCommands::Extend(const Job& job) const {
   return {End("queue.extend", job, options.lease).command,
-          OrElse(absl::StatusCode::kNotFound,
-                 "the job is done, or was queued again")};
+          OrElse(absl::StatusCode::kNotFound, "the job is done, or was queued again")};
 }
 
 CallStep Popper::Step(CallStep::Kind kind) const {
   const QueueOptions& options = queue_->options;
-  return {kind,
-          *queue_->Make({.rule = "queue.pop"}, token_, options.lease,
-                        options.max_attempts),
+  return {kind, *queue_->Make({.rule = "queue.pop"}, token_, options.lease, options.max_attempts),
           since_ + wait_, since_};
 }
 
@@ -103,13 +87,11 @@ CallStep Popper::OnWaited(bool ready, MonoTime now) {
 CallStep Popper::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
   if (std::exchange(counting_, false)) {
     if (!outcome.ok()) return Abort(outcome.status());
-    return outcome->As<QueueStatus>().ready > 0 ? OnWaited(true, now)
-                                                : CallStep{};
+    return outcome->As<QueueStatus>().ready > 0 ? OnWaited(true, now) : CallStep{};
   }
   const bool has_time = now < since_ + wait_;
   queue_->busy = outcome.ok() && !outcome->tuple.empty();
-  if (outcome.ok() && outcome->tuple.empty())
-    return has_time ? Step(CallStep::kAwait) : CallStep{};
+  if (outcome.ok() && outcome->tuple.empty()) return has_time ? Step(CallStep::kAwait) : CallStep{};
   if (outcome.ok()) {
     result = outcome->As<Job>();
     result->token = token_;
@@ -118,13 +100,11 @@ CallStep Popper::OnOutcome(absl::StatusOr<Outcome> outcome, MonoTime now) {
   const absl::Status& error = outcome.status();
   CallStep next =
       IsTransient(error) && has_time
-          ? CallStep{.kind = CallStep::kPause,
-                     .until = std::min(now + kBackOff, since_ + wait_)}
+          ? CallStep{.kind = CallStep::kPause, .until = std::min(now + kBackOff, since_ + wait_)}
           : Abort(error);
   if (absl::IsDeadlineExceeded(error) || absl::IsCancelled(error)) {
-    next.undo =
-        *queue_->Make({.rule = "queue.give_back", .timeout = kUndoTimeout},
-                      std::string_view(), std::exchange(token_, random_()));
+    next.undo = *queue_->Make({.rule = "queue.give_back", .timeout = kUndoTimeout},
+                              std::string_view(), std::exchange(token_, random_()));
   }
   return next;
 }

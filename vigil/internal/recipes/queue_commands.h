@@ -18,9 +18,7 @@
 
 namespace vigil {
 
-auto TupleMembers(MaybeConst<Job> auto& s) {
-  return std::tie(s.data, s.id, s.attempt, s.error);
-}
+auto TupleMembers(MaybeConst<Job> auto& s) { return std::tie(s.data, s.id, s.attempt, s.error); }
 
 }  // namespace vigil
 
@@ -33,27 +31,20 @@ struct QueueCommands {
   // REQUIRES: `push` has an id.
   OneCall<Receipt> Push(std::string_view data, const PushOptions& push) const;
   OneCall<Receipt> Done(const Job& job) const { return End("queue.done", job); }
-  OneCall<Receipt> Retry(const Job& job, absl::Duration delay,
-                         std::string_view error) const;
-  OneCall<Receipt> Release(const Job& job) const {
-    return End("queue.give_back", job);
-  }
+  OneCall<Receipt> Retry(const Job& job, absl::Duration delay, std::string_view error) const;
+  OneCall<Receipt> Release(const Job& job) const { return End("queue.give_back", job); }
   OneCall<Receipt> Extend(const Job& job) const;
 
   // Fills in the key and the Ack, and the time-out unless `command` has one. An error is that of the options.
-  absl::StatusOr<SharedCommand> Make(Command command,
-                                     const auto&... arguments) const {
+  absl::StatusOr<SharedCommand> Make(Command command, const auto&... arguments) const {
     if (!valid.ok()) return valid;
     command.key = {key, {kProtectedDatabase}};
     command.ack = options.ack;
-    if (command.timeout == absl::ZeroDuration())
-      command.timeout = options.timeout;
+    if (command.timeout == absl::ZeroDuration()) command.timeout = options.timeout;
     return CopyCommand(internal::Request(command, arguments...).command());
   }
-  OneCall<Receipt> End(internal::RuleId rule, const Job& job,
-                       const auto&... more) const {
-    return {Make({.rule = rule}, job.id, job.token, more...),
-            &Outcome::As<Receipt>};
+  OneCall<Receipt> End(internal::RuleId rule, const Job& job, const auto&... more) const {
+    return {Make({.rule = rule}, job.id, job.token, more...), &Outcome::As<Receipt>};
   }
 
   const std::string name;

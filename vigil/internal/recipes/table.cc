@@ -36,8 +36,7 @@ class TtlRenewals {
 
 // A node of a group answers by its own clock, which testing::Group can move. A client would ask the
 // master, so the machine's clock is used for a store without a name.
-absl::Duration TimeLeft(Store& store, std::string_view name, int database,
-                        absl::Time expires_at) {
+absl::Duration TimeLeft(Store& store, std::string_view name, int database, absl::Time expires_at) {
   if (!recipes::HooksOf(store).name().empty())
     return store.TimeToLive(name, {database}).value_or(absl::ZeroDuration());
   return expires_at - absl::FromUnixMillis(SystemClock().Wall().ms);
@@ -52,29 +51,23 @@ bool IsRenewalDue(absl::Duration left, absl::Duration ttl) {
 
 }  // namespace
 
-void RenewTtl(const StoreOrTransaction& target, std::string_view name,
-              absl::Time expires_at, const TableOptions& options) {
+void RenewTtl(const StoreOrTransaction& target, std::string_view name, absl::Time expires_at,
+              const TableOptions& options) {
   if (Transaction* const transaction = target.transaction) {
     if (IsRenewalDue(expires_at - transaction->now(), options.ttl))
-      transaction->Expire(name, options.ttl, {.database = options.database})
-          .IgnoreError();
+      transaction->Expire(name, options.ttl, {.database = options.database}).IgnoreError();
     return;
   }
   Store& store = *target.store;
-  if (!IsRenewalDue(TimeLeft(store, name, options.database, expires_at),
-                    options.ttl))
-    return;
+  if (!IsRenewalDue(TimeLeft(store, name, options.database, expires_at), options.ttl)) return;
   static auto* const renewals = new TtlRenewals;
   const TtlRenewals::Key key(options.database, name);
   if (!renewals->Begin(&store, key)) return;
-  const auto done = [of = &store, key](const absl::StatusOr<Outcome>&) {
-    renewals->End(of, key);
-  };
-  Request expire =
-      ExpireRequest(name, options.ttl, absl::InfiniteFuture(),
-                    {.timeout = options.timeout, .database = options.database});
-  const AsyncOperation begun = recipes::HooksOf(store).Execute(
-      expire.command(), done, AckDelivery::kInline);
+  const auto done = [of = &store, key](const absl::StatusOr<Outcome>&) { renewals->End(of, key); };
+  Request expire = ExpireRequest(name, options.ttl, absl::InfiniteFuture(),
+                                 {.timeout = options.timeout, .database = options.database});
+  const AsyncOperation begun =
+      recipes::HooksOf(store).Execute(expire.command(), done, AckDelivery::kInline);
   if (!begun.accepted()) done(begun.status());
 }
 

@@ -35,8 +35,7 @@ struct Method {
   const char* service = "vigil.admin.v1.Admin";
 };
 
-inline constexpr size_t kRequestBytesMax =
-    1 << 20;  // sixteen of the longest keys
+inline constexpr size_t kRequestBytesMax = 1 << 20;  // sixteen of the longest keys
 
 // A client must not make the node copy all its data at once.
 inline constexpr size_t kValuesBytesMax = 16 << 20;
@@ -173,8 +172,7 @@ inline constexpr absl::Duration kAwaitMax = absl::Seconds(5);
 // A step of a WaitLoop: of a read, or, with Access::kWrite, of a pop.
 template <Access kAccess>
 struct AwaitRequest {
-  static constexpr Method kMethod{
-      kAccess == Access::kRead ? "Await" : "AwaitTurn", kAccess};
+  static constexpr Method kMethod{kAccess == Access::kRead ? "Await" : "AwaitTurn", kAccess};
   using Reply = AwaitReply;
   SharedCommand command = {};
   absl::Duration wait = {};
@@ -234,8 +232,8 @@ struct DryRunRequest {
 
 inline absl::Status NotForClients() {
   return absl::FailedPreconditionError(
-      "a client's transaction cannot use whole databases or Watch; nothing was "
-      "applied. Call a procedure instead");
+      "a client's transaction cannot use whole databases or Watch; nothing was applied. Call a "
+      "procedure instead");
 }
 
 struct ChangeMembersRequest {
@@ -310,25 +308,21 @@ struct HealthReply {
 
 // Kubernetes' probes cannot authenticate.
 struct HealthRequest {
-  static constexpr Method kMethod{"Check", std::nullopt,
-                                  "grpc.health.v1.Health"};
+  static constexpr Method kMethod{"Check", std::nullopt, "grpc.health.v1.Health"};
   using Reply = HealthReply;
   std::string service = {};
 };
 
 using Request =
-    std::variant<StatusRequest, PollRequest, GetRequest, GetManyRequest,
-                 InspectRequest, ScanRequest, KeyCountRequest,
-                 ChangeMembersRequest, BackupRequest, FailoverRequest,
-                 RecoverRequest, GetOptionsRequest, SetOptionsRequest,
-                 HealthRequest, ListDroppedRequest, QueryRequest,
-                 AwaitRequest<Access::kRead>, AwaitRequest<Access::kWrite>,
-                 ChangesRequest, DryRunRequest, CheckRequest>;
+    std::variant<StatusRequest, PollRequest, GetRequest, GetManyRequest, InspectRequest,
+                 ScanRequest, KeyCountRequest, ChangeMembersRequest, BackupRequest, FailoverRequest,
+                 RecoverRequest, GetOptionsRequest, SetOptionsRequest, HealthRequest,
+                 ListDroppedRequest, QueryRequest, AwaitRequest<Access::kRead>,
+                 AwaitRequest<Access::kWrite>, ChangesRequest, DryRunRequest, CheckRequest>;
 using Reply =
-    std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply,
-                 InspectReply, ScanReply, KeyCountReply, RecoveryReport,
-                 GetOptionsReply, HealthReply, ListDroppedReply, QueryReply,
-                 AwaitReply, ChangesReply, DryRunReply, CheckReport>;
+    std::variant<Empty, NodeStatus, PollReply, GetReply, GetManyReply, InspectReply, ScanReply,
+                 KeyCountReply, RecoveryReport, GetOptionsReply, HealthReply, ListDroppedReply,
+                 QueryReply, AwaitReply, ChangesReply, DryRunReply, CheckReport>;
 
 inline Method MethodOf(const Request& request) {
   return std::visit([](const auto& each) { return each.kMethod; }, request);

@@ -14,8 +14,7 @@
 
 namespace vigil::admin {
 
-AdminServer::AdminServer(std::function<NodeReport()> report,
-                         std::function<bool()> ready)
+AdminServer::AdminServer(std::function<NodeReport()> report, std::function<bool()> ready)
     : run_(RandomFromSystem()),
       report_(std::move(report)),
       ready_(std::move(ready)),
@@ -33,8 +32,7 @@ bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
   // In the queues, a request with many short keys takes fifty times its size.
   constexpr size_t kAwaitingBytesMax = 4 << 20;
   Command command = request.command != nullptr ? *request.command : Command{};
-  command.kind =
-      kAccess == Access::kRead ? Command::Kind::kRead : Command::Kind::kWrite;
+  command.kind = kAccess == Access::kRead ? Command::Kind::kRead : Command::Kind::kWrite;
   const size_t bytes = BytesOf(command);
   if ((awaiting_bytes_ += bytes) > kAwaitingBytesMax) {
     awaiting_bytes_ -= bytes;
@@ -43,27 +41,23 @@ bool AdminServer::Await(uint64_t call, const AwaitRequest<kAccess>& request,
   const MonoTime now = SystemClock().Mono();
   const WaitStep step{
       .since = now + -request.waited,
-      .until = now + std::clamp(std::min(request.wait, timeout),
-                                absl::ZeroDuration(), kAwaitMax)};
-  parts_.turns->Begin(command, step,
-                      [this, call, bytes](absl::StatusOr<bool> ready) {
-                        awaiting_bytes_ -= bytes;
-                        if (ready.ok()) {
-                          calls_.Answer(call, AwaitReply{*ready});
-                        } else {
-                          calls_.Answer(call, ready.status());
-                        }
-                      });
+      .until = now + std::clamp(std::min(request.wait, timeout), absl::ZeroDuration(), kAwaitMax)};
+  parts_.turns->Begin(command, step, [this, call, bytes](absl::StatusOr<bool> ready) {
+    awaiting_bytes_ -= bytes;
+    if (ready.ok()) {
+      calls_.Answer(call, AwaitReply{*ready});
+    } else {
+      calls_.Answer(call, ready.status());
+    }
+  });
   return true;
 }
 
-absl::Status AdminServer::Poll(uint64_t call, ChangesRequest request,
-                               const Node& node) {
+absl::Status AdminServer::Poll(uint64_t call, ChangesRequest request, const Node& node) {
   if (const RoleView view = node.role(); view.role != NodeRole::kMaster)
     return NotMasterError(view);
   const auto done = [this, call](std::vector<ChangeBatch> batches) {
-    from_changes_.Pass(
-        [&] { calls_.Answer(call, ChangesReply{std::move(batches)}); });
+    from_changes_.Pass([&] { calls_.Answer(call, ChangesReply{std::move(batches)}); });
   };
   const absl::Duration wait = std::max(request.wait, absl::ZeroDuration());
   return parts_.changes->Poll({.watches = std::move(request.watches),
@@ -72,12 +66,10 @@ absl::Status AdminServer::Poll(uint64_t call, ChangesRequest request,
                                .done = done});
 }
 
-void AdminServer::Serve(Request request, absl::Duration timeout,
-                        Answer answer) {
+void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer) {
   Node* const node = node_;
   if (node == nullptr) {
-    return answer(absl::UnavailableError(
-        "the node is starting or closing; nothing was changed"));
+    return answer(absl::UnavailableError("the node is starting or closing; nothing was changed"));
   }
   const uint64_t call = calls_.Add(std::move(answer));
   if (call == 0) return;
@@ -87,28 +79,26 @@ void AdminServer::Serve(Request request, absl::Duration timeout,
       calls_.Answer(call, CheckHealth(each));
       return true;
     } else if constexpr (std::is_same_v<R, PollRequest>) {
-      return polls_.Add(each, [this, call](PollReply reply) {
-        calls_.Answer(call, std::move(reply));
-      });
+      return polls_.Add(each,
+                        [this, call](PollReply reply) { calls_.Answer(call, std::move(reply)); });
     } else if constexpr (std::is_same_v<typename R::Reply, AwaitReply>) {
       return Await(call, each, timeout);
     } else if constexpr (std::is_same_v<R, ChangesRequest>) {
       each.wait = std::min({each.wait, timeout, R::kWaitMax});
-      if (absl::Status s = Poll(call, std::move(each), *node); !s.ok())
-        calls_.Answer(call, s);
+      if (absl::Status s = Poll(call, std::move(each), *node); !s.ok()) calls_.Answer(call, s);
       return true;
     } else {
       return pool
-          .TryPost([this, call,
-                    calls = NodeCalls{*node, *parts_.engine, run_, timeout},
+          .TryPost([this, call, calls = NodeCalls{*node, *parts_.engine, run_, timeout},
                     own = std::move(each)] { calls_.Answer(call, calls(own)); })
           .ok();
     }
   };
   if (std::visit(begin, request)) return;
-  calls_.Answer(call, absl::UnavailableError(
-                          "the node has no thread for another call of a "
-                          "client; nothing was changed; try again"));
+  calls_.Answer(
+      call,
+      absl::UnavailableError(
+          "the node has no thread for another call of a client; nothing was changed; try again"));
 }
 
 Executor& AdminServer::PoolFor(const Request& request) {
@@ -119,11 +109,9 @@ Executor& AdminServer::PoolFor(const Request& request) {
              : reads_;
 }
 
-absl::StatusOr<Reply> AdminServer::CheckHealth(
-    const HealthRequest& request) const {
+absl::StatusOr<Reply> AdminServer::CheckHealth(const HealthRequest& request) const {
   const auto reply = [](bool serving) {
-    return HealthReply{serving ? HealthReply::Serving::kYes
-                               : HealthReply::Serving::kNo};
+    return HealthReply{serving ? HealthReply::Serving::kYes : HealthReply::Serving::kNo};
   };
   if (request.service.empty()) return reply(true);
   if (request.service == "ready") return reply(ready_());

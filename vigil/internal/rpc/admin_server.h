@@ -66,8 +66,7 @@ class AdminServer {
   Executor& PoolFor(const Request& request);
   absl::StatusOr<Reply> CheckHealth(const HealthRequest& request) const;
   template <Access kAccess>
-  bool Await(uint64_t call, const AwaitRequest<kAccess>& request,
-             absl::Duration timeout);
+  bool Await(uint64_t call, const AwaitRequest<kAccess>& request, absl::Duration timeout);
   absl::Status Poll(uint64_t call, ChangesRequest request, const Node& node);
 
   const uint64_t run_;
@@ -81,12 +80,9 @@ class AdminServer {
   LongPolls polls_;
   // Three pools, so that readers cannot keep an operator out. The first is for calls
   // that never wait.
-  Executor reports_{
-      {.thread = "vigil-admin", .threads_max = 8, .queues = false}};
-  Executor reads_{
-      {.thread = "vigil-admin", .threads_max = 32, .queues = false}};
-  Executor changes_{
-      {.thread = "vigil-admin", .threads_max = 8, .queues = false}};
+  Executor reports_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};
+  Executor reads_{{.thread = "vigil-admin", .threads_max = 32, .queues = false}};
+  Executor changes_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};
 };
 
 }  // namespace vigil::admin

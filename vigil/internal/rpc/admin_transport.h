@@ -29,10 +29,8 @@ struct RpcResult {
   // Of a failure: whether the same read may succeed later. kCancelled: the node is closing.
   bool MayPass() const {
     const absl::Status& error = reply.status();
-    if (absl::IsUnauthenticated(error) || absl::IsUnimplemented(error))
-      return false;
-    return fate != Fate::kAnswered || absl::IsCancelled(error) ||
-           absl::IsUnavailable(error);
+    if (absl::IsUnauthenticated(error) || absl::IsUnimplemented(error)) return false;
+    return fate != Fate::kAnswered || absl::IsCancelled(error) || absl::IsUnavailable(error);
   }
 };
 
@@ -43,8 +41,7 @@ class AdminTransport {
   // Does not block. `done` is called once, on another thread and under no lock, at
   // the latest a moment after `timeout`. Returns the number for Cancel(), or 0 after
   // Close(): then `done` is not called.
-  virtual uint64_t Call(const std::string& address, Request request,
-                        absl::Duration timeout,
+  virtual uint64_t Call(const std::string& address, Request request, absl::Duration timeout,
                         std::function<void(RpcResult)> done) = 0;
   virtual void Cancel(uint64_t call) = 0;
   // Closes the connection to `address` when its calls have ended.

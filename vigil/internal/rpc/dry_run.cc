@@ -17,29 +17,25 @@ absl::Status DryRunReads(const std::vector<NamedKey>& keys, int databases,
   size_t bytes = reply.outcome.size();
   for (const auto& [key, database] : keys) {
     FoundKey& found = reply.found.emplace_back();
-    if (bytes > kValuesBytesMax || !CheckDatabase(database, databases).ok())
-      continue;
+    if (bytes > kValuesBytesMax || !CheckDatabase(database, databases).ok()) continue;
     const auto info = transaction.Inspect(key, database);
     const auto entry = transaction.Get(key, database);
     if (info && entry) found = {*info, std::string(entry->value)};
     bytes += found.data.size();
   }
   if (bytes <= kValuesBytesMax) return absl::OkStatus();
-  return engine::TooLargeError(absl::StrCat(
-      "a client's transaction may read ", kValuesBytesMax,
-      " bytes at once; nothing was applied. Call a procedure instead"));
+  return engine::TooLargeError(
+      absl::StrCat("a client's transaction may read ", kValuesBytesMax,
+                   " bytes at once; nothing was applied. Call a procedure instead"));
 }
 
-absl::Status DryRunIn(engine::Transaction& transaction,
-                      const DryRunRequest& request, int databases,
+absl::Status DryRunIn(engine::Transaction& transaction, const DryRunRequest& request, int databases,
                       DryRunReply& reply) {
   Outcome outcome;
   if (request.now) {
     internal::Request replay = ReplayRequest(request.proposal, *request.now);
-    if (absl::Status s = engine::CheckArguments(replay.command()); !s.ok())
-      return s;
-    const absl::Status repeated =
-        transaction.Execute(replay.command(), outcome);
+    if (absl::Status s = engine::CheckArguments(replay.command()); !s.ok()) return s;
+    const absl::Status repeated = transaction.Execute(replay.command(), outcome);
     if (!repeated.ok()) return repeated;
   }
   if (request.step != nullptr) {
@@ -48,8 +44,7 @@ absl::Status DryRunIn(engine::Transaction& transaction,
     reply.popped = transaction.popped();
     reply.reason = static_cast<uint64_t>(engine::ReasonIn(reply.refusal));
   }
-  const absl::Status read =
-      DryRunReads(request.reads, databases, transaction, reply);
+  const absl::Status read = DryRunReads(request.reads, databases, transaction, reply);
   if (!read.ok()) return read;
 
   // The time of the first step stands, even while nothing is written.
@@ -60,24 +55,22 @@ absl::Status DryRunIn(engine::Transaction& transaction,
 
 }  // namespace
 
-absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request,
-                                   engine::Engine& engine) {
+absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine) {
   const int databases = engine.limits().databases;
   std::vector<KeyName> keys;
   for (const auto& [key, database] : request.keys) {
     keys.push_back({key, {database}});
-    if (absl::Status s = engine::CheckDeclared(keys.back(), databases); !s.ok())
-      return s;
+    if (absl::Status s = engine::CheckDeclared(keys.back(), databases); !s.ok()) return s;
   }
   DryRunReply reply;
-  const absl::StatusOr<uint64_t> ran = engine.Transact(
-      {.keys = keys,
-       .all_keys = request.all_keys,
-       .mode = engine::TransactionScope::Mode::kPropose},
-      [&](engine::Transaction* transaction) {
-        reply = {};
-        return DryRunIn(*transaction, request, databases, reply);
-      });
+  const absl::StatusOr<uint64_t> ran =
+      engine.Transact({.keys = keys,
+                       .all_keys = request.all_keys,
+                       .mode = engine::TransactionScope::Mode::kPropose},
+                      [&](engine::Transaction* transaction) {
+                        reply = {};
+                        return DryRunIn(*transaction, request, databases, reply);
+                      });
   if (absl::IsFailedPrecondition(ran.status())) return NotForClients();
   if (!ran.ok()) return ran.status();
   return reply;

@@ -12,8 +12,7 @@ namespace vigil::admin {
 
 // Fills in all but `point` and `swapped_at`. An error fails the whole run; kAborted: a key that it has read
 // has changed.
-absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request,
-                                   engine::Engine& engine);
+absl::StatusOr<DryRunReply> DryRun(const DryRunRequest& request, engine::Engine& engine);
 
 }  // namespace vigil::admin
 

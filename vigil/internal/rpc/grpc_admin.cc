@@ -33,45 +33,38 @@ using replication::GrpcConnection;
 using replication::UnaryResult;
 
 // The words of the layers below are those of one node about another.
-absl::Status ExplainToClient(const GrpcConnection& connection,
-                             const absl::Status& why) {
+absl::Status ExplainToClient(const GrpcConnection& connection, const absl::Status& why) {
   if (absl::IsUnimplemented(why)) {
-    return absl::UnimplementedError(absl::StrCat(
-        connection.address(), " is no Vigil node, or too old for this call"));
+    return absl::UnimplementedError(
+        absl::StrCat(connection.address(), " is no Vigil node, or too old for this call"));
   }
   return {why.code(),
-          absl::StrReplaceAll(
-              connection.Explain(why).message(),
-              {{"refused this node", "refused this client"},
-               {"this node refused", "this client refused"},
-               {"this node's certificate", "this client's certificate"},
-               {"this node does not use", "this client does not use"}})};
+          absl::StrReplaceAll(connection.Explain(why).message(),
+                              {{"refused this node", "refused this client"},
+                               {"this node refused", "this client refused"},
+                               {"this node's certificate", "this client's certificate"},
+                               {"this node does not use", "this client does not use"}})};
 }
 
 class GrpcAdminTransport final : public AdminTransport {
  public:
-  GrpcAdminTransport(replication::GrpcLoop& loop,
-                     const replication::Credentials& credentials,
+  GrpcAdminTransport(replication::GrpcLoop& loop, const replication::Credentials& credentials,
                      size_t message_bytes_max)
       : channel_(loop, credentials, message_bytes_max) {}
   ~GrpcAdminTransport() override { Close(); }
 
-  uint64_t Call(const std::string& address, Request request,
-                absl::Duration timeout,
+  uint64_t Call(const std::string& address, Request request, absl::Duration timeout,
                 std::function<void(RpcResult)> done) override {
     const std::string path = PathOf(request);
     std::string bytes = EncodeRequest(request);
-    return channel_.Call(
-        address, path, std::move(bytes), timeout,
-        [this, like = std::move(request), done = std::move(done)](
-            const GrpcConnection& used, const UnaryResult& result) {
-          done(Conclude(used, like, result));
-        });
+    return channel_.Call(address, path, std::move(bytes), timeout,
+                         [this, like = std::move(request), done = std::move(done)](
+                             const GrpcConnection& used, const UnaryResult& result) {
+                           done(Conclude(used, like, result));
+                         });
   }
   void Cancel(uint64_t call) override { channel_.Cancel(call); }
-  void Disconnect(const std::string& address) override {
-    channel_.Disconnect(address);
-  }
+  void Disconnect(const std::string& address) override { channel_.Disconnect(address); }
   void Close() override { channel_.Close(); }
 
  private:
@@ -79,9 +72,8 @@ class GrpcAdminTransport final : public AdminTransport {
                      const UnaryResult& result) {
     if (result.reply.ok() || !result.refusal.ok()) {
       connection.Reached();
-      return {Fate::kAnswered, result.reply.ok()
-                                   ? DecodeReply(like, *result.reply)
-                                   : result.refusal};
+      return {Fate::kAnswered,
+              result.reply.ok() ? DecodeReply(like, *result.reply) : result.refusal};
     }
     RpcResult failure{result.sent ? Fate::kLost : Fate::kNotSent,
                       ExplainToClient(connection, result.reply.status()),
@@ -92,14 +84,11 @@ class GrpcAdminTransport final : public AdminTransport {
       MutexLock lock(mu_);
       // A connection that was redirected says nothing against its endpoint.
       const bool outdated = connection.IsOutdated();
-      if (!failure.tentative && !outdated)
-        failed_endpoints_.insert(connection.endpoint());
+      if (!failure.tentative && !outdated) failed_endpoints_.insert(connection.endpoint());
       connection.Failed();
-      failure.tentative |=
-          !failed_endpoints_.contains(connection.NextEndpoint());
+      failure.tentative |= !failed_endpoints_.contains(connection.NextEndpoint());
     }
-    if (!result.cancelled)
-      channel_.Disconnect(connection.address(), &connection);
+    if (!result.cancelled) channel_.Disconnect(connection.address(), &connection);
     return failure;
   }
 
@@ -119,8 +108,7 @@ constexpr size_t kSmallRequestBytesMax = 4 << 10;
 
 // A little less than the caller waits, so that the node's own error reaches it.
 absl::Duration TimeoutOf(const grpc::ServerContext& context) {
-  if (context.deadline() == std::chrono::system_clock::time_point::max())
-    return absl::Minutes(1);
+  if (context.deadline() == std::chrono::system_clock::time_point::max()) return absl::Minutes(1);
   const absl::Duration left =
       absl::FromChrono(context.deadline() - std::chrono::system_clock::now());
   return left - std::min(left / 10, absl::Milliseconds(200));
@@ -142,10 +130,8 @@ bool IsForWitnesses(const Request& request) {
 class ReflectionStream final
     : public replication::GrpcServerStream<grpc::ByteBuffer, grpc::ByteBuffer> {
  public:
-  ReflectionStream(const GrpcService::Method& method,
-                   Authenticator& authenticator)
-      : GrpcServerStream(method, /*unsent_max=*/2),
-        authenticator_(authenticator) {}
+  ReflectionStream(const GrpcService::Method& method, Authenticator& authenticator)
+      : GrpcServerStream(method, /*unsent_max=*/2), authenticator_(authenticator) {}
 
  private:
   absl::Status OnCall(grpc::ServerContext& context) override {
@@ -161,19 +147,16 @@ class ReflectionStream final
   Authenticator& authenticator_;
 };
 
-absl::Status AdmitCaller(Authenticator& authenticator,
-                         const grpc::ServerContext& context, Access needed,
-                         bool or_witness) {
+absl::Status AdmitCaller(Authenticator& authenticator, const grpc::ServerContext& context,
+                         Access needed, bool or_witness) {
   const absl::Status status = authenticator.Authenticate(context, needed);
-  const bool as_witness =
-      or_witness && absl::IsPermissionDenied(status) &&
-      authenticator.Authenticate(context, Access::kWitness).ok();
+  const bool as_witness = or_witness && absl::IsPermissionDenied(status) &&
+                          authenticator.Authenticate(context, Access::kWitness).ok();
   return as_witness ? absl::OkStatus() : status;
 }
 
 // Serves the method of `like`.
-UnaryMethod MakeMethod(const Request& like, AdminServer& server,
-                       Authenticator& authenticator) {
+UnaryMethod MakeMethod(const Request& like, AdminServer& server, Authenticator& authenticator) {
   const std::optional<Access> access = MethodOf(like).access;
   // Whether a witness may make a change is known only when the request is decoded.
   const bool changes = access == Access::kAdmin;
@@ -185,14 +168,14 @@ UnaryMethod MakeMethod(const Request& like, AdminServer& server,
     };
   }
   method.request_bytes_max = access ? kRequestBytesMax : kSmallRequestBytesMax;
-  method.answer = [=, &server, &authenticator](
-                      const grpc::ServerContext& context,
-                      const std::string& bytes, UnaryMethod::Respond respond) {
+  method.answer = [=, &server, &authenticator](const grpc::ServerContext& context,
+                                               const std::string& bytes,
+                                               UnaryMethod::Respond respond) {
     absl::StatusOr<Request> request = DecodeRequest(like, bytes);
     if (!request.ok()) return respond(request.status());
     if (changes) {
-      const absl::Status admitted = AdmitCaller(
-          authenticator, context, Access::kAdmin, IsForWitnesses(*request));
+      const absl::Status admitted =
+          AdmitCaller(authenticator, context, Access::kAdmin, IsForWitnesses(*request));
       if (!admitted.ok()) return respond(admitted);
     }
     server.Serve(*std::move(request), TimeoutOf(context),
@@ -206,15 +189,13 @@ UnaryMethod MakeMethod(const Request& like, AdminServer& server,
 
 }  // namespace
 
-std::unique_ptr<GrpcService> MakeAdminService(AdminServer& server,
-                                              Authenticator& authenticator) {
+std::unique_ptr<GrpcService> MakeAdminService(AdminServer& server, Authenticator& authenticator) {
   auto service = std::make_unique<GrpcService>();
   for (const Request& like : AllRequests())
     service->AddUnary(PathOf(like), MakeMethod(like, server, authenticator));
   for (const char* version : {"v1", "v1alpha"}) {
     service->AddStream(
-        absl::StrCat("/grpc.reflection.", version,
-                     ".ServerReflection/ServerReflectionInfo"),
+        absl::StrCat("/grpc.reflection.", version, ".ServerReflection/ServerReflectionInfo"),
         [&authenticator](const GrpcService::Method& method) {
           std::make_shared<ReflectionStream>(method, authenticator)->Await();
         });
@@ -222,11 +203,10 @@ std::unique_ptr<GrpcService> MakeAdminService(AdminServer& server,
   return service;
 }
 
-std::unique_ptr<AdminTransport> MakeGrpcAdminTransport(
-    replication::GrpcLoop& loop, const replication::Credentials& credentials,
-    size_t message_bytes_max) {
-  return std::make_unique<GrpcAdminTransport>(loop, credentials,
-                                              message_bytes_max);
+std::unique_ptr<AdminTransport> MakeGrpcAdminTransport(replication::GrpcLoop& loop,
+                                                       const replication::Credentials& credentials,
+                                                       size_t message_bytes_max) {
+  return std::make_unique<GrpcAdminTransport>(loop, credentials, message_bytes_max);
 }
 
 }  // namespace vigil::admin

@@ -23,9 +23,9 @@ namespace vigil::admin {
 class AdminServer;
 
 // The client's end. `loop` and `credentials` must outlive it.
-std::unique_ptr<AdminTransport> MakeGrpcAdminTransport(
-    replication::GrpcLoop& loop, const replication::Credentials& credentials,
-    size_t message_bytes_max);
+std::unique_ptr<AdminTransport> MakeGrpcAdminTransport(replication::GrpcLoop& loop,
+                                                       const replication::Credentials& credentials,
+                                                       size_t message_bytes_max);
 
 // The node's end. Both arguments must outlive it.
 std::unique_ptr<replication::GrpcService> MakeAdminService(

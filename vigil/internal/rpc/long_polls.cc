@@ -7,8 +7,7 @@ namespace vigil::admin {
 bool LongPolls::Add(const PollRequest& request, Answer answer) {
   if (!worker_.Hold().ok()) return false;
   MutexLock lock(mu_);
-  waiting_.push_back({request, SystemClock().Mono() + PollRequest::kWaitMax,
-                      std::move(answer)});
+  waiting_.push_back({request, SystemClock().Mono() + PollRequest::kWaitMax, std::move(answer)});
   worker_.Wake();
   return true;
 }
@@ -30,14 +29,12 @@ void LongPolls::OnChange() {
 }
 
 PollReply LongPolls::ReplyTo(const PollRequest& request) const {
-  const uint64_t seen =
-      request.run == run_ ? std::min(request.next_event, next_event_) : 0;
+  const uint64_t seen = request.run == run_ ? std::min(request.next_event, next_event_) : 0;
   const uint64_t count = std::min<uint64_t>(next_event_ - seen, events_.size());
-  return {
-      .run = run_,
-      .version = version_,
-      .next_event = next_event_,
-      .events = {events_.end() - static_cast<ptrdiff_t>(count), events_.end()}};
+  return {.run = run_,
+          .version = version_,
+          .next_event = next_event_,
+          .events = {events_.end() - static_cast<ptrdiff_t>(count), events_.end()}};
 }
 
 MonoTime LongPolls::AnswerDue() {
@@ -47,8 +44,7 @@ MonoTime LongPolls::AnswerDue() {
   {
     MutexLock lock(mu_);
     for (Waiting& each : std::exchange(waiting_, {})) {
-      if (each.due <= now || each.request.run != run_ ||
-          each.request.version != version_) {
+      if (each.due <= now || each.request.run != run_ || each.request.version != version_) {
         due.emplace_back(std::move(each.answer), ReplyTo(each.request));
       } else {
         next = std::min(next, each.due);

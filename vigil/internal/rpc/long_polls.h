@@ -49,8 +49,7 @@ class LongPolls {
     Answer answer;
   };
 
-  PollReply ReplyTo(const PollRequest& request) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  PollReply ReplyTo(const PollRequest& request) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   MonoTime AnswerDue();
 

@@ -17,32 +17,25 @@
 
 namespace vigil::admin {
 
-NodeCalls::Result NodeCalls::operator()(const StatusRequest&) const {
-  return node.status();
-}
+NodeCalls::Result NodeCalls::operator()(const StatusRequest&) const { return node.status(); }
 
 NodeCalls::Result NodeCalls::operator()(const GetRequest& request) const {
   absl::StatusOr<PinnedValue> value;
   const absl::StatusOr<ReadPoint> point = node.Read(
-      request.freshness,
-      [&] { value = node.GetPinned(request.key, {request.database}); },
+      request.freshness, [&] { value = node.GetPinned(request.key, {request.database}); },
       std::min(timeout, kReadWaitMax));
   if (absl::IsDeadlineExceeded(point.status()) && timeout > kReadWaitMax)
-    return absl::UnavailableError(
-        absl::StrCat(point.status().message(), "; try again"));
+    return absl::UnavailableError(absl::StrCat(point.status().message(), "; try again"));
   if (!point.ok()) return point.status();
   if (!value.ok()) return value.status();
   const std::string_view all = value->data();
-  const std::string_view part =
-      all.substr(std::min<uint64_t>(request.offset, all.size()),
-                 request.length.value_or(all.size()));
-  return GetReply{{std::string(part), value->version(), value->expires_at()},
-                  *point};
+  const std::string_view part = all.substr(std::min<uint64_t>(request.offset, all.size()),
+                                           request.length.value_or(all.size()));
+  return GetReply{{std::string(part), value->version(), value->expires_at()}, *point};
 }
 
 NodeCalls::Result NodeCalls::operator()(const GetManyRequest& request) const {
-  const std::set<std::string_view> unique(request.keys.begin(),
-                                          request.keys.end());
+  const std::set<std::string_view> unique(request.keys.begin(), request.keys.end());
   const std::vector<std::string_view> keys(unique.begin(), unique.end());
   size_t bytes = 0;
   for (const std::string_view key : keys) {
@@ -51,8 +44,7 @@ NodeCalls::Result NodeCalls::operator()(const GetManyRequest& request) const {
   }
   if (bytes > kValuesBytesMax) {
     return absl::ResourceExhaustedError(
-        absl::StrCat("the values have ", bytes,
-                     " bytes; allowed in one call: ", kValuesBytesMax));
+        absl::StrCat("the values have ", bytes, " bytes; allowed in one call: ", kValuesBytesMax));
   }
   const absl::StatusOr<Values> values = node.GetMany(keys, {request.database});
   if (!values.ok()) return values.status();
@@ -60,27 +52,22 @@ NodeCalls::Result NodeCalls::operator()(const GetManyRequest& request) const {
   for (size_t i = 0; i < keys.size(); ++i) {
     if (!(*values)[i]) continue;
     const auto& [data, version, expires_at, type] = *(*values)[i];
-    reply.found.push_back(
-        {std::string(keys[i]), {std::string(data), version, expires_at}});
+    reply.found.push_back({std::string(keys[i]), {std::string(data), version, expires_at}});
   }
   return reply;
 }
 
 NodeCalls::Result NodeCalls::operator()(const InspectRequest& request) const {
-  const absl::StatusOr<KeyInfo> info =
-      node.Inspect(request.key, {request.database});
+  const absl::StatusOr<KeyInfo> info = node.Inspect(request.key, {request.database});
   if (!info.ok()) return info.status();
-  return InspectReply{
-      *info, std::max(info->expires_at - absl::Now(), absl::ZeroDuration())};
+  return InspectReply{*info, std::max(info->expires_at - absl::Now(), absl::ZeroDuration())};
 }
 
 NodeCalls::Result NodeCalls::operator()(const ScanRequest& request) const {
   ScanOptions options = request.options;
   if (options.cursor != 0 && request.run != run) {
     return absl::AbortedError(
-        "the cursor is of another node, or from before a restart; begin a "
-        "new "
-        "scan");
+        "the cursor is of another node, or from before a restart; begin a new scan");
   }
   options.count = std::clamp<size_t>(options.count, 1, kScanCountMax);
   absl::StatusOr<ScanPage> page = node.Scan(options);
@@ -97,20 +84,17 @@ NodeCalls::Result NodeCalls::operator()(const KeyCountRequest& request) const {
 NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
   // Any one element.
   constexpr size_t kQueryBytesMax = kKeyBytesMax + kValueBytesMax;
-  internal::Command read =
-      request.command != nullptr ? *request.command : internal::Command{};
+  internal::Command read = request.command != nullptr ? *request.command : internal::Command{};
   read.kind = internal::Command::Kind::kRead;
   internal::Outcome outcome;
-  const absl::Status executed =
-      read.rule == kObserveRule
-          ? Hooks(node.async()).caches()->ObserveForClient(read, outcome)
-          : internal::Access::Execute(node, read, outcome);
+  const absl::Status executed = read.rule == kObserveRule
+                                    ? Hooks(node.async()).caches()->ObserveForClient(read, outcome)
+                                    : internal::Access::Execute(node, read, outcome);
   if (!executed.ok()) return executed;
-  if (outcome.tuple.size() <= kQueryBytesMax)
-    return QueryReply{std::string(outcome.tuple.view())};
-  return engine::TooLargeError(absl::StrCat(
-      "the result has ", outcome.tuple.size(), " bytes; allowed for a client: ",
-      kQueryBytesMax, ". Ask for fewer elements at a time"));
+  if (outcome.tuple.size() <= kQueryBytesMax) return QueryReply{std::string(outcome.tuple.view())};
+  return engine::TooLargeError(absl::StrCat("the result has ", outcome.tuple.size(),
+                                            " bytes; allowed for a client: ", kQueryBytesMax,
+                                            ". Ask for fewer elements at a time"));
 }
 
 NodeCalls::Result NodeCalls::operator()(const DryRunRequest& request) const {
@@ -129,8 +113,7 @@ NodeCalls::Result NodeCalls::operator()(const DryRunRequest& request) const {
   return *std::move(reply);
 }
 
-NodeCalls::Result NodeCalls::operator()(
-    const ChangeMembersRequest& request) const {
+NodeCalls::Result NodeCalls::operator()(const ChangeMembersRequest& request) const {
   switch (request.kind) {
     case ChangeMembersRequest::Kind::kAddMember:
       return EmptyIfOk(node.admin().AddMember(request.name, timeout));
@@ -139,11 +122,9 @@ NodeCalls::Result NodeCalls::operator()(
     case ChangeMembersRequest::Kind::kRemove:
       return EmptyIfOk(node.admin().RemoveMember(request.name, timeout));
     case ChangeMembersRequest::Kind::kReplace:
-      return EmptyIfOk(
-          node.admin().ReplaceMember(request.name, request.newcomer, timeout));
+      return EmptyIfOk(node.admin().ReplaceMember(request.name, request.newcomer, timeout));
     case ChangeMembersRequest::Kind::kMove:
-      return EmptyIfOk(
-          node.admin().MoveMember(request.name, request.address, timeout));
+      return EmptyIfOk(node.admin().MoveMember(request.name, request.address, timeout));
     case ChangeMembersRequest::Kind::kFinishUpgrade:
       return EmptyIfOk(node.admin().FinishUpgrade(timeout));
   }
@@ -159,9 +140,8 @@ NodeCalls::Result NodeCalls::operator()(const CheckRequest&) const {
 NodeCalls::Result NodeCalls::operator()(const BackupRequest& request) const {
   // A client does not know the node's working directory.
   if (!request.dir.starts_with('/')) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("dir is '", request.dir,
-                     "'; allowed: an absolute path on the node's machine"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "dir is '", request.dir, "'; allowed: an absolute path on the node's machine"));
   }
   return EmptyIfOk(node.admin().Backup(request.dir, {.timeout = timeout}));
 }
@@ -171,10 +151,8 @@ NodeCalls::Result NodeCalls::operator()(const FailoverRequest& request) const {
 }
 
 NodeCalls::Result NodeCalls::operator()(const RecoverRequest& request) const {
-  absl::StatusOr<RecoveryReport> report =
-      node.admin().Recover({.dry_run = request.dry_run,
-                            .timeout = timeout,
-                            .confirmed = request.confirmed});
+  absl::StatusOr<RecoveryReport> report = node.admin().Recover(
+      {.dry_run = request.dry_run, .timeout = timeout, .confirmed = request.confirmed});
   if (!report.ok()) return report.status();
   return *std::move(report);
 }
@@ -185,14 +163,12 @@ NodeCalls::Result NodeCalls::operator()(const GetOptionsRequest&) const {
   return GetOptionsReply{WithFormerNames(*std::move(texts))};
 }
 
-NodeCalls::Result NodeCalls::operator()(
-    const SetOptionsRequest& request) const {
+NodeCalls::Result NodeCalls::operator()(const SetOptionsRequest& request) const {
   return EmptyIfOk(node.admin().ConfigSet(request.options));
 }
 
 NodeCalls::Result NodeCalls::operator()(const ListDroppedRequest&) const {
-  auto files = ListDroppedFiles(node.admin().GetOptions().data_dir,
-                                {.timeout = timeout});
+  auto files = ListDroppedFiles(node.admin().GetOptions().data_dir, {.timeout = timeout});
   if (!files.ok()) return files.status();
   return ListDroppedReply{*std::move(files)};
 }

@@ -40,8 +40,7 @@ struct Schema {
     };
     // The compiler made these bytes, and every test of the wire reads them.
     static_cast<void>(files.ParseFromArray(kBytes, sizeof(kBytes)));
-    for (const pb::FileDescriptorProto& file : files.file())
-      pool.BuildFile(file);
+    for (const pb::FileDescriptorProto& file : files.file()) pool.BuildFile(file);
   }
 
   pb::FileDescriptorSet files;  // each after those that it imports
@@ -55,8 +54,7 @@ Schema& TheSchema() {
 }
 
 std::unique_ptr<pb::Message> NewMessage(const pb::Descriptor* type) {
-  return std::unique_ptr<pb::Message>(
-      TheSchema().factory.GetPrototype(type)->New());
+  return std::unique_ptr<pb::Message>(TheSchema().factory.GetPrototype(type)->New());
 }
 
 std::unique_ptr<pb::Message> NewMessage(const std::string& type) {
@@ -65,8 +63,7 @@ std::unique_ptr<pb::Message> NewMessage(const std::string& type) {
 
 const pb::MethodDescriptor& DescriptorOf(const Request& request) {
   const Method method = MethodOf(request);
-  return *TheSchema().pool.FindMethodByName(
-      absl::StrCat(method.service, ".", method.name));
+  return *TheSchema().pool.FindMethodByName(absl::StrCat(method.service, ".", method.name));
 }
 
 // As Table 3-7 of the Unicode standard has it.
@@ -78,8 +75,7 @@ bool IsUtf8(std::string_view text) {
     int low = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80;
     int high = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF;
     for (int more = first < 0xE0 ? 1 : first < 0xF0 ? 2 : 3; more > 0; --more) {
-      const int next =
-          i < text.size() ? static_cast<unsigned char>(text[i++]) : 0;
+      const int next = i < text.size() ? static_cast<unsigned char>(text[i++]) : 0;
       if (next < low || next > high) return false;
       low = 0x80, high = 0xBF;
     }
@@ -87,9 +83,7 @@ bool IsUtf8(std::string_view text) {
   return true;
 }
 
-std::string AsUtf8(const std::string& text) {
-  return IsUtf8(text) ? text : absl::CHexEscape(text);
-}
+std::string AsUtf8(const std::string& text) { return IsUtf8(text) ? text : absl::CHexEscape(text); }
 
 // Fills a message with the fields of a struct.
 class Encoder {
@@ -126,8 +120,7 @@ class Encoder {
   void Put(uint64_t from) { how_.SetUInt64(to_, field_, from); }
   void Put(double from) { how_.SetDouble(to_, field_, from); }
   void Put(const std::string& from) {
-    std::string sent =
-        field_->type() == Field::TYPE_STRING ? AsUtf8(from) : from;
+    std::string sent = field_->type() == Field::TYPE_STRING ? AsUtf8(from) : from;
     if (field_->is_repeated()) {
       how_.AddString(to_, field_, std::move(sent));
     } else {
@@ -197,9 +190,8 @@ class Decoder {
     return field_ != nullptr;
   }
   Decoder Inner() {
-    return {field_->is_repeated()
-                ? how_.GetRepeatedMessage(from_, field_, index_)
-                : how_.GetMessage(from_, field_),
+    return {field_->is_repeated() ? how_.GetRepeatedMessage(from_, field_, index_)
+                                  : how_.GetMessage(from_, field_),
             valid_};
   }
   int EnumNumber() {
@@ -254,8 +246,7 @@ class Decoder {
   }
   template <typename T>
   void Get(std::vector<T>& to) {
-    for (index_ = 0; index_ < how_.FieldSize(from_, field_); ++index_)
-      Get(to.emplace_back());
+    for (index_ = 0; index_ < how_.FieldSize(from_, field_); ++index_) Get(to.emplace_back());
   }
   template <typename T>
   void Get(T& to) {
@@ -276,24 +267,18 @@ class Decoder {
 template <typename Variant>
 std::string Encode(const pb::Descriptor* type, const Variant& from) {
   const auto message = NewMessage(type);
-  std::visit([&](const auto& each) { VisitFields(each, Encoder(*message)); },
-             from);
+  std::visit([&](const auto& each) { VisitFields(each, Encoder(*message)); }, from);
   return message->SerializeAsString();
 }
 
 template <typename Variant>
-absl::StatusOr<Variant> Decode(const pb::Descriptor* type,
-                               std::string_view bytes, Variant to) {
+absl::StatusOr<Variant> Decode(const pb::Descriptor* type, std::string_view bytes, Variant to) {
   const auto message = NewMessage(type);
-  bool valid =
-      message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-  if (valid)
-    std::visit([&](auto& each) { VisitFields(each, Decoder(*message, valid)); },
-               to);
+  bool valid = message->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+  if (valid) std::visit([&](auto& each) { VisitFields(each, Decoder(*message, valid)); }, to);
   if (valid) return to;
   return absl::InvalidArgumentError(
-      absl::StrCat("not a valid ", type->full_name(),
-                   " (is it from another version of Vigil?)"));
+      absl::StrCat("not a valid ", type->full_name(), " (is it from another version of Vigil?)"));
 }
 
 // --- JSON. Protobuf's own would quote every 64-bit number.
@@ -302,9 +287,8 @@ std::string JsonOf(const std::string& text) {
   std::string json = "\"";
   for (const char c : AsUtf8(text)) {
     if (c == '"' || c == '\\') json += '\\';
-    json += absl::ascii_iscntrl(static_cast<unsigned char>(c))
-                ? Sprintf("\\u%04x", c)
-                : std::string(1, c);
+    json += absl::ascii_iscntrl(static_cast<unsigned char>(c)) ? Sprintf("\\u%04x", c)
+                                                               : std::string(1, c);
   }
   return json + '"';
 }
@@ -316,9 +300,8 @@ std::string JsonOf(const pb::Message& message, const Field* field) {
   if (field->is_repeated()) {
     std::vector<std::string> items;
     for (int i = 0; i < how.FieldSize(message, field); ++i) {
-      items.push_back(field->message_type()
-                          ? JsonOf(how.GetRepeatedMessage(message, field, i))
-                          : JsonOf(how.GetRepeatedString(message, field, i)));
+      items.push_back(field->message_type() ? JsonOf(how.GetRepeatedMessage(message, field, i))
+                                            : JsonOf(how.GetRepeatedString(message, field, i)));
     }
     const std::string all = absl::StrJoin(items, ",");
     return field->is_map() ? "{" + all + "}" : "[" + all + "]";
@@ -351,14 +334,12 @@ std::string JsonOf(const pb::Message& message, const Field* field) {
 std::string JsonOf(const pb::Message& message) {
   const pb::Descriptor& type = *message.GetDescriptor();
   if (type.options().map_entry())
-    return JsonOf(message, type.field(0)) + ":" +
-           JsonOf(message, type.field(1));
+    return JsonOf(message, type.field(0)) + ":" + JsonOf(message, type.field(1));
   if (type.file()->package() == "google.protobuf") {
     Seconds time;
     bool valid = true;
     VisitFields(time, Decoder(message, valid));
-    return Sprintf("%.15g",
-                   static_cast<double>(time.seconds) + time.nanos / 1e9);
+    return Sprintf("%.15g", static_cast<double>(time.seconds) + time.nanos / 1e9);
   }
   std::vector<std::string> members;
   for (int i = 0; i < type.field_count(); ++i) {
@@ -377,11 +358,9 @@ std::string JsonOf(const pb::Message& message) {
 
 void AddWithImports(const pb::FileDescriptor& file, Encoder& to) {
   for (const pb::FileDescriptorProto& each : TheSchema().files.file()) {
-    if (each.name() == file.name())
-      to("file_descriptor_proto", each.SerializeAsString());
+    if (each.name() == file.name()) to("file_descriptor_proto", each.SerializeAsString());
   }
-  for (int i = 0; i < file.dependency_count(); ++i)
-    AddWithImports(*file.dependency(i), to);
+  for (int i = 0; i < file.dependency_count(); ++i) AddWithImports(*file.dependency(i), to);
 }
 
 }  // namespace
@@ -390,11 +369,9 @@ std::string EncodeRequest(const Request& request) {
   return Encode(DescriptorOf(request).input_type(), request);
 }
 
-absl::StatusOr<Request> DecodeRequest(const Request& like,
-                                      std::string_view bytes) {
+absl::StatusOr<Request> DecodeRequest(const Request& like, std::string_view bytes) {
   const auto empty = []<typename R>(const R&) -> Request { return R{}; };
-  return Decode(DescriptorOf(like).input_type(), bytes,
-                std::visit(empty, like));
+  return Decode(DescriptorOf(like).input_type(), bytes, std::visit(empty, like));
 }
 
 std::string EncodeReply(const Request& like, const Reply& reply) {
@@ -402,28 +379,23 @@ std::string EncodeReply(const Request& like, const Reply& reply) {
 }
 
 absl::StatusOr<Reply> DecodeReply(const Request& like, std::string_view bytes) {
-  const auto empty = []<typename R>(const R&) -> Reply {
-    return typename R::Reply{};
-  };
-  return Decode(DescriptorOf(like).output_type(), bytes,
-                std::visit(empty, like));
+  const auto empty = []<typename R>(const R&) -> Reply { return typename R::Reply{}; };
+  return Decode(DescriptorOf(like).output_type(), bytes, std::visit(empty, like));
 }
 
 std::string Reflect(std::string_view request) {
   const auto in = NewMessage("grpc.reflection.v1.ServerReflectionRequest");
   std::optional<std::string> name, symbol, list;
-  if (bool valid = in->ParseFromArray(request.data(),
-                                      static_cast<int>(request.size()))) {
+  if (bool valid = in->ParseFromArray(request.data(), static_cast<int>(request.size()))) {
     Decoder get(*in, valid);
     get("file_by_filename", name);
     get("file_containing_symbol", symbol);
     get("list_services", list);
   }
   const Schema& schema = TheSchema();
-  const pb::FileDescriptor* const file =
-      name     ? schema.pool.FindFileByName(*name)
-      : symbol ? schema.pool.FindFileContainingSymbol(*symbol)
-               : nullptr;
+  const pb::FileDescriptor* const file = name     ? schema.pool.FindFileByName(*name)
+                                         : symbol ? schema.pool.FindFileContainingSymbol(*symbol)
+                                                  : nullptr;
   const auto out = NewMessage("grpc.reflection.v1.ServerReflectionResponse");
   if (file != nullptr) {
     Encoder files = Encoder(*out).Inner("file_descriptor_response");
@@ -432,8 +404,7 @@ std::string Reflect(std::string_view request) {
     Encoder services = Encoder(*out).Inner("list_services_response");
     for (const pb::FileDescriptorProto& each : schema.files.file()) {
       for (const pb::ServiceDescriptorProto& service : each.service())
-        services.Inner("service")(
-            "name", absl::StrCat(each.package(), ".", service.name()));
+        services.Inner("service")("name", absl::StrCat(each.package(), ".", service.name()));
     }
   } else {
     Encoder error = Encoder(*out).Inner("error_response");

@@ -13,8 +13,7 @@ namespace vigil::admin {
 
 // Of `like` only the method counts. kInvalidArgument: not a valid message.
 std::string EncodeRequest(const Request& request);
-absl::StatusOr<Request> DecodeRequest(const Request& like,
-                                      std::string_view bytes);
+absl::StatusOr<Request> DecodeRequest(const Request& like, std::string_view bytes);
 // REQUIRES: `reply` is of that method.
 std::string EncodeReply(const Request& like, const Reply& reply);
 absl::StatusOr<Reply> DecodeReply(const Request& like, std::string_view bytes);

@@ -8,13 +8,12 @@
 
 namespace vigil {
 
-std::shared_ptr<BlockingTask> BlockingTask::Begin(const std::string& thread,
-                                                  std::string what, Limit limit,
-                                                  Work work,
+std::shared_ptr<BlockingTask> BlockingTask::Begin(const std::string& thread, std::string what,
+                                                  Limit limit, Work work,
                                                   std::function<void()> undo) {
   auto task = std::make_shared<BlockingTask>(std::move(what), limit);
-  auto started = Thread::Start(
-      thread, [task, work = std::move(work), undo = std::move(undo)]() mutable {
+  auto started =
+      Thread::Start(thread, [task, work = std::move(work), undo = std::move(undo)]() mutable {
         task->Run(std::exchange(work, nullptr), std::exchange(undo, nullptr));
       });
   if (started.ok()) {
@@ -31,14 +30,11 @@ BlockingTask::BlockingTask(std::string what, const Limit& limit)
       linked_(limit.stop, [this] { stop_.request_stop(); }) {}
 
 absl::Status BlockingTask::Await() {
-  if (result_.Await(limit_) || !result_.Set(std::nullopt))
-    return *result_.Get();
+  if (result_.Await(limit_) || !result_.Set(std::nullopt)) return *result_.Get();
   const bool cancelled = limit_.stop.stop_requested();
   return absl::Status(
-      cancelled ? absl::StatusCode::kCancelled
-                : absl::StatusCode::kDeadlineExceeded,
-      absl::StrCat(what_,
-                   cancelled ? " was cancelled" : " was not done in time",
+      cancelled ? absl::StatusCode::kCancelled : absl::StatusCode::kDeadlineExceeded,
+      absl::StrCat(what_, cancelled ? " was cancelled" : " was not done in time",
                    "; it ends, and is undone, as soon as the disk answers"));
 }
 

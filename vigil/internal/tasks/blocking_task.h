@@ -38,9 +38,9 @@ class BlockingTask {
 
   // `what` names the work in errors, as in "the backup". `undo` may be empty.
   // If there is no thread for it, its result is kResourceExhausted.
-  static std::shared_ptr<BlockingTask> Begin(
-      const std::string& thread, std::string what, Limit limit, Work work,
-      std::function<void()> undo = nullptr);
+  static std::shared_ptr<BlockingTask> Begin(const std::string& thread, std::string what,
+                                             Limit limit, Work work,
+                                             std::function<void()> undo = nullptr);
   BlockingTask(std::string what, const Limit& limit);
 
   // Returns the result, or kDeadlineExceeded or kCancelled if the limit comes
@@ -95,8 +95,8 @@ class ExclusiveTask {
         return absl::UnavailableError("another " + what_ +
                                       " is under way; retry when it has ended");
       }
-      task = last_ = BlockingTask::Begin(thread_, "the " + what_, limit,
-                                         std::move(work), std::move(undo));
+      task = last_ =
+          BlockingTask::Begin(thread_, "the " + what_, limit, std::move(work), std::move(undo));
     }
     return task->Await();
   }

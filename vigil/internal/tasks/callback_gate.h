@@ -52,8 +52,7 @@ class CallbackGate {
 
   // Whether this thread is in a call that the gate has let through.
   bool IsInside() const {
-    for (const Passage* each = innermost_; each != nullptr;
-         each = each->outer) {
+    for (const Passage* each = innermost_; each != nullptr; each = each->outer) {
       if (each->gate == this) return true;
     }
     return false;

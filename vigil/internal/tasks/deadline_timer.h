@@ -31,8 +31,7 @@ class DeadlineTimer {
       : executor_(executor),
         clock_(clock),
         end_late_(std::move(end_late)),
-        check_(CallbackGate::Guard(gate_, std::function([this] { Check(); }))) {
-  }
+        check_(CallbackGate::Guard(gate_, std::function([this] { Check(); }))) {}
   ~DeadlineTimer() { gate_->Close(); }
 
   // To be called when a wait has begun and `end_late` can find it.

@@ -42,12 +42,10 @@ ExitHook::ExitHook(std::function<void()> at_exit, absl::Duration patience)
   static constinit std::atomic<State*> latest{nullptr};
   state_->previous = latest.exchange(state_);
   // atexit() with an argument: what the compiler calls for a static object.
-  abi::__cxa_atexit([](void* state) { static_cast<State*>(state)->AtExit(); },
-                    state_, &__dso_handle);
+  abi::__cxa_atexit([](void* state) { static_cast<State*>(state)->AtExit(); }, state_,
+                    &__dso_handle);
 }
 
-void ExitHook::Preempt(absl::FunctionRef<void()> instead) {
-  state_->EndOnce(instead);
-}
+void ExitHook::Preempt(absl::FunctionRef<void()> instead) { state_->EndOnce(instead); }
 
 }  // namespace vigil

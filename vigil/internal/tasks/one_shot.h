@@ -41,8 +41,7 @@ class OneShot {
       changed_.NotifyAll();
     });
     const MutexLock lock(mu_);
-    while (!value_ && !limit.stop.stop_requested() &&
-           changed_.WaitUntil(mu_, limit.deadline))
+    while (!value_ && !limit.stop.stop_requested() && changed_.WaitUntil(mu_, limit.deadline))
       continue;
     return value_.has_value();
   }

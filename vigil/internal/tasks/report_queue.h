@@ -39,8 +39,7 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
   using Notice = std::function<Report(uint64_t dropped)>;
 
   // The sink gets a `notice`, unless that is empty, when it has caught up.
-  ReportQueue(const char* thread, size_t reports_max, Sink sink,
-              Notice notice = nullptr)
+  ReportQueue(const char* thread, size_t reports_max, Sink sink, Notice notice = nullptr)
       : thread_(thread),
         reports_max_(reports_max),
         sink_(std::move(sink)),
@@ -97,9 +96,9 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
  private:
   void Start() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (running_ || reports_.empty()) return;
-    delivery_ = BlockingTask::Begin(thread_, "the delivery", Limit{},
-                                    [self = this->shared_from_this()](
-                                        const Limit&) { return self->Run(); });
+    delivery_ = BlockingTask::Begin(
+        thread_, "the delivery", Limit{},
+        [self = this->shared_from_this()](const Limit&) { return self->Run(); });
     // Without a thread it has ended already, and the reports wait for the next attempt.
     running_ = delivery_->running();
   }
@@ -108,8 +107,7 @@ class ReportQueue : public std::enable_shared_from_this<ReportQueue<Report>> {
     while (const std::optional<Report> report = Take()) {
       if (!sink_(*report)) ++dropped_;
       const uint64_t dropped = dropped_;
-      if (notice_ && dropped > noticed_ && CaughtUp() &&
-          sink_(notice_(dropped - noticed_))) {
+      if (notice_ && dropped > noticed_ && CaughtUp() && sink_(notice_(dropped - noticed_))) {
         noticed_ = dropped;
       }
     }

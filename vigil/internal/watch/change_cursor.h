@@ -27,13 +27,10 @@ class ChangeCursor {
   // To be called before each read of the log, which ends at `last`. If the
   // position is not on the log, moves to the end of the log and returns the
   // gap.
-  std::optional<ChangeGap> Settle(const replication::LogFacts& facts,
-                                  uint64_t last);
+  std::optional<ChangeGap> Settle(const replication::LogFacts& facts, uint64_t last);
 
   // Moves to `index`: everything up to there was read.
-  void Advance(uint64_t index, const History& history) {
-    position_ = history.PositionAt(index);
-  }
+  void Advance(uint64_t index, const History& history) { position_ = history.PositionAt(index); }
   // Skips the records before `first`, which cannot be read, and returns the
   // gap. REQUIRES: first > next().
   ChangeGap SkipTo(uint64_t first, const History& history);

@@ -30,17 +30,13 @@ size_t FitToNetwork(ChangeBatch& batch) {
 
 absl::Status ChangePoll::Check(const Request& request, int databases) {
   for (const WatchOptions& watch : request.watches) {
-    if (absl::Status s = ChangeReader::Check(watch, databases); !s.ok())
-      return s;
+    if (absl::Status s = ChangeReader::Check(watch, databases); !s.ok()) return s;
     if (watch.initial && request.watches.size() > 1)
-      return absl::InvalidArgumentError(
-          "initial keys need a poll of their own");
-    if (request.watches.size() > kWatchesMax ||
-        watch.prefix.size() > kPrefixBytesMax) {
-      return absl::ResourceExhaustedError(absl::StrCat(
-          "a client may have ", kWatchesMax,
-          " watches and subscriptions, each ",
-          "with a prefix or channel of up to ", kPrefixBytesMax, " bytes"));
+      return absl::InvalidArgumentError("initial keys need a poll of their own");
+    if (request.watches.size() > kWatchesMax || watch.prefix.size() > kPrefixBytesMax) {
+      return absl::ResourceExhaustedError(
+          absl::StrCat("a client may have ", kWatchesMax, " watches and subscriptions, each ",
+                       "with a prefix or channel of up to ", kPrefixBytesMax, " bytes"));
     }
   }
   return absl::OkStatus();

@@ -10,8 +10,7 @@ namespace vigil {
 namespace {
 
 engine::ChangeFilter FilterOf(const WatchOptions& options) {
-  engine::ChangeFilter filter{.key_prefix = options.prefix,
-                              .kinds = options.kinds};
+  engine::ChangeFilter filter{.key_prefix = options.prefix, .kinds = options.kinds};
   if (options.database) {
     filter.database = static_cast<uint8_t>(*options.database);
   }
@@ -35,8 +34,7 @@ Change ToChange(const engine::ChangeView& view, bool with_value) {
 
 // The database numbers after the record `index`. They are known only at the
 // beginning of the log, and since the last swap.
-std::optional<engine::DatabaseNumbers> NumbersAt(const engine::Engine& engine,
-                                                 uint64_t index) {
+std::optional<engine::DatabaseNumbers> NumbersAt(const engine::Engine& engine, uint64_t index) {
   if (index == 0) return engine::DatabaseNumbers();
   if (index > engine.last_index()) return std::nullopt;
   // Read first, so that a swap in between is noticed.
@@ -48,22 +46,18 @@ std::optional<engine::DatabaseNumbers> NumbersAt(const engine::Engine& engine,
 }  // namespace
 
 bool NeedsReload(const ChangeBatch& batch) {
-  return batch.gap || std::ranges::count(batch.changes, ChangeKind::kSwapped,
-                                         &Change::kind) != 0;
+  return batch.gap || std::ranges::count(batch.changes, ChangeKind::kSwapped, &Change::kind) != 0;
 }
 
 absl::Status ChangeReader::Check(const WatchOptions& options, int databases) {
-  if (options.kinds == 0 ||
-      (options.kinds & ~(kAllChanges | ChangeKind::kPublished)) != 0) {
+  if (options.kinds == 0 || (options.kinds & ~(kAllChanges | ChangeKind::kPublished)) != 0) {
     return absl::InvalidArgumentError(
         absl::StrCat("WatchOptions::kinds is ", options.kinds,
                      "; it must be one or more ChangeKinds joined by |"));
   }
-  if (options.database.has_value() &&
-      !engine::IsDatabase(*options.database, databases)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("WatchOptions::database is ", *options.database,
-                     "; allowed: 0 to ", databases - 1));
+  if (options.database.has_value() && !engine::IsDatabase(*options.database, databases)) {
+    return absl::InvalidArgumentError(absl::StrCat("WatchOptions::database is ", *options.database,
+                                                   "; allowed: 0 to ", databases - 1));
   }
   if (options.after && options.from_local_data) {
     return absl::InvalidArgumentError(
@@ -76,8 +70,8 @@ absl::Status ChangeReader::Check(const WatchOptions& options, int databases) {
   return absl::OkStatus();
 }
 
-ChangeReader::ChangeReader(const Source& source, const WatchOptions& options,
-                           Now start, size_t initial_bytes_max)
+ChangeReader::ChangeReader(const Source& source, const WatchOptions& options, Now start,
+                           size_t initial_bytes_max)
     : source_(source),
       options_(options),
       initial_bytes_max_(initial_bytes_max),
@@ -93,8 +87,7 @@ void ChangeReader::MoveTo(const std::optional<LogPosition>& after) {
   // First, so that the history has its epoch.
   const uint64_t last = source_.engine.last_index();
   const replication::LogFacts facts = source_.facts();
-  const Position to =
-      after ? ToPosition(*after) : facts.history.PositionAt(last);
+  const Position to = after ? ToPosition(*after) : facts.history.PositionAt(last);
   cursor_ = ChangeCursor(to);
   delivered_ = to.index;
   numbers_.reset();
@@ -112,8 +105,7 @@ ChangeReader::Progress ChangeReader::Step() {
   }
   if (!loads_ || start_) return progress;
   if (keys_ && progress.batch) {
-    for (Change& change : progress.batch->changes)
-      keys_->Apply(std::move(change));
+    for (Change& change : progress.batch->changes) keys_->Apply(std::move(change));
   }
   Progress loaded = Load();
   loaded.moved |= progress.moved;
@@ -134,9 +126,9 @@ ChangeReader::Progress ChangeReader::Load() {
     keys_generation_ = facts.generation;
   }
   if (keys_->too_large()) {
-    return Deliver({.status = absl::ResourceExhaustedError(absl::StrCat(
-                        "the initial keys have more than ", initial_bytes_max_,
-                        " bytes; watch a longer prefix, or without values"))});
+    return Deliver({.status = absl::ResourceExhaustedError(
+                        absl::StrCat("the initial keys have more than ", initial_bytes_max_,
+                                     " bytes; watch a longer prefix, or without values"))});
   }
   if (keys_->ScanPage()) return {};
   const uint64_t at = position().index;
@@ -168,13 +160,11 @@ ChangeReader::Progress ChangeReader::Follow() {
   if (start >= cursor_.next()) {
     return Deliver({.gap = cursor_.SkipTo(start + 1, facts.history)});
   }
-  const uint64_t end =
-      options_.uncommitted ? last : std::min(facts.commit, last);
+  const uint64_t end = options_.uncommitted ? last : std::min(facts.commit, last);
   if (cursor_.next() > end) return {.moved = false};
   if (!numbers_) numbers_ = NumbersAt(source_.engine, cursor_.next() - 1);
   // Messages belong to no database.
-  if (!numbers_ &&
-      options_.kinds == static_cast<uint32_t>(ChangeKind::kPublished))
+  if (!numbers_ && options_.kinds == static_cast<uint32_t>(ChangeKind::kPublished))
     numbers_.emplace();
   if (numbers_) return Read(facts, end);
   // The changes up to the last swap would be delivered under wrong numbers.
@@ -183,8 +173,7 @@ ChangeReader::Progress ChangeReader::Follow() {
   return Deliver({.gap = cursor_.SkipTo(swap + 1, facts.history)});
 }
 
-ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts,
-                                          uint64_t end) {
+ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts, uint64_t end) {
   const absl::StatusOr<engine::LogSlice> slice =
       source_.engine.ReadLog(cursor_.next(), kGroupBytes);
   const replication::LogFacts after = source_.facts();
@@ -197,10 +186,9 @@ ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts,
     if (in_memory > cursor_.next()) {
       // The oldest records are the next to go. A subscriber that has
       // lost them again while it dealt with the last gap would do so for ever.
-      const uint64_t first =
-          std::exchange(fell_out_, true)
-              ? std::max(in_memory, end + 1)
-              : source_.engine.FirstReadable(cursor_.next(), in_memory);
+      const uint64_t first = std::exchange(fell_out_, true)
+                                 ? std::max(in_memory, end + 1)
+                                 : source_.engine.FirstReadable(cursor_.next(), in_memory);
       return Deliver({.gap = cursor_.SkipTo(first, facts.history)});
     }
     return {};
@@ -212,8 +200,7 @@ ChangeReader::Progress ChangeReader::Read(const replication::LogFacts& facts,
     return Deliver({.gap = cursor_.SkipTo(slice->last + 1, facts.history)});
   }
   cursor_.Advance(std::min(slice->last, end), facts.history);
-  const bool silent =
-      views->empty() && cursor_.next() - 1 < delivered_ + kSilentRecordsMax;
+  const bool silent = views->empty() && cursor_.next() - 1 < delivered_ + kSilentRecordsMax;
   if (silent) return {};
   ChangeBatch batch;
   batch.changes.reserve(views->size());

@@ -91,8 +91,7 @@ class ChangeReader {
 //
 // Fills in `element` and `value` of a Change or a DroppedWrite.
 template <typename Report>
-void DecodeElement(ValueType type, std::string_view effect, bool with_value,
-                   Report& report) {
+void DecodeElement(ValueType type, std::string_view effect, bool with_value, Report& report) {
   engine::ElementEffect from = engine::ElementEffect::Decode(effect);
   ElementChange& to = report.element;
   to = {.kind = from.kind,
@@ -106,8 +105,7 @@ void DecodeElement(ValueType type, std::string_view effect, bool with_value,
     to.position = from.position;
   }
   if (!with_value) return;
-  if (to.type == ValueType::kStream)
-    return internal::TupleReader(from.value).Read(to.fields);
+  if (to.type == ValueType::kStream) return internal::TupleReader(from.value).Read(to.fields);
   report.value = from.value;
 }
 

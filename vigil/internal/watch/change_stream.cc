@@ -15,8 +15,7 @@
 namespace vigil {
 
 struct ChangeStream::Watcher {
-  Watcher(const ChangeReader::Source& source, const WatchOptions& options,
-          Now start, Callback call)
+  Watcher(const ChangeReader::Source& source, const WatchOptions& options, Now start, Callback call)
       : callback(std::move(call)),
         reader(source, options, std::move(start)),
         delivered(reader.position().index) {}
@@ -56,18 +55,14 @@ struct ChangeStream::State {
   }
 };
 
-ChangeStream::ChangeStream(engine::Engine& engine, Facts facts,
-                           Executor& executor, AskNow ask_now)
+ChangeStream::ChangeStream(engine::Engine& engine, Facts facts, Executor& executor, AskNow ask_now)
     : source_{engine, std::move(facts)},
       executor_(executor),
       ask_now_(std::move(ask_now)),
-      state_(std::make_shared<State>(engine.appended(),
-                                     [this] { return Run(); })) {}
+      state_(std::make_shared<State>(engine.appended(), [this] { return Run(); })) {}
 
-absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
-                                                 Callback callback) {
-  if (absl::Status valid =
-          ChangeReader::Check(options, source_.engine.limits().databases);
+absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options, Callback callback) {
+  if (absl::Status valid = ChangeReader::Check(options, source_.engine.limits().databases);
       !valid.ok())
     return valid;
   Now start;
@@ -76,9 +71,9 @@ absl::StatusOr<Subscription> ChangeStream::Watch(const WatchOptions& options,
     const std::optional<Position> known = start();
     if (known && known->index <= source_.engine.last_index()) start = nullptr;
   }
-  auto added = std::make_shared<Watcher>(
-      source_, options, std::move(start),
-      executor_.exceptions().Around("Watch", std::move(callback)));
+  auto added =
+      std::make_shared<Watcher>(source_, options, std::move(start),
+                                executor_.exceptions().Around("Watch", std::move(callback)));
   {
     MutexLock lock(state_->mu);
     state_->watchers.push_back(added);
@@ -97,9 +92,7 @@ absl::Status ChangeStream::Poll(ChangePoll::Request request) {
   constexpr size_t kPollsMax = 512;
   constexpr size_t kWatchesMax = 16'384;  // of a few kilobytes each
   constexpr size_t kLoadsMax = 4;         // of many megabytes each
-  if (absl::Status s =
-          ChangePoll::Check(request, source_.engine.limits().databases);
-      !s.ok())
+  if (absl::Status s = ChangePoll::Check(request, source_.engine.limits().databases); !s.ok())
     return s;
   const auto added = std::make_shared<ChangePoll>(source_, std::move(request));
   const ChangePoll::Request& asked = added->request();
@@ -111,14 +104,12 @@ absl::Status ChangeStream::Poll(ChangePoll::Request request) {
   size_t watches = asked.watches.size();
   size_t loads = added->Any(&WatchOptions::initial);
   for (const std::shared_ptr<ChangePoll>& poll : state_->polls) {
-    if (asked.session != 0 && asked.session == poll->request().session)
-      poll->Supersede();
+    if (asked.session != 0 && asked.session == poll->request().session) poll->Supersede();
     watches += poll->request().watches.size();
     loads += poll->Any(&WatchOptions::initial);
   }
   state_->Wake();
-  if (state_->polls.size() >= kPollsMax || watches > kWatchesMax ||
-      loads > kLoadsMax)
+  if (state_->polls.size() >= kPollsMax || watches > kWatchesMax || loads > kLoadsMax)
     return absl::UnavailableError("too many clients are watching; try again");
   state_->polls.push_back(added);
   source_.engine.progress().Notify();
@@ -199,10 +190,8 @@ MonoTime ChangeStream::Run() {
 bool ChangeStream::Step(const std::shared_ptr<Watcher>& watcher) {
   const LogPosition at = watcher->reader.position();
   ChangeReader::Progress progress;
-  if (std::exchange(watcher->undelivered, true) &&
-      at.index > watcher->delivered) {
-    progress.batch = {.gap = ChangeGap{watcher->delivered + 1, at.index},
-                      .position = at};
+  if (std::exchange(watcher->undelivered, true) && at.index > watcher->delivered) {
+    progress.batch = {.gap = ChangeGap{watcher->delivered + 1, at.index}, .position = at};
   } else {
     progress = watcher->reader.Step();
   }
@@ -220,8 +209,7 @@ bool ChangeStream::Step(const std::shared_ptr<ChangePoll>& poll) {
   return now != ChangePoll::State::kWaits;
 }
 
-void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
-                           ChangeBatch batch) {
+void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher, ChangeBatch batch) {
   const auto set = [&](uint64_t delivered, bool in_flight) {
     watcher->delivered = delivered;
     MutexLock lock(state_->mu);
@@ -232,13 +220,13 @@ void ChangeStream::Deliver(const std::shared_ptr<Watcher>& watcher,
   };
   set(batch.position.index, /*in_flight=*/true);
   if (batch.gap) ++watcher->gaps;
-  executor_.Post([state = state_, watcher,
-                  group = std::make_shared<ChangeBatch>(std::move(batch))] {
-    watcher->gate.Pass([&] { watcher->callback(*group); });
-    MutexLock lock(state->mu);
-    watcher->in_flight = false;
-    state->Wake();
-  });
+  executor_.Post(
+      [state = state_, watcher, group = std::make_shared<ChangeBatch>(std::move(batch))] {
+        watcher->gate.Pass([&] { watcher->callback(*group); });
+        MutexLock lock(state->mu);
+        watcher->in_flight = false;
+        state->Wake();
+      });
   std::move(unless_posted).Cancel();
 }
 

@@ -43,13 +43,11 @@ class ChangeStream {
 
   // `facts` may be called from any thread, and never blocks. Without
   // `ask_now`, "now" is the end of this log.
-  ChangeStream(engine::Engine& engine, Facts facts, Executor& executor,
-               AskNow ask_now = nullptr);
+  ChangeStream(engine::Engine& engine, Facts facts, Executor& executor, AskNow ask_now = nullptr);
   ~ChangeStream() { Stop(); }
 
   // kInvalidArgument: an option is out of range.
-  absl::StatusOr<Subscription> Watch(const WatchOptions& options,
-                                     Callback callback);
+  absl::StatusOr<Subscription> Watch(const WatchOptions& options, Callback callback);
   // Does not block. After OK, `done` is called at once or on the stream's thread, unless
   // Stop() comes first. kUnavailable: there are too many polls.
   absl::Status Poll(ChangePoll::Request request);

@@ -21,13 +21,12 @@ using DroppedListener = std::function<void(const DroppedWrites&)>;
 // if `listener` is empty. `executor` must outlive it. A report counts as
 // delivered when all its calls have returned; otherwise the next start repeats
 // it.
-std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(
-    Executor& executor, DroppedListener listener);
+std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(Executor& executor,
+                                                                       DroppedListener listener);
 
 // Whether `record` is a forwarded write that the group has since decided again,
 // in another record. The session entries (write_session.h) tell.
-bool IsDoneAgain(const engine::Engine& engine,
-                 const engine::RecordView& record);
+bool IsDoneAgain(const engine::Engine& engine, const engine::RecordView& record);
 
 }  // namespace vigil
 

@@ -37,10 +37,8 @@ DroppedWrite::Kind KindOf(const RecordView& effect) {
     return engine::FlushedBy(effect.key) ? DroppedWrite::Kind::kFlushed
                                          : DroppedWrite::Kind::kSwapped;
   if (effect.type == engine::RecordType::kSet) return DroppedWrite::Kind::kSet;
-  if (effect.type == engine::RecordType::kPatch)
-    return DroppedWrite::Kind::kPatched;
-  if (effect.type == engine::RecordType::kElement)
-    return DroppedWrite::Kind::kElement;
+  if (effect.type == engine::RecordType::kPatch) return DroppedWrite::Kind::kPatched;
+  if (effect.type == engine::RecordType::kElement) return DroppedWrite::Kind::kElement;
   switch (effect.cause) {
     case engine::Cause::kCommand:
       return DroppedWrite::Kind::kDeleted;
@@ -54,10 +52,9 @@ DroppedWrite::Kind KindOf(const RecordView& effect) {
 
 DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
                             const engine::DatabaseNumbers& numbers) {
-  DroppedWrite write{
-      .kind = KindOf(effect),
-      .position = ToLogPosition(tail.history.PositionAt(effect.index)),
-      .reached = effect.index <= tail.durable ? Ack::kDisk : Ack::kMemory};
+  DroppedWrite write{.kind = KindOf(effect),
+                     .position = ToLogPosition(tail.history.PositionAt(effect.index)),
+                     .reached = effect.index <= tail.durable ? Ack::kDisk : Ack::kMemory};
   if (write.kind == DroppedWrite::Kind::kFlushed) {
     write.database = numbers.Logical(*engine::FlushedBy(effect.key));
   } else if (write.kind != DroppedWrite::Kind::kSwapped) {
@@ -65,27 +62,22 @@ DroppedWrite ToDroppedWrite(const RecordView& effect, const DroppedTail& tail,
     write.key = effect.key;
     if (write.kind == DroppedWrite::Kind::kSet) write.value = effect.value;
     if (write.kind == DroppedWrite::Kind::kElement)
-      DecodeElement(effect.value_type, effect.value, /*with_value=*/true,
-                    write);
+      DecodeElement(effect.value_type, effect.value, /*with_value=*/true, write);
     write.expires_at = ToTime(effect.expires_at);
   }
   return write;
 }
 
 size_t SizeOf(const DroppedWrite& write) {
-  size_t bytes =
-      write.key.size() + write.value.size() + write.element.name.size();
-  for (const auto& [field, value] : write.element.fields)
-    bytes += field.size() + value.size();
+  size_t bytes = write.key.size() + write.value.size() + write.element.name.size();
+  for (const auto& [field, value] : write.element.fields) bytes += field.size() + value.size();
   return bytes;
 }
 
 // Only forwarded writes have a dedup entry (write_session.h).
 bool IsDedupEntry(const RecordView& effect) {
-  return effect.database == engine::kOwnDatabase &&
-         effect.type == engine::RecordType::kSet &&
-         !engine::ConcernsDatabases(effect.key) &&
-         !effect.key.starts_with(engine::kMarkPrefix) &&
+  return effect.database == engine::kOwnDatabase && effect.type == engine::RecordType::kSet &&
+         !engine::ConcernsDatabases(effect.key) && !effect.key.starts_with(engine::kMarkPrefix) &&
          !effect.key.starts_with(engine::kExternalReplicaKey);
 }
 
@@ -128,14 +120,12 @@ class WriteReader {
  private:
   void Add(const RecordView& effect) {
     DroppedWrite write = ToDroppedWrite(effect, tail_, numbers_);
-    if (write.kind != DroppedWrite::Kind::kPatched)
-      return read_.push_back(std::move(write));
-    engine::Patch(effect.value)
-        .ForEachChange([&](const engine::Patch::Edit& edit) {
-          write.offset = edit.offset;
-          write.value = edit.bytes;
-          read_.push_back(write);
-        });
+    if (write.kind != DroppedWrite::Kind::kPatched) return read_.push_back(std::move(write));
+    engine::Patch(effect.value).ForEachChange([&](const engine::Patch::Edit& edit) {
+      write.offset = edit.offset;
+      write.value = edit.bytes;
+      read_.push_back(write);
+    });
   }
 
   DroppedReader reader_;
@@ -149,8 +139,7 @@ class WriteReader {
 // turn and the node can end in between.
 class Delivery : public std::enable_shared_from_this<Delivery> {
  public:
-  Delivery(Executor& executor, DroppedListener listener,
-           replication::DroppedReport report)
+  Delivery(Executor& executor, DroppedListener listener, replication::DroppedReport report)
       : executor_(executor),
         listener_(std::move(listener)),
         report_(std::move(report)),
@@ -162,16 +151,15 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   void Deliver(uint64_t unread) {
     DroppedWrites piece{.file = report_.source.path, .unread_records = unread};
     size_t bytes = 0;
-    while (piece.writes.size() < kDroppedWritesMax &&
-           bytes < kDroppedBytesMax && writes_.HasNext()) {
+    while (piece.writes.size() < kDroppedWritesMax && bytes < kDroppedBytesMax &&
+           writes_.HasNext()) {
       const DroppedWrite& write = piece.writes.emplace_back(writes_.Take());
       bytes += SizeOf(write);
     }
     piece.more = writes_.HasNext();
     piece.error = writes_.error();
     if (!piece.writes.empty() || unread > 0 || !piece.error.ok()) {
-      threw_ |= !executor_.exceptions().Run("on_dropped_writes",
-                                            [&] { listener_(piece); });
+      threw_ |= !executor_.exceptions().Run("on_dropped_writes", [&] { listener_(piece); });
     }
     if (piece.more) {
       executor_.Post([self = shared_from_this()] { self->Deliver(0); });
@@ -187,8 +175,7 @@ class Delivery : public std::enable_shared_from_this<Delivery> {
   bool threw_ = false;  // so the application may not know of some writes
 };
 
-absl::Status VisitAll(WriteReader& writes,
-                      const std::function<void(const DroppedWrite&)>& visit,
+absl::Status VisitAll(WriteReader& writes, const std::function<void(const DroppedWrite&)>& visit,
                       const Limit& limit) {
   const ExceptionBarrier exceptions = ExceptionsWithoutNode();
   while (writes.error().ok()) {
@@ -214,52 +201,49 @@ DroppedFile CountWritesIn(const std::string& path, const Limit& limit) {
 absl::Status ListFilesIn(const std::string& dir, const Limit& limit,
                          std::vector<DroppedFile>& files) {
   std::error_code error;
-  for (std::filesystem::directory_iterator it(dir, error), end;
-       !error && it != end; it.increment(error)) {
+  for (std::filesystem::directory_iterator it(dir, error), end; !error && it != end;
+       it.increment(error)) {
     // The writes in the others may still come back.
     if (it->path().extension() != replication::kSettledExtension) continue;
     files.push_back(CountWritesIn(it->path().string(), limit));
     if (absl::Status s = limit.Check(); !s.ok()) return s;
   }
   std::ranges::sort(files, {}, &DroppedFile::path);
-  if (!error || error == std::errc::no_such_file_or_directory)
-    return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat(dir, " cannot be read: ", error.message()));
+  if (!error || error == std::errc::no_such_file_or_directory) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(dir, " cannot be read: ", error.message()));
 }
 
 }  // namespace
 
-absl::Status ReadDroppedWrites(
-    const std::string& file,
-    const std::function<void(const DroppedWrite&)>& visit,
-    const TaskOptions& options) {
+absl::Status ReadDroppedWrites(const std::string& file,
+                               const std::function<void(const DroppedWrite&)>& visit,
+                               const TaskOptions& options) {
   const auto gate = std::make_shared<CallbackGate>();
   // By reference: the thread may end after this call, and must not keep alive
   // what `visit` holds.
-  const auto guarded = CallbackGate::Guard(
-      gate, std::function<void(const DroppedWrite&)>(std::cref(visit)));
-  const auto blocking = BlockingTask::Begin(
-      "vigil-dropped", "the reading of the dropped writes",
-      Limit::In(options.timeout, options.cancel),
-      [path = AbsolutePath(file), guarded](const Limit& limit) {
-        WriteReader writes({.path = path, .bytes = nullptr});
-        return VisitAll(writes, guarded, limit);
-      });
+  const auto guarded =
+      CallbackGate::Guard(gate, std::function<void(const DroppedWrite&)>(std::cref(visit)));
+  const auto blocking =
+      BlockingTask::Begin("vigil-dropped", "the reading of the dropped writes",
+                          Limit::In(options.timeout, options.cancel),
+                          [path = AbsolutePath(file), guarded](const Limit& limit) {
+                            WriteReader writes({.path = path, .bytes = nullptr});
+                            return VisitAll(writes, guarded, limit);
+                          });
   absl::Status read = blocking->Await();
   gate->Close();
   return read;
 }
 
-absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
-    const std::string& data_dir, const TaskOptions& options) {
+absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(const std::string& data_dir,
+                                                          const TaskOptions& options) {
   const auto files = std::make_shared<std::vector<DroppedFile>>();
   if (data_dir.empty()) return *files;
-  const auto blocking = BlockingTask::Begin(
-      "vigil-dropped", "the listing of the dropped writes",
-      Limit::In(options.timeout, options.cancel),
-      [dir = replication::DroppedDirIn(AbsolutePath(data_dir)),
-       files](const Limit& limit) { return ListFilesIn(dir, limit, *files); });
+  const auto blocking =
+      BlockingTask::Begin("vigil-dropped", "the listing of the dropped writes",
+                          Limit::In(options.timeout, options.cancel),
+                          [dir = replication::DroppedDirIn(AbsolutePath(data_dir)),
+                           files](const Limit& limit) { return ListFilesIn(dir, limit, *files); });
   if (absl::Status listed = blocking->Await(); !listed.ok()) return listed;
   return std::move(*files);
 }
@@ -277,11 +261,10 @@ bool IsDoneAgain(const engine::Engine& engine, const RecordView& record) {
   return again;
 }
 
-std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(
-    Executor& executor, DroppedListener listener) {
+std::function<void(const replication::DroppedReport&)> MakeDroppedFeed(Executor& executor,
+                                                                       DroppedListener listener) {
   if (!listener) return {};
-  return [&executor, listener = std::move(listener)](
-             const replication::DroppedReport& report) {
+  return [&executor, listener = std::move(listener)](const replication::DroppedReport& report) {
     // A Delivery reads the disk when it is made, so the task makes it.
     executor.Post([&executor, listener, report] {
       std::make_shared<Delivery>(executor, listener, report)->Begin();

@@ -10,13 +10,11 @@ void RoleFeed::Publish(const RoleView& view) {
   Post();
 }
 
-Subscription RoleFeed::Subscribe(
-    std::function<void(const RoleView&)> listener) {
+Subscription RoleFeed::Subscribe(std::function<void(const RoleView&)> listener) {
   auto call = executor_.exceptions().Around("OnRole", std::move(listener));
-  Subscription added = listeners_.Add(
-      [this, call = std::move(call), seen = uint64_t{0}]() mutable {
-        if (const std::optional<RoleView> view = Unseen(seen)) call(*view);
-      });
+  Subscription added = listeners_.Add([this, call = std::move(call), seen = uint64_t{0}]() mutable {
+    if (const std::optional<RoleView> view = Unseen(seen)) call(*view);
+  });
   const MutexLock lock(mu_);
   Post();
   return added;
@@ -48,8 +46,7 @@ std::optional<RoleView> RoleFeed::Unseen(uint64_t& seen) const {
 
 Subscription EventFeed::Subscribe(Listener listener, const char* name) {
   if (!listener) return {};
-  return listeners_.Add(
-      executor_.exceptions().Around(name, std::move(listener)));
+  return listeners_.Add(executor_.exceptions().Around(name, std::move(listener)));
 }
 
 void EventFeed::Publish(Event event) {

@@ -71,8 +71,7 @@ class EventFeed {
 
   // `listener` may be empty.
   EventFeed(Executor& executor, Listener listener)
-      : executor_(executor),
-        of_options_(Subscribe(std::move(listener), "on_event")) {}
+      : executor_(executor), of_options_(Subscribe(std::move(listener), "on_event")) {}
 
   // As Node::OnEvent. The subscription may outlive the feed. `name` is for the log.
   Subscription Subscribe(Listener listener, const char* name = "OnEvent");
@@ -97,8 +96,7 @@ class EventFeed {
 // Thread-safety: thread-safe. Lifetime: a subscription may outlive it.
 class CloseFeed {
  public:
-  explicit CloseFeed(ExceptionBarrier exceptions)
-      : exceptions_(std::move(exceptions)) {}
+  explicit CloseFeed(ExceptionBarrier exceptions) : exceptions_(std::move(exceptions)) {}
 
   // After Publish(), the listener is called at once.
   Subscription Subscribe(std::function<void()> call);

@@ -47,8 +47,7 @@ void GroupNow::OnAnswer(Answer& answer) {
   on_answer_();
 }
 
-std::optional<Position> GroupNow::Find(const Answer& answer,
-                                       uint64_t fence_before) {
+std::optional<Position> GroupNow::Find(const Answer& answer, uint64_t fence_before) {
   std::optional<Position> now;
   {
     MutexLock lock(mu_);

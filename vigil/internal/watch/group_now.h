@@ -37,12 +37,9 @@ using AskNow = std::function<Now(absl::Duration patience)>;
 class GroupNow {
  public:
   // `on_answer` is called when a Now has become known, and must not block.
-  GroupNow(const engine::Engine& engine, replication::Replicator& replicator,
-           const Clock& clock, std::function<void()> on_answer)
-      : engine_(engine),
-        replicator_(replicator),
-        clock_(clock),
-        on_answer_(std::move(on_answer)) {}
+  GroupNow(const engine::Engine& engine, replication::Replicator& replicator, const Clock& clock,
+           std::function<void()> on_answer)
+      : engine_(engine), replicator_(replicator), clock_(clock), on_answer_(std::move(on_answer)) {}
 
   // Waits for the answer, so that nothing that is written after the return comes
   // before it. But not once the master has been silent for `patience`: of many

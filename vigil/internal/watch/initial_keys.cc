@@ -6,8 +6,7 @@ namespace vigil {
 
 size_t BytesOf(const Change& change) {
   constexpr size_t kOverhead = 100;
-  size_t bytes = kOverhead + change.key.size() + change.value.size() +
-                 change.element.name.size();
+  size_t bytes = kOverhead + change.key.size() + change.value.size() + change.element.name.size();
   for (const auto& [name, value] : change.element.fields)
     bytes += kOverhead + name.size() + value.size();
   return bytes;
@@ -19,8 +18,7 @@ bool InitialKeys::ScanPage() {
   const auto add = [&](std::string key, const engine::EntryView& entry) {
     if (too_large_) return;
     Apply({.index = entry.version,
-           .kind = entry.type == ValueType::kString ? ChangeKind::kSet
-                                                    : ChangeKind::kElement,
+           .kind = entry.type == ValueType::kString ? ChangeKind::kSet : ChangeKind::kElement,
            .database = database,
            .key = std::move(key),
            .value = std::string(options_.values ? entry.value : ""),
@@ -28,11 +26,8 @@ bool InitialKeys::ScanPage() {
            .element = {.type = entry.type}});
   };
   // Other subscribers wait for a page: this one takes less than a millisecond.
-  cursor_ = engine_.ScanStored({.cursor = cursor_,
-                                .prefix = options_.prefix,
-                                .count = 1000,
-                                .database = database},
-                               add);
+  cursor_ = engine_.ScanStored(
+      {.cursor = cursor_, .prefix = options_.prefix, .count = 1000, .database = database}, add);
   if (cursor_ == 0) end_ = engine_.visible_index();
   return true;
 }
@@ -44,8 +39,7 @@ void InitialKeys::Apply(Change change) {
     Put(std::move(change));
   } else if (change.kind == ChangeKind::kElement) {
     change.value.clear();
-    change.element = {.kind = ElementChange::Kind::kReplaced,
-                      .type = change.element.type};
+    change.element = {.kind = ElementChange::Kind::kReplaced, .type = change.element.type};
     Put(std::move(change));
   } else if (change.kind == ChangeKind::kPatched && old) {
     Change& key = old.mapped();

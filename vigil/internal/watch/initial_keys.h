@@ -29,8 +29,7 @@ size_t BytesOf(const Change& change);
 
 class InitialKeys {
  public:
-  InitialKeys(const engine::Engine& engine, const WatchOptions& options,
-              size_t bytes_max)
+  InitialKeys(const engine::Engine& engine, const WatchOptions& options, size_t bytes_max)
       : engine_(engine), options_(options), bytes_max_(bytes_max) {}
 
   // Returns false if the scan was complete already.

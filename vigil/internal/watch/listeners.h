@@ -35,8 +35,7 @@ class Listeners {
   // Calls each on this thread, the oldest first.
   void Call(Args... args) {
     for (const std::weak_ptr<Listener>& each : Copy()) {
-      if (const auto listener = each.lock())
-        listener->gate.Pass([&] { listener->call(args...); });
+      if (const auto listener = each.lock()) listener->gate.Pass([&] { listener->call(args...); });
     }
   }
 

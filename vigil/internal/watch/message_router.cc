@@ -62,30 +62,27 @@ struct MessageRouter::State {
 
   const ChangeStream::Facts facts;
   Mutex mu;
-  std::unordered_map<std::string, Subscribers, SeededHash> channels
-      ABSL_GUARDED_BY(mu);
+  std::unordered_map<std::string, Subscribers, SeededHash> channels ABSL_GUARDED_BY(mu);
   Subscription stream ABSL_GUARDED_BY(mu);
   // How many have begun. One that is ending must not deliver what the next does.
   uint64_t streams ABSL_GUARDED_BY(mu) = 0;
 };
 
-MessageRouter::MessageRouter(ChangeStream& changes, ChangeStream::Facts facts,
-                             AskNow ask_now, ExceptionBarrier exceptions)
+MessageRouter::MessageRouter(ChangeStream& changes, ChangeStream::Facts facts, AskNow ask_now,
+                             ExceptionBarrier exceptions)
     : changes_(changes),
       ask_now_(std::move(ask_now)),
       exceptions_(std::move(exceptions)),
       state_(std::make_shared<State>(std::move(facts))) {}
 
-absl::StatusOr<Subscription> MessageRouter::Subscribe(std::string_view channel,
-                                                      Callback callback) {
-  const auto added = std::make_shared<Subscriber>(
-      channel, ask_now_(WatchOptions().timeout),
-      exceptions_.Around("Subscribe", std::move(callback)));
+absl::StatusOr<Subscription> MessageRouter::Subscribe(std::string_view channel, Callback callback) {
+  const auto added =
+      std::make_shared<Subscriber>(channel, ask_now_(WatchOptions().timeout),
+                                   exceptions_.Around("Subscribe", std::move(callback)));
   MutexLock lock(state_->mu);
   if (state_->channels.empty()) {
     absl::StatusOr<Subscription> stream = changes_.Watch(
-        {.kinds = static_cast<uint32_t>(ChangeKind::kPublished),
-         .from_local_data = true},
+        {.kinds = static_cast<uint32_t>(ChangeKind::kPublished), .from_local_data = true},
         std::bind_front(&State::Route, state_, ++state_->streams));
     if (!stream.ok()) return stream.status();
     state_->stream = *std::move(stream);

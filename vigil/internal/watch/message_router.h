@@ -28,11 +28,10 @@ class MessageRouter {
  public:
   using Callback = std::function<void(std::string_view message)>;
 
-  MessageRouter(ChangeStream& changes, ChangeStream::Facts facts,
-                AskNow ask_now, ExceptionBarrier exceptions);
+  MessageRouter(ChangeStream& changes, ChangeStream::Facts facts, AskNow ask_now,
+                ExceptionBarrier exceptions);
 
-  absl::StatusOr<Subscription> Subscribe(std::string_view channel,
-                                         Callback callback);
+  absl::StatusOr<Subscription> Subscribe(std::string_view channel, Callback callback);
 
  private:
   struct Subscriber;

@@ -63,28 +63,23 @@ Reporter::Reporter(const Options& options) : warnings_only_(!options.logger) {
       return log.Write(line.text, SystemClock().Mono());
     };
   }
-  const char* const why = options.logger
-                              ? "the logger was too slow, or threw"
-                              : "set Options::logger to get all of them";
+  const char* const why = options.logger ? "the logger was too slow, or threw"
+                                         : "set Options::logger to get all of them";
   lines_ = std::make_shared<ReportQueue<Line>>(
       "vigil-log", kLinesMax, std::move(sink), [why](uint64_t dropped) {
-        return Line{LogSeverity::kWarning,
-                    absl::StrCat("dropped ", dropped, " log lines: ", why)};
+        return Line{LogSeverity::kWarning, absl::StrCat("dropped ", dropped, " log lines: ", why)};
       });
   if (!options.on_progress) return;
   progress_ = std::make_shared<ReportQueue<TaskStatus>>(
       "vigil-progress", kProgressMax,
-      [on_progress = options.on_progress,
-       barrier = exceptions()](const TaskStatus& work) {
+      [on_progress = options.on_progress, barrier = exceptions()](const TaskStatus& work) {
         return barrier.Run("on_progress", [&] { on_progress(work); });
       });
 }
 
 Logger Reporter::logger() const {
-  return [lines = lines_, all = !warnings_only_](LogSeverity level,
-                                                 std::string_view line) {
-    if (all || level == LogSeverity::kWarning)
-      lines->Put({level, std::string(line)});
+  return [lines = lines_, all = !warnings_only_](LogSeverity level, std::string_view line) {
+    if (all || level == LogSeverity::kWarning) lines->Put({level, std::string(line)});
   };
 }
 

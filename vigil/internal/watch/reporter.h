@@ -60,9 +60,7 @@ class Reporter {
 };
 
 // For the callbacks of calls that have no node. It logs to standard error.
-inline ExceptionBarrier ExceptionsWithoutNode() {
-  return Reporter(Options{}).exceptions();
-}
+inline ExceptionBarrier ExceptionsWithoutNode() { return Reporter(Options{}).exceptions(); }
 
 // StandardErrorLog: where the warnings of a node without a logger go. Standard
 // error belongs to the application, so it gets few lines, and none while it is

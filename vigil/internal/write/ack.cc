@@ -19,17 +19,14 @@ absl::Status Unreached(absl::Status why, const PendingAck& ack) {
 // Not kDeadlineExceeded, which would say that the write may have been applied.
 absl::Status Unconfirmed(const char* why) {
   return absl::UnavailableError(absl::StrCat(
-      "nothing was applied, because of what the write found, but that was not "
-      "confirmed: ",
-      why));
+      "nothing was applied, because of what the write found, but that was not confirmed: ", why));
 }
 
 }  // namespace
 
 int Holders(uint64_t index, const replication::CommitPoint& group) {
   int holders = 0;
-  while (holders < group.replicas &&
-         group.held_by[static_cast<size_t>(holders)] >= index) {
+  while (holders < group.replicas && group.held_by[static_cast<size_t>(holders)] >= index) {
     ++holders;
   }
   return holders;
@@ -115,21 +112,17 @@ void UpdateAck(PendingAck& ack, const AckProgress& progress) {
   }
 }
 
-std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
-                                                const AckProgress& progress) {
+std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack, const AckProgress& progress) {
   if (progress.ended.group.epoch)
-    UpdateAck(ack, {.durable = progress.ended.durable,
-                    .group = progress.ended.group});
+    UpdateAck(ack, {.durable = progress.ended.durable, .group = progress.ended.group});
   if (ack.reached()) return AnswerOf(ack);
   if (progress.group.epoch != ack.epoch) {
-    if (!ack.applied && progress.health.ok())
-      return Unconfirmed("this node lost its role");
+    if (!ack.applied && progress.health.ok()) return Unconfirmed("this node lost its role");
     // If the storage failed, that is why this node lost its role.
     return Unreached(
         progress.health.ok()
             ? absl::DeadlineExceededError(
-                  "this node lost its role while the write waited: its outcome "
-                  "is unknown")
+                  "this node lost its role while the write waited: its outcome is unknown")
             : progress.health,
         ack);
   }
@@ -146,19 +139,16 @@ absl::Status TimedOut(const PendingAck& ack) {
                               ? "too few replicas acknowledged in time"
                               : "the quorum did not acknowledge in time";
   if (!ack.applied) return Unconfirmed(why);
-  return WithReceipt(absl::DeadlineExceededError(absl::StrCat(
-                         why, ": the outcome of the write is unknown")),
-                     ack.receipt);
+  return WithReceipt(
+      absl::DeadlineExceededError(absl::StrCat(why, ": the outcome of the write is unknown")),
+      ack.receipt);
 }
 
 absl::Status Cancelled(const PendingAck& ack) {
-  return Unreached(
-      absl::CancelledError(
-          ack.applied ? "the wait for the write was cancelled: its outcome is "
-                        "unknown"
-                      : "the wait for the write was cancelled; nothing was "
-                        "applied"),
-      ack);
+  return Unreached(absl::CancelledError(
+                       ack.applied ? "the wait for the write was cancelled: its outcome is unknown"
+                                   : "the wait for the write was cancelled; nothing was applied"),
+                   ack);
 }
 
 }  // namespace vigil

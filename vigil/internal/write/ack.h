@@ -70,8 +70,7 @@ inline constexpr size_t kQuorumMark = 1;
 inline constexpr size_t kQuorumDurableMark = 2;
 inline constexpr size_t kReplicasMark = 3;
 inline constexpr size_t kMarks =
-    kReplicasMark +
-    std::tuple_size_v<decltype(replication::CommitPoint::held_by)>;
+    kReplicasMark + std::tuple_size_v<decltype(replication::CommitPoint::held_by)>;
 // The watermark that the write waits for next. REQUIRES: !ack.reached().
 size_t MarkOf(const PendingAck& ack);
 uint64_t IndexAt(size_t mark, const AckProgress& progress);
@@ -88,8 +87,7 @@ inline absl::StatusOr<Receipt> AnswerOf(const PendingAck& ack) {
 
 // Calls UpdateAck(), and returns the answer, or nullopt if the write must go on
 // waiting. An error carries the receipt of what was applied.
-std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack,
-                                                const AckProgress& progress);
+std::optional<absl::StatusOr<Receipt>> Evaluate(PendingAck& ack, const AckProgress& progress);
 
 // The answers when a wait ends early: kDeadlineExceeded and kCancelled, with
 // the receipt of what was applied. If nothing was applied, TimedOut() is

@@ -2,8 +2,7 @@
 
 namespace vigil {
 
-uint64_t AckQueue::Add(const PendingAck& ack, MonoTime deadline, Done done,
-                       AckDelivery delivery) {
+uint64_t AckQueue::Add(const PendingAck& ack, MonoTime deadline, Done done, AckDelivery delivery) {
   const uint64_t number = ++numbers_;
   OrderOf(ack).emplace(ack.receipt.index, number);
   deadlines_.emplace(deadline, number);
@@ -12,8 +11,7 @@ uint64_t AckQueue::Add(const PendingAck& ack, MonoTime deadline, Done done,
   return number;
 }
 
-std::vector<AckQueue::Answer> AckQueue::Advance(const AckProgress& progress,
-                                                MonoTime now) {
+std::vector<AckQueue::Answer> AckQueue::Advance(const AckProgress& progress, MonoTime now) {
   std::vector<Answer> answers;
   for (const uint64_t number : Concerned(progress)) {
     Waiter& waiter = waiters_.at(number);
@@ -67,12 +65,10 @@ std::vector<AckQueue::Answer> AckQueue::CancelAll() {
 }
 
 MonoTime AckQueue::next_deadline() const {
-  return deadlines_.empty() ? MonoTime::InfiniteFuture()
-                            : deadlines_.begin()->first;
+  return deadlines_.empty() ? MonoTime::InfiniteFuture() : deadlines_.begin()->first;
 }
 
-AckQueue::Answer AckQueue::Take(uint64_t waiter,
-                                absl::StatusOr<Receipt> result) {
+AckQueue::Answer AckQueue::Take(uint64_t waiter, absl::StatusOr<Receipt> result) {
   auto taken = waiters_.extract(waiter);
   const Waiter& gone = taken.mapped();
   OrderOf(gone.ack).erase({gone.ack.receipt.index, waiter});

@@ -11,8 +11,8 @@
 
 namespace vigil {
 
-AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor,
-                     const Clock& clock, size_t permits)
+AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor, const Clock& clock,
+                     size_t permits)
     : progress_(std::move(progress)),
       disk_(disk),
       executor_(executor),
@@ -22,21 +22,17 @@ AckWaiter::AckWaiter(Progress progress, Signal& disk, Executor* executor,
 
 absl::Status AckWaiter::AcquirePermit(AckDelivery delivery) {
   if (forked()) return OpenedBeforeFork();
-  if (RunningTransaction::RefusesCall())
-    return RunningTransaction::CalledFromBody();
+  if (RunningTransaction::RefusesCall()) return RunningTransaction::CalledFromBody();
   MutexLock lock(mu_);
   if (stopped_) {
-    return absl::CancelledError(
-        "the node is being destroyed; nothing was applied");
+    return absl::CancelledError("the node is being destroyed; nothing was applied");
   }
   if (outstanding_ >= permits_ && delivery == AckDelivery::kPosted) {
-    return absl::ResourceExhaustedError(
-        absl::StrCat("max_async_operations operations (", permits_,
-                     ") are outstanding; nothing was applied"));
+    return absl::ResourceExhaustedError(absl::StrCat("max_async_operations operations (", permits_,
+                                                     ") are outstanding; nothing was applied"));
   }
   // From here on the answer is owed, so its thread must not end.
-  if (absl::Status held = executor_ ? executor_->Hold() : worker_.Hold();
-      !held.ok()) {
+  if (absl::Status held = executor_ ? executor_->Hold() : worker_.Hold(); !held.ok()) {
     return held;
   }
   ++outstanding_;
@@ -48,16 +44,14 @@ void AckWaiter::Began() {
   if (--beginning_ == 0) settled_.NotifyAll();
 }
 
-void AckWaiter::Answer(Done done, absl::StatusOr<Receipt> result,
-                       AckDelivery delivery) {
+void AckWaiter::Answer(Done done, absl::StatusOr<Receipt> result, AckDelivery delivery) {
   AckQueue::Answer answer{std::move(done), std::move(result), delivery};
   MutexLock lock(mu_);
   Add(answer);
   Began();
 }
 
-uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done,
-                          AckDelivery delivery) {
+uint64_t AckWaiter::Await(PendingAck ack, MonoTime deadline, Done done, AckDelivery delivery) {
   if (ack.reached()) {
     Answer(std::move(done), AnswerOf(ack), delivery);
     return 0;
@@ -92,8 +86,7 @@ void AckWaiter::Cancel(uint64_t waiter) {
 }
 
 void AckWaiter::OncePerGroup(std::function<void()> send) {
-  if (!executor_ || !executor_->IsCurrentThread() || !after_group_)
-    return send();
+  if (!executor_ || !executor_->IsCurrentThread() || !after_group_) return send();
   after_group_ = std::move(send);
 }
 
@@ -172,9 +165,7 @@ void AckWaiter::Add(AckQueue::Answer& answer) {
   if (BeginDelivering()) PostDeliver();
 }
 
-bool AckWaiter::BeginDelivering() {
-  return !answers_.empty() && !std::exchange(delivering_, true);
-}
+bool AckWaiter::BeginDelivering() { return !answers_.empty() && !std::exchange(delivering_, true); }
 
 void AckWaiter::Call(AckQueue::Answer& answer) {
   // Before the call: it may begin the next operation.

@@ -45,8 +45,8 @@ class AckWaiter final : public Cancellable {
 
   // `disk` is notified whenever the durable index moves. At most `permits`
   // operations are outstanding. `executor` may be null if all are AckDelivery::kInline.
-  AckWaiter(Progress progress, Signal& disk, Executor* executor,
-            const Clock& clock, size_t permits);
+  AckWaiter(Progress progress, Signal& disk, Executor* executor, const Clock& clock,
+            size_t permits);
   ~AckWaiter() override { Stop(); }
 
   // Acquires a permit for an operation that is to begin; answering it releases
@@ -69,8 +69,7 @@ class AckWaiter final : public Cancellable {
   }
   // As Answer(), for a result of any type. `done` may be empty.
   template <typename Callback, typename Result>
-  void AnswerWith(Callback done, Result result,
-                  AckDelivery delivery = AckDelivery::kPosted) {
+  void AnswerWith(Callback done, Result result, AckDelivery delivery = AckDelivery::kPosted) {
     Answer(
         [done = std::move(done),
          result = std::move(result)](const absl::StatusOr<Receipt>&) mutable {
@@ -82,8 +81,7 @@ class AckWaiter final : public Cancellable {
   template <typename Result>
   auto Answering(absl::AnyInvocable<void(Result)> done,
                  AckDelivery delivery = AckDelivery::kPosted) {
-    return [this, delivery,
-            shared = std::make_shared<decltype(done)>(std::move(done))](
+    return [this, delivery, shared = std::make_shared<decltype(done)>(std::move(done))](
                std::type_identity_t<Result> result) {
       AnswerWith(std::move(*shared), std::move(result), delivery);
     };
@@ -144,8 +142,7 @@ class AckWaiter final : public Cancellable {
   Worker::Step also_;
   std::atomic<size_t> outstanding_{0};
   std::atomic<uint64_t> polls_{0};
-  std::atomic<bool> post_failed_{
-      false};  // for lack of memory; Run() tries again
+  std::atomic<bool> post_failed_{false};  // for lack of memory; Run() tries again
   // Of the executor's thread: set while it delivers a group.
   std::optional<std::function<void()>> after_group_;
 

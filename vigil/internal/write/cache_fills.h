@@ -21,8 +21,7 @@ namespace vigil {
 // The command's `value` is these, one after the other.
 struct EncodedFill {
   static auto Members(auto& self) {
-    return std::tie(self.key, self.entry, self.expires_at_ms, self.ends_claim,
-                    self.sent_at_ms);
+    return std::tie(self.key, self.entry, self.expires_at_ms, self.ends_claim, self.sent_at_ms);
   }
 
   std::string_view key;    // in kCacheDatabase
@@ -36,34 +35,28 @@ struct EncodedFill {
 // The numbers are sent.
 enum class FillResult : uint8_t {
   kStored = 0,
-  kOutdated =
-      1,  // by a record up to the receipt: an invalidation, or a later fill
-  kRefused = 2,  // the load began in another epoch, or there is no room
+  kOutdated = 1,  // by a record up to the receipt: an invalidation, or a later fill
+  kRefused = 2,   // the load began in another epoch, or there is no room
 };
 
 // All loads of a batch began in the same epoch.
-inline internal::Request FillsRequest(const LogEnd& began,
-                                      std::string_view fills) {
+inline internal::Request FillsRequest(const LogEnd& began, std::string_view fills) {
   return internal::Request({.kind = Command::Kind::kCacheFills, .value = fills},
-                           began.lineage.value, began.epoch.number,
-                           began.epoch.leader.value);
+                           began.lineage.value, began.epoch.number, began.epoch.leader.value);
 }
 
 // The key of the claim on the entry `key`.
 inline std::string ClaimKeyOf(std::string_view key) {
   const std::string_view name = engine::CacheNameIn(key);
-  return engine::CacheKeyOf(name, engine::CacheScope::kClaim,
-                            key.substr(name.size()));
+  return engine::CacheKeyOf(name, engine::CacheScope::kClaim, key.substr(name.size()));
 }
 
 // The write that stores one fill. It refers to `fill`'s bytes.
 inline internal::Request FillRequest(const EncodedFill& fill) {
-  internal::Request request({.rule = "cache.fill",
-                             .key = {fill.key, {engine::kCacheDatabase}},
-                             .value = fill.entry},
-                            fill.expires_at_ms, fill.sent_at_ms);
-  if (fill.ends_claim)
-    request.AddKey({ClaimKeyOf(fill.key), {engine::kCacheDatabase}});
+  internal::Request request(
+      {.rule = "cache.fill", .key = {fill.key, {engine::kCacheDatabase}}, .value = fill.entry},
+      fill.expires_at_ms, fill.sent_at_ms);
+  if (fill.ends_claim) request.AddKey({ClaimKeyOf(fill.key), {engine::kCacheDatabase}});
   return request;
 }
 

@@ -15,8 +15,7 @@ constexpr char kPoppedPayload[] = "vigil/popped";
 
 // Returns null if `bytes` have more than the members of a command.
 std::shared_ptr<Command> Own(std::string bytes, uint64_t receipt_leader) {
-  const auto owner = std::make_shared<std::pair<std::string, Command>>(
-      std::move(bytes), Command{});
+  const auto owner = std::make_shared<std::pair<std::string, Command>>(std::move(bytes), Command{});
   internal::TupleReader in(owner->first);
   in.Read(owner->second);
   if (!in.read_all()) return nullptr;
@@ -33,12 +32,10 @@ std::string EncodeCommand(const Command& command) {
   return bytes;
 }
 
-absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes,
-                                            uint64_t receipt_leader) {
+absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader) {
   SharedCommand command = Own(std::move(bytes), receipt_leader);
   if (command == nullptr) return engine::UnknownArgumentsError();
-  if (command->kind > Command::kLastKind ||
-      command->ack.level() < Ack::kMemory ||
+  if (command->kind > Command::kLastKind || command->ack.level() < Ack::kMemory ||
       command->ack.level() > Ack::kQuorumDurable)
     return absl::InvalidArgumentError("the command has an unknown kind or Ack");
   if (absl::Status s = engine::CheckArguments(*command); !s.ok()) return s;
@@ -46,8 +43,7 @@ absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes,
 }
 
 std::shared_ptr<const Command> CopyCommand(const Command& command) {
-  const std::shared_ptr<Command> copy =
-      Own(EncodeCommand(command), command.receipt.leader);
+  const std::shared_ptr<Command> copy = Own(EncodeCommand(command), command.receipt.leader);
   copy->timeout = command.timeout;
   copy->wait = command.wait;
   return copy;
@@ -60,8 +56,7 @@ size_t BytesOf(const Command& command) {
          command.arguments.size() + command.value.size();
 }
 
-void ForEachKey(const Command& command,
-                absl::FunctionRef<void(const KeyName&)> visit) {
+void ForEachKey(const Command& command, absl::FunctionRef<void(const KeyName&)> visit) {
   if (!command.names_rule()) return command.ForEachOfMoreKeys(visit);
   // It judges nothing: whether the command is valid depends on the limits of the master.
   const engine::Rule* const rule = engine::FindRule(command.rule);
@@ -86,20 +81,16 @@ bool RunsOnMaster(const Command& command) {
   return rule != nullptr && rule->has(engine::Rule::kOnMaster);
 }
 
-absl::Status Conclude(const Command& command,
-                      const absl::StatusOr<Receipt>& receipt,
+absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& receipt,
                       Outcome& outcome) {
   if (receipt.ok()) outcome.receipt = *receipt;
-  if (receipt.ok() && command.kind != Command::Kind::kCall)
-    return absl::OkStatus();
+  if (receipt.ok() && command.kind != Command::Kind::kCall) return absl::OkStatus();
   absl::Status missed = receipt.status();
   if (!missed.ok() && !outcome.popped) return missed;
   if (command.kind == Command::Kind::kCall) {
-    const ProcedureAnswer answer =
-        ProcedureAnswer::Decode(outcome.tuple.view());
+    const ProcedureAnswer answer = ProcedureAnswer::Decode(outcome.tuple.view());
     if (!answer.result.ok()) return answer.result.status();
-    if (!missed.ok())
-      missed.SetPayload(kPoppedPayload, absl::Cord(*answer.result));
+    if (!missed.ok()) missed.SetPayload(kPoppedPayload, absl::Cord(*answer.result));
     outcome.tuple.clear();
     internal::TupleWriter<>(outcome.tuple).Add(answer.changed);
     outcome.tuple.append(*answer.result);

@@ -25,14 +25,12 @@ using internal::Outcome;
 std::string EncodeCommand(const Command& command);
 // For each command that comes from the network. kInvalidArgument: `bytes` is not a command.
 // kUnimplemented: it has members or arguments that this version does not know.
-absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes,
-                                            uint64_t receipt_leader = 0);
+absl::StatusOr<SharedCommand> DecodeCommand(std::string bytes, uint64_t receipt_leader = 0);
 // At least the size of a copy, in memory and on the wire.
 size_t BytesOf(const Command& command);
 
 // Calls `visit` for each key that the command names, whatever it does to it.
-void ForEachKey(const Command& command,
-                absl::FunctionRef<void(const KeyName&)> visit);
+void ForEachKey(const Command& command, absl::FunctionRef<void(const KeyName&)> visit);
 // Whether its result is what it takes away (engine::Rule::kPops).
 bool IsPop(const Command& command);
 // Whether a dry run leaves it to the master (engine::Rule::kOnMaster).
@@ -42,8 +40,8 @@ bool RunsOnMaster(const Command& command);
 // A pop returns its elements in any case, since it may yet be committed. A transaction that
 // has popped fails like any other, because it may have written more. The bytes of `command`
 // are not read.
-absl::Status Conclude(const Command& command,
-                      const absl::StatusOr<Receipt>& receipt, Outcome& outcome);
+absl::Status Conclude(const Command& command, const absl::StatusOr<Receipt>& receipt,
+                      Outcome& outcome);
 
 // Moves the outcome of `from`, if it has one, and returns its status.
 inline absl::Status TakeOutcome(absl::StatusOr<Outcome>&& from, Outcome& to) {

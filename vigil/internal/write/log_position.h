@@ -23,8 +23,7 @@ inline LogPosition ToLogPosition(const Position& position) {
 inline absl::Status CheckHasLeader(const Epoch& epoch) {
   if (!epoch || epoch.leader) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      "the position has no leader: use one that a write, a read or a Watch has "
-      "returned");
+      "the position has no leader: use one that a write, a read or a Watch has returned");
 }
 
 }  // namespace vigil

@@ -16,16 +16,16 @@ namespace vigil {
 std::string ProcedureAnswer::Encode() const {
   const absl::Status& status = result.status();
   std::string tuple;
-  engine::TupleWriter(tuple).Add(ack.level(), ack.replicas(), changed,
-                                 status.code(), engine::ReasonIn(status));
+  engine::TupleWriter(tuple).Add(ack.level(), ack.replicas(), changed, status.code(),
+                                 engine::ReasonIn(status));
   if (result.ok()) return tuple + *result;
   return absl::StrCat(tuple, status.message());
 }
 
 ProcedureAnswer ProcedureAnswer::Decode(std::string_view tuple) {
   engine::TupleReader in(tuple);
-  const auto level = static_cast<Ack::Level>(
-      std::min(in.Unsigned(), static_cast<uint64_t>(Ack::kQuorumDurable)));
+  const auto level =
+      static_cast<Ack::Level>(std::min(in.Unsigned(), static_cast<uint64_t>(Ack::kQuorumDurable)));
   const Ack needed = internal::AckOf(level, in.Read<int>());
   const bool wrote = in.Bool();
   const auto code = static_cast<absl::StatusCode>(in.Integer());
@@ -40,16 +40,15 @@ struct Procedures::Registered {
   CallbackGate gate;
 };
 
-absl::StatusOr<Subscription> Procedures::Register(std::string_view name,
-                                                  Procedure procedure) {
+absl::StatusOr<Subscription> Procedures::Register(std::string_view name, Procedure procedure) {
   if (!procedure) return absl::InvalidArgumentError("the procedure is empty");
   const auto registered = std::make_shared<Registered>();
   registered->procedure = std::move(procedure);
   const MutexLock lock(table_->mu);
   const auto added = table_->by_name.emplace(name, registered);
   if (!added.second)
-    return absl::AlreadyExistsError("this node has a procedure '" +
-                                    std::string(name) + "' already");
+    return absl::AlreadyExistsError("this node has a procedure '" + std::string(name) +
+                                    "' already");
   return Subscription([table = table_, place = added.first, registered] {
     registered->gate.Close();
     const MutexLock erasing(table->mu);
@@ -57,35 +56,30 @@ absl::StatusOr<Subscription> Procedures::Register(std::string_view name,
   });
 }
 
-absl::StatusOr<std::string> Procedures::Run(std::string_view name,
-                                            Transaction& transaction,
+absl::StatusOr<std::string> Procedures::Run(std::string_view name, Transaction& transaction,
                                             absl::Span<const KeyName> keys,
                                             std::string_view argument) const {
   std::shared_ptr<Registered> found;
   {
     const MutexLock lock(table_->mu);
-    if (const auto it = table_->by_name.find(name); it != table_->by_name.end())
-      found = it->second;
+    if (const auto it = table_->by_name.find(name); it != table_->by_name.end()) found = it->second;
   }
   const auto about = [name](const std::string& what) {
-    return absl::StrCat("the procedure '", std::string(name), "' ", what,
-                        "; nothing was applied");
+    return absl::StrCat("the procedure '", std::string(name), "' ", what, "; nothing was applied");
   };
   std::optional<absl::StatusOr<std::string>> result;
   try {
-    if (found)
-      found->gate.Pass(
-          [&] { result = found->procedure(transaction, keys, argument); });
+    if (found) found->gate.Pass([&] { result = found->procedure(transaction, keys, argument); });
   } catch (const std::exception& thrown) {
     return absl::UnknownError(about(absl::StrCat("threw: ", thrown.what())));
   } catch (...) {
     return absl::UnknownError(about("threw"));
   }
   if (result) return *std::move(result);
-  return absl::UnimplementedError(absl::StrCat(
-      about("is not registered on the master"),
-      ". Add it to Options::procedures, and call it only after that version of "
-      "your program runs on all nodes"));
+  return absl::UnimplementedError(
+      absl::StrCat(about("is not registered on the master"),
+                   ". Add it to Options::procedures, and call it only after that version of your "
+                   "program runs on all nodes"));
 }
 
 }  // namespace vigil

@@ -33,20 +33,16 @@ struct ProcedureAnswer {
 class Procedures {
  public:
   // As HookedNode::RegisterProcedure.
-  absl::StatusOr<Subscription> Register(std::string_view name,
-                                        Procedure procedure);
+  absl::StatusOr<Subscription> Register(std::string_view name, Procedure procedure);
   // kUnimplemented: there is none of that name. kUnknown: it threw.
-  absl::StatusOr<std::string> Run(std::string_view name,
-                                  Transaction& transaction,
-                                  absl::Span<const KeyName> keys,
-                                  std::string_view argument) const;
+  absl::StatusOr<std::string> Run(std::string_view name, Transaction& transaction,
+                                  absl::Span<const KeyName> keys, std::string_view argument) const;
 
  private:
   struct Registered;
   struct Table {
     Mutex mu;
-    std::map<std::string, std::shared_ptr<Registered>, std::less<>> by_name
-        ABSL_GUARDED_BY(mu);
+    std::map<std::string, std::shared_ptr<Registered>, std::less<>> by_name ABSL_GUARDED_BY(mu);
   };
 
   // Shared with the subscriptions, which may outlive the node.

@@ -18,28 +18,27 @@ size_t BytesOfChecks(std::string_view commands) {
 
 }  // namespace
 
-absl::StatusOr<internal::Request> ProposalLoop::BatchOf(
-    absl::StatusOr<Proposal>& proposal, absl::Duration left) const {
+absl::StatusOr<internal::Request> ProposalLoop::BatchOf(absl::StatusOr<Proposal>& proposal,
+                                                        absl::Duration left) const {
   if (absl::IsDeadlineExceeded(proposal.status())) return Late();
   if (!proposal.ok()) return proposal.status();
   if (left <= absl::ZeroDuration()) return Late();
   std::string& commands = proposal->commands;
   if (proposal->stale) {
     // It loses like any other. No key both exists and has version 0.
-    commands = EncodeCommand(
-        internal::CheckRequest("", When::kIfPresent, 0).command());
+    commands = EncodeCommand(internal::CheckRequest("", When::kIfPresent, 0).command());
   } else if (!proposal->verdict.ok()) {
     commands.resize(BytesOfChecks(commands));
   }
-  internal::Request batch = ReplayRequest(
-      commands, proposal->now, {.ack = proposal->ack, .timeout = left});
+  internal::Request batch =
+      ReplayRequest(commands, proposal->now, {.ack = proposal->ack, .timeout = left});
   batch.command().receipt = proposal->point;
   return batch;
 }
 
-std::optional<absl::StatusOr<Receipt>> ProposalLoop::After(
-    const Proposal& proposal, const absl::StatusOr<Outcome>& outcome,
-    absl::Duration left) {
+std::optional<absl::StatusOr<Receipt>> ProposalLoop::After(const Proposal& proposal,
+                                                           const absl::StatusOr<Outcome>& outcome,
+                                                           absl::Duration left) {
   if (outcome.ok() && !proposal.verdict.ok()) return proposal.verdict;
   if (outcome.ok()) return outcome->receipt;
   if (!absl::IsAborted(outcome.status())) return outcome.status();
@@ -67,22 +66,20 @@ absl::Status ProposalLoop::Late() const {
     return absl::UnavailableError(
         "the transaction could not read its data in time; nothing was applied");
   return absl::AbortedError(
-      "until the time-out, others changed what the transaction had read, or "
-      "this node's wall clock had it expire early; "
-      "nothing was applied. Try again, or call a procedure");
+      "until the time-out, others changed what the transaction had read, or this node's wall clock "
+      "had it expire early; nothing was applied. Try again, or call a procedure");
 }
 
 absl::StatusOr<Receipt> ProposeUntilAccepted(
     absl::FunctionRef<absl::StatusOr<Proposal>(int losses)> propose,
-    absl::FunctionRef<absl::StatusOr<Outcome>(const Command&)> execute,
-    const Clock& clock, MonoTime deadline) {
+    absl::FunctionRef<absl::StatusOr<Outcome>(const Command&)> execute, const Clock& clock,
+    MonoTime deadline) {
   for (ProposalLoop loop;;) {
     absl::StatusOr<Proposal> proposal = propose(loop.losses());
     auto batch = loop.BatchOf(proposal, deadline - clock.Mono());
     if (!batch.ok()) return batch.status();
     const absl::StatusOr<Outcome> outcome = execute(batch->command());
-    if (auto result = loop.After(*proposal, outcome, deadline - clock.Mono()))
-      return *result;
+    if (auto result = loop.After(*proposal, outcome, deadline - clock.Mono())) return *result;
     absl::SleepFor(loop.Pause(RandomFromSystem()));
   }
 }

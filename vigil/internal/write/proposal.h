@@ -33,13 +33,10 @@ struct Proposal {
 };
 
 // The command that checks and repeats a proposal's run. It refers to `commands`.
-inline internal::Request ReplayRequest(std::string_view commands,
-                                       absl::Time now,
-                                       const WriteOptions& options = {
-                                           .ack = Ack::kMemory}) {
-  return internal::Request(
-      internal::CommandOf(internal::kBatchRule, options, {}, commands),
-      std::optional(now));
+inline internal::Request ReplayRequest(std::string_view commands, absl::Time now,
+                                       const WriteOptions& options = {.ack = Ack::kMemory}) {
+  return internal::Request(internal::CommandOf(internal::kBatchRule, options, {}, commands),
+                           std::optional(now));
 }
 
 // The loop of the picture, without its waits.
@@ -49,9 +46,9 @@ class ProposalLoop {
   absl::StatusOr<internal::Request> BatchOf(absl::StatusOr<Proposal>& proposal,
                                             absl::Duration left) const;
   // The result of the transaction; nullopt: pause, and propose again.
-  std::optional<absl::StatusOr<Receipt>> After(
-      const Proposal& proposal, const absl::StatusOr<Outcome>& outcome,
-      absl::Duration left);
+  std::optional<absl::StatusOr<Receipt>> After(const Proposal& proposal,
+                                               const absl::StatusOr<Outcome>& outcome,
+                                               absl::Duration left);
   // Exponential back-off with full jitter, so that rivals do not collide again.
   absl::Duration Pause(uint64_t random) const;
   int losses() const { return losses_; }
@@ -68,8 +65,8 @@ class ProposalLoop {
 // those of Store::Update.
 absl::StatusOr<Receipt> ProposeUntilAccepted(
     absl::FunctionRef<absl::StatusOr<Proposal>(int losses)> propose,
-    absl::FunctionRef<absl::StatusOr<Outcome>(const Command&)> execute,
-    const Clock& clock, MonoTime deadline);
+    absl::FunctionRef<absl::StatusOr<Outcome>(const Command&)> execute, const Clock& clock,
+    MonoTime deadline);
 
 }  // namespace vigil
 

@@ -38,8 +38,7 @@ class ReplicationPort {
 
   // Calls `done` now and whenever the commit point has moved, until it returns
   // true or the deadline passes. Only writes with OnFull::kWait get here.
-  virtual void AwaitCommits(MonoTime deadline,
-                            absl::FunctionRef<bool()> done) = 0;
+  virtual void AwaitCommits(MonoTime deadline, absl::FunctionRef<bool()> done) = 0;
 };
 
 }  // namespace vigil

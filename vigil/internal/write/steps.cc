@@ -13,12 +13,8 @@ namespace vigil {
 namespace {
 
 // Sends the step's undo, and returns the step; or, if `cancelled`, the end.
-CallStep Prepared(HookedAsync& async, StepMachine& machine, CallStep step,
-                  bool cancelled) {
-  if (step.undo)
-    async.Execute(*step.undo, nullptr, AckDelivery::kInline)
-        .status()
-        .IgnoreError();
+CallStep Prepared(HookedAsync& async, StepMachine& machine, CallStep step, bool cancelled) {
+  if (step.undo) async.Execute(*step.undo, nullptr, AckDelivery::kInline).status().IgnoreError();
   if (!cancelled || step.kind == CallStep::kEnd) return step;
   return Prepared(async, machine, machine.Abort(WaitCancelled()), false);
 }
@@ -37,21 +33,17 @@ CallStep NextAfter(StepMachine& machine, const absl::StatusOr<bool>& ready) {
 // Begins `step`. `done` takes the answer to either kind.
 AsyncOperation BeginStep(HookedAsync& async, const CallStep& step, auto done,
                          AckDelivery delivery) {
-  return step.kind == CallStep::kExecute
-             ? async.Execute(*step.command, std::move(done), delivery)
-             : async.Await(step, std::move(done), delivery);
+  return step.kind == CallStep::kExecute ? async.Execute(*step.command, std::move(done), delivery)
+                                         : async.Await(step, std::move(done), delivery);
 }
-CallStep NextAfterRefusal(StepMachine& machine, const CallStep& step,
-                          const absl::Status& why) {
-  return step.kind == CallStep::kExecute
-             ? NextAfter(machine, absl::StatusOr<Outcome>(why))
-             : machine.Abort(why);
+CallStep NextAfterRefusal(StepMachine& machine, const CallStep& step, const absl::Status& why) {
+  return step.kind == CallStep::kExecute ? NextAfter(machine, absl::StatusOr<Outcome>(why))
+                                         : machine.Abort(why);
 }
 
 // Each step is an asynchronous operation with a permit, and owns this object in turn. So the
 // call has ended before its store does.
-class SteppedCall final : public Cancellable,
-                          public std::enable_shared_from_this<SteppedCall> {
+class SteppedCall final : public Cancellable, public std::enable_shared_from_this<SteppedCall> {
  public:
   SteppedCall(HookedAsync& async, std::shared_ptr<StepMachine> machine,
               absl::AnyInvocable<void()> ended)
@@ -62,10 +54,8 @@ class SteppedCall final : public Cancellable,
     const auto done = [self = shared_from_this()](auto answer) {
       self->Continue(NextAfter(*self->machine_, std::move(answer)));
     };
-    const MutexLock lock(
-        mu_);  // the next step must not be noted before this one
-    const AsyncOperation begun =
-        BeginStep(async_, step, done, AckDelivery::kPosted);
+    const MutexLock lock(mu_);  // the next step must not be noted before this one
+    const AsyncOperation begun = BeginStep(async_, step, done, AckDelivery::kPosted);
     present_ = step.cancellable ? begun : AsyncOperation();
     if (cancelled_) present_.Cancel();
     return begun.status();
@@ -78,8 +68,7 @@ class SteppedCall final : public Cancellable,
 
  private:
   void Continue(CallStep step) {
-    while ((step = Prepared(async_, *machine_, step, cancelled_)).kind !=
-           CallStep::kEnd) {
+    while ((step = Prepared(async_, *machine_, step, cancelled_)).kind != CallStep::kEnd) {
       const absl::Status accepted = Begin(step);
       if (accepted.ok()) return;
       step = NextAfterRefusal(*machine_, step, accepted);
@@ -110,9 +99,7 @@ struct WaitingCommand final : StepMachine {
     const std::optional<WaitStep> wait = loop.After(result, now);
     return wait ? wait->For(attempt.command) : CallStep{};
   }
-  CallStep OnWaited(bool ready, MonoTime) override {
-    return ready ? attempt : CallStep{};
-  }
+  CallStep OnWaited(bool ready, MonoTime) override { return ready ? attempt : CallStep{}; }
   CallStep Abort(absl::Status why) override {
     result = std::move(why);
     return {};
@@ -131,8 +118,7 @@ void AsyncOperation::Cancel() const {
 }
 
 // A client sends the command to the master, which makes a dry run of it.
-AsyncOperation HookedAsync::Await(CallStep step, Done<bool> done,
-                                  AckDelivery delivery) {
+AsyncOperation HookedAsync::Await(CallStep step, Done<bool> done, AckDelivery delivery) {
   if (step.command != nullptr && step.command->ack == Ack::kDefault) {
     Command resolved = *step.command;
     resolved.ack = Resolve(resolved.ack);
@@ -143,22 +129,18 @@ AsyncOperation HookedAsync::Await(CallStep step, Done<bool> done,
 
 void HookedAsync::Run(StepMachine& machine, const std::stop_token& cancel) {
   CallStep step = machine.Start(SystemClock().Mono());
-  while (
-      (step = Prepared(*this, machine, step, cancel.stop_requested())).kind !=
-      CallStep::kEnd) {
+  while ((step = Prepared(*this, machine, step, cancel.stop_requested())).kind != CallStep::kEnd) {
     // No OneShot: that wakes this thread under a lock, on which it would sleep once more.
     // Shared: set_value() may still be running when get() has returned.
-    const auto next =
-        std::make_shared<std::promise<absl::AnyInvocable<CallStep()>>>();
+    const auto next = std::make_shared<std::promise<absl::AnyInvocable<CallStep()>>>();
     const auto done = [&machine, next](auto answer) {
       next->set_value([&machine, answer = std::move(answer)]() mutable {
         return NextAfter(machine, std::move(answer));
       });
     };
-    const AsyncOperation begun =
-        BeginStep(*this, step, done, AckDelivery::kInline);
-    const std::stop_callback on_cancel(
-        step.cancellable ? cancel : std::stop_token(), [&] { begun.Cancel(); });
+    const AsyncOperation begun = BeginStep(*this, step, done, AckDelivery::kInline);
+    const std::stop_callback on_cancel(step.cancellable ? cancel : std::stop_token(),
+                                       [&] { begun.Cancel(); });
     step = begun.accepted() ? next->get_future().get()()
                             : NextAfterRefusal(machine, step, begun.status());
   }
@@ -167,25 +149,22 @@ void HookedAsync::Run(StepMachine& machine, const std::stop_token& cancel) {
 AsyncOperation HookedAsync::Start(std::shared_ptr<StepMachine> machine,
                                   absl::AnyInvocable<void()> ended) {
   const CallStep first = machine->Start(SystemClock().Mono());
-  const auto call = std::make_shared<SteppedCall>(*this, std::move(machine),
-                                                  std::move(ended));
+  const auto call = std::make_shared<SteppedCall>(*this, std::move(machine), std::move(ended));
   if (absl::Status s = call->Begin(first); !s.ok()) return OperationOf(s);
   return OperationOf(call, 0);
 }
 
-absl::StatusOr<Outcome> HookedAsync::Finish(const Command& command,
-                                            const std::stop_token& cancel) {
+absl::StatusOr<Outcome> HookedAsync::Finish(const Command& command, const std::stop_token& cancel) {
   constexpr absl::Duration kAfterCancel = absl::Milliseconds(150);
   const auto answer = std::make_shared<OneShot<absl::StatusOr<Outcome>>>();
   const AsyncOperation begun = Execute(
-      command, [answer](auto outcome) { answer->Set(std::move(outcome)); },
-      AckDelivery::kInline);
+      command, [answer](auto outcome) { answer->Set(std::move(outcome)); }, AckDelivery::kInline);
   if (!begun.accepted()) return begun.status();
   if (answer->Await(Limit::In(absl::InfiniteDuration(), cancel)) ||
       answer->Await(Limit::In(kAfterCancel)))
     return std::move(answer->Get());
-  return engine::WithUnknownOutcome(absl::CancelledError(
-      "the wait for the write was cancelled: its outcome is unknown"));
+  return engine::WithUnknownOutcome(
+      absl::CancelledError("the wait for the write was cancelled: its outcome is unknown"));
 }
 
 AsyncOperation HookedAsync::Call(const Command& command, Done<Outcome> done) {

@@ -12,40 +12,35 @@ namespace vigil {
 
 absl::Status CheckTransactOptions(const TransactOptions& options) {
   if (options.read_only && options.ack != Ack::kMemory) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "ack is '", ToString(options.ack),
-        "' in a read_only transaction; allowed: kMemory. For fresh data, run "
-        "it within Node::Read"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("ack is '", ToString(options.ack),
+                     "' in a read_only transaction; allowed: kMemory. For fresh data, run it "
+                     "within Node::Read"));
   }
   return absl::OkStatus();
 }
 
 absl::Status RunningTransaction::CalledFromBody() {
   return absl::FailedPreconditionError(
-      "a node or client was called from the body of a transaction; neither the "
-      "call nor the transaction has an effect. Use the Transaction that the "
-      "body is given");
+      "a node or client was called from the body of a transaction; neither the call nor the "
+      "transaction has an effect. Use the Transaction that the body is given");
 }
 
 void RunningTransaction::Fail(const absl::Status& why) { misuse_.Update(why); }
 
-std::optional<ValueView> RunningTransaction::Get(std::string_view key,
-                                                 const ReadOptions& options) {
+std::optional<ValueView> RunningTransaction::Get(std::string_view key, const ReadOptions& options) {
   std::optional<ValueView> value = Find(key, options);
   // The body would take it for an empty string.
-  if (value && value->type != ValueType::kString)
-    Fail(engine::WrongTypeError());
+  if (value && value->type != ValueType::kString) Fail(engine::WrongTypeError());
   return value;
 }
 
 absl::Status RunningTransaction::Adopt(const Command& command) {
-  if (command.timeout != timeout_ &&
-      command.timeout != WriteOptions().timeout) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "timeout is ", absl::FormatDuration(command.timeout),
-        " in a write of a transaction whose own is ",
-        absl::FormatDuration(timeout_),
-        "; nothing was applied. Set TransactOptions::timeout instead"));
+  if (command.timeout != timeout_ && command.timeout != WriteOptions().timeout) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("timeout is ", absl::FormatDuration(command.timeout),
+                     " in a write of a transaction whose own is ", absl::FormatDuration(timeout_),
+                     "; nothing was applied. Set TransactOptions::timeout instead"));
   }
   ack_ = internal::AckForBoth(ack_, command.ack);
   return absl::OkStatus();
@@ -53,8 +48,7 @@ absl::Status RunningTransaction::Adopt(const Command& command) {
 
 absl::Status RunningTransaction::Admit(const Command& command) {
   if (command.kind == Command::Kind::kWait) {
-    return absl::InvalidArgumentError(
-        "a transaction cannot wait; call Wait after it");
+    return absl::InvalidArgumentError("a transaction cannot wait; call Wait after it");
   }
   if (command.kind == Command::Kind::kCall)
     return absl::InvalidArgumentError("a transaction cannot call a procedure");
@@ -70,28 +64,22 @@ bool TransactionImpl::Has(int database) const {
   return engine::IsDatabase(database, engine_.limits().databases);
 }
 
-absl::Time TransactionImpl::now() {
-  return absl::FromUnixMillis(engine_.now().ms);
-}
+absl::Time TransactionImpl::now() { return absl::FromUnixMillis(engine_.now().ms); }
 
-std::optional<ValueView> TransactionImpl::Find(std::string_view key,
-                                               const ReadOptions& options) {
+std::optional<ValueView> TransactionImpl::Find(std::string_view key, const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   const auto entry = engine_.Get(key, options.database);
   if (!entry) return std::nullopt;
-  return ValueView{entry->value, entry->version, ToTime(entry->expires_at),
-                   entry->type};
+  return ValueView{entry->value, entry->version, ToTime(entry->expires_at), entry->type};
 }
 
-std::optional<std::string> TransactionImpl::GetRange(
-    std::string_view key, uint64_t offset, uint64_t length,
-    const ReadOptions& options) {
+std::optional<std::string> TransactionImpl::GetRange(std::string_view key, uint64_t offset,
+                                                     uint64_t length, const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   return engine_.GetRange(key, offset, length, options.database);
 }
 
-std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key,
-                                                const ReadOptions& options) {
+std::optional<KeyInfo> TransactionImpl::Inspect(std::string_view key, const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   return engine_.Inspect(key, options.database);
 }
@@ -101,8 +89,7 @@ ScanPage TransactionImpl::Scan(const ScanOptions& options) {
   return engine_.Scan(options);
 }
 
-std::optional<std::string> TransactionImpl::RandomKey(
-    const ReadOptions& options) {
+std::optional<std::string> TransactionImpl::RandomKey(const ReadOptions& options) {
   if (!Has(options.database)) return std::nullopt;
   return engine_.RandomKey(options.database);
 }
@@ -111,33 +98,28 @@ uint64_t TransactionImpl::KeyCount(const ReadOptions& options) {
   return Has(options.database) ? engine_.KeyCount(options.database) : 0;
 }
 
-WatchedKey TransactionImpl::Watch(std::string_view key,
-                                  const ReadOptions& options) {
+WatchedKey TransactionImpl::Watch(std::string_view key, const ReadOptions& options) {
   WatchedKey watched;
   if (!Has(options.database)) return watched;
   watched.name_ = key;
   watched.database_ = options.database;
-  watched.seen_ =
-      std::make_shared<engine::KeyWatch>(engine_.Watch(key, options.database));
+  watched.seen_ = std::make_shared<engine::KeyWatch>(engine_.Watch(key, options.database));
   return watched;
 }
 
 bool TransactionImpl::Changed(const WatchedKey& watched) {
   if (watched.seen_ == nullptr || !Has(watched.database_)) return true;
-  return engine_.Changed(
-      watched.name_, watched.database_,
-      *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
+  return engine_.Changed(watched.name_, watched.database_,
+                         *static_cast<const engine::KeyWatch*>(watched.seen_.get()));
 }
 
-absl::Status TransactionImpl::ExecuteCommand(const Command& command,
-                                             Outcome& outcome) {
+absl::Status TransactionImpl::ExecuteCommand(const Command& command, Outcome& outcome) {
   if (absl::Status s = Admit(command); !s.ok()) return s;
   return engine_.Execute(command, outcome);
 }
 
 std::optional<CommitResult> TransactionImpl::CommitAndContinue() {
-  if (!committed_ || !misuse().ok() || ack() != committed_->ack)
-    return std::nullopt;
+  if (!committed_ || !misuse().ok() || ack() != committed_->ack) return std::nullopt;
   committed_->popped = engine_.popped();
   const std::optional<uint64_t> index = engine_.CommitAndContinue();
   if (!index) return std::nullopt;
@@ -146,8 +128,7 @@ std::optional<CommitResult> TransactionImpl::CommitAndContinue() {
   return committed_;
 }
 
-[[gnu::flatten]] std::optional<CommitResult> CommitAndContinue(
-    Transaction& transaction) {
+[[gnu::flatten]] std::optional<CommitResult> CommitAndContinue(Transaction& transaction) {
   return static_cast<TransactionImpl&>(transaction).CommitAndContinue();
 }
 
@@ -172,18 +153,14 @@ void SetReadsTouch(Transaction& transaction, bool touch) {
 }
 
 ExternalReplicaState GetExternalReplica(Transaction& transaction) {
-  auto [phase, position] =
-      static_cast<TransactionImpl&>(transaction).engine().external_replica();
+  auto [phase, position] = static_cast<TransactionImpl&>(transaction).engine().external_replica();
   return {static_cast<ExternalReplicaState::Phase>(phase), std::move(position)};
 }
 
-absl::Status SetExternalReplica(Transaction& transaction,
-                                const ExternalReplicaState& state) {
+absl::Status SetExternalReplica(Transaction& transaction, const ExternalReplicaState& state) {
   return static_cast<TransactionImpl&>(transaction)
       .engine()
-      .SetExternalReplica(
-          {static_cast<engine::ExternalReplicaPhase>(state.phase),
-           state.position});
+      .SetExternalReplica({static_cast<engine::ExternalReplicaPhase>(state.phase), state.position});
 }
 
 }  // namespace vigil

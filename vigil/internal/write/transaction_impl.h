@@ -21,8 +21,7 @@ namespace vigil {
 
 // The Ack that `options` ask for. A transaction that only reads has no default.
 inline Ack AckOf(const TransactOptions& options, Ack default_ack) {
-  return internal::Resolve(options.ack,
-                           options.read_only ? Ack::kMemory : default_ack);
+  return internal::Resolve(options.ack, options.read_only ? Ack::kMemory : default_ack);
 }
 
 // kInvalidArgument: the options contradict each other. REQUIRES: their Ack is resolved.
@@ -38,9 +37,7 @@ class RunningTransaction : public Transaction {
     FailRunning();
     return true;
   }
-  [[gnu::cold, gnu::noinline]] static void FailRunning() {
-    running_->Fail(CalledFromBody());
-  }
+  [[gnu::cold, gnu::noinline]] static void FailRunning() { running_->Fail(CalledFromBody()); }
   static absl::Status CalledFromBody();
 
   // Not OK: the transaction fails with this, whatever its body returns.
@@ -48,8 +45,7 @@ class RunningTransaction : public Transaction {
   // The strongest Ack of the options and of the writes so far.
   Ack ack() const { return ack_; }
 
-  std::optional<ValueView> Get(std::string_view key,
-                               const ReadOptions& options) override;
+  std::optional<ValueView> Get(std::string_view key, const ReadOptions& options) override;
 
  protected:
   explicit RunningTransaction(const TransactOptions& options)
@@ -75,18 +71,14 @@ class RunningTransaction : public Transaction {
 
 class TransactionImpl final : public RunningTransaction {
  public:
-  explicit TransactionImpl(engine::Transaction& engine,
-                           const TransactOptions& options = {})
+  explicit TransactionImpl(engine::Transaction& engine, const TransactOptions& options = {})
       : RunningTransaction(options), engine_(engine) {}
 
   absl::Time now() override;
-  std::optional<ValueView> Find(std::string_view key,
-                                const ReadOptions& options) override;
-  std::optional<std::string> GetRange(std::string_view key, uint64_t offset,
-                                      uint64_t length,
+  std::optional<ValueView> Find(std::string_view key, const ReadOptions& options) override;
+  std::optional<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
                                       const ReadOptions& options) override;
-  std::optional<KeyInfo> Inspect(std::string_view key,
-                                 const ReadOptions& options) override;
+  std::optional<KeyInfo> Inspect(std::string_view key, const ReadOptions& options) override;
   ScanPage Scan(const ScanOptions& options) override;
   std::optional<std::string> RandomKey(const ReadOptions& options) override;
   uint64_t KeyCount(const ReadOptions& options) override;
@@ -99,8 +91,7 @@ class TransactionImpl final : public RunningTransaction {
   std::optional<CommitResult> CommitAndContinue();
 
  private:
-  absl::Status ExecuteCommand(const Command& command,
-                              Outcome& outcome) override;
+  absl::Status ExecuteCommand(const Command& command, Outcome& outcome) override;
   bool Has(int database) const;
 
   engine::Transaction& engine_;
@@ -112,8 +103,7 @@ inline absl::Status RunCatching(Async::Body& body, Transaction& transaction) {
   try {
     return body(transaction);
   } catch (...) {
-    return absl::UnknownError(
-        "the body threw an exception; nothing was applied");
+    return absl::UnknownError("the body threw an exception; nothing was applied");
   }
 }
 

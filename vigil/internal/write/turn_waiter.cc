@@ -15,15 +15,13 @@ constexpr absl::Duration kPlaceKeptMax = absl::Milliseconds(100);
 // Of a call with the key of `command`, and with these arguments.
 std::string NameOfTurn(const Command& command, std::string_view arguments) {
   std::string name;
-  internal::TupleWriter(name).Add(command.key.database, command.key.name,
-                                  arguments);
+  internal::TupleWriter(name).Add(command.key.database, command.key.name, arguments);
   return name;
 }
 
 }  // namespace
 
-uint64_t TurnWaiter::Begin(const Command& command, const WaitStep& step,
-                           Done done) {
+uint64_t TurnWaiter::Begin(const Command& command, const WaitStep& step, Done done) {
   std::shared_ptr<const Command> copy = CopyCommand(command);
   absl::Status begun = engine_.CheckDatabase(command.key.database);
   if (begun.ok()) {
@@ -39,8 +37,7 @@ uint64_t TurnWaiter::Begin(const Command& command, const WaitStep& step,
   return 0;
 }
 
-absl::StatusOr<bool> TurnWaiter::Await(const Command& command,
-                                       const WaitStep& step) {
+absl::StatusOr<bool> TurnWaiter::Await(const Command& command, const WaitStep& step) {
   OneShot<absl::StatusOr<bool>> answer;
   Begin(command, step, [&](auto again) { answer.Set(again); });
   return answer.Get();
@@ -96,8 +93,7 @@ void TurnWaiter::Serve(uint64_t number) {
     const MutexLock lock(mu_);
     wait = &waits_.at(number);
     cancelled = wait->cancelled || stopped_;
-    schedule_.erase(
-        {std::exchange(wait->due, MonoTime::InfiniteFuture()), number});
+    schedule_.erase({std::exchange(wait->due, MonoTime::InfiniteFuture()), number});
   }
   const bool goes_on = Advance(number, *wait, cancelled);
   if (!goes_on && wait->ticket) engine_.waiters()->Leave(*wait->ticket);
@@ -120,8 +116,7 @@ bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
   const bool has_time = clock_.Mono() < wait.step.until;
   if (wait.step.is_pause) return has_time || end(true);
   if (!wait.ticket) {
-    const absl::Status joined =
-        CatchOutOfMemory([&] { return Join(number, wait); });
+    const absl::Status joined = CatchOutOfMemory([&] { return Join(number, wait); });
     return joined.ok() || end(joined);
   }
   if (!WouldAnswer(*wait.command)) {
@@ -135,9 +130,7 @@ bool TurnWaiter::Advance(uint64_t number, Wait& wait, bool cancelled) {
 
 absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
   engine::RuleCall call(*wait.command);
-  if (absl::Status s = call.Decode({.databases = engine_.limits().databases});
-      !s.ok())
-    return s;
+  if (absl::Status s = call.Decode({.databases = engine_.limits().databases}); !s.ok()) return s;
   const bool takes_turns = call.rule->has(engine::Rule::kTakesTurns);
   if (takes_turns) {
     wait.turn = NameOfTurn(*wait.command, wait.command->arguments);
@@ -147,12 +140,11 @@ absl::Status TurnWaiter::Join(uint64_t number, Wait& wait) {
   }
   // A client that may only read must not hold up a queue, as it could by naming a pop.
   const bool alone = wait.command->kind == Command::Kind::kRead && !takes_turns;
-  wait.ticket =
-      engine_.waiters()->Join(call.AwaitedKeys(), alone ? "" : call.Queue(),
-                              wait.step.since, [this, number] {
-                                const MutexLock lock(mu_);
-                                Wake(number);
-                              });
+  wait.ticket = engine_.waiters()->Join(call.AwaitedKeys(), alone ? "" : call.Queue(),
+                                        wait.step.since, [this, number] {
+                                          const MutexLock lock(mu_);
+                                          Wake(number);
+                                        });
   return absl::OkStatus();
 }
 
@@ -169,8 +161,7 @@ void TurnWaiter::WakeWhoseTurnItIs(const Command& command) {
   if (!whose.ok() || whose->tuple.empty()) return;
   const std::string turn = NameOfTurn(command, whose->tuple.view());
   const MutexLock lock(mu_);
-  for (auto it = turns_.lower_bound({turn, 0});
-       it != turns_.end() && it->first == turn; ++it)
+  for (auto it = turns_.lower_bound({turn, 0}); it != turns_.end() && it->first == turn; ++it)
     Wake(it->second);
 }
 
@@ -179,9 +170,7 @@ absl::StatusOr<Outcome> TurnWaiter::DryRun(const Command& command) const {
   const bool reads = command.kind == Command::Kind::kRead;
   Outcome outcome;
   const absl::Status ran = CatchOutOfMemory([&] {
-    return engine_
-        .Execute(command, outcome,
-                 {.mode = reads ? Mode::kRead : Mode::kPropose})
+    return engine_.Execute(command, outcome, {.mode = reads ? Mode::kRead : Mode::kPropose})
         .status();
   });
   if (!ran.ok()) return ran;

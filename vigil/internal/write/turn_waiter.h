@@ -61,8 +61,7 @@ class TurnWaiter final : public Cancellable {
     WaitStep step;
     Done done;  // empty: it was told, and only keeps its place
     std::optional<engine::KeyWaiters::Ticket> ticket = {};
-    std::string turn =
-        {};  // its name in `turns_`; empty: its rule takes no turns
+    std::string turn = {};  // its name in `turns_`; empty: its rule takes no turns
     // Under mu_.
     MonoTime due = MonoTime::InfiniteFuture();
     bool cancelled = false;
@@ -75,16 +74,15 @@ class TurnWaiter final : public Cancellable {
   void WakeWhoseTurnItIs(const Command& command);
   absl::StatusOr<Outcome> DryRun(const Command& command) const;
   // No later than `due`.
-  void Schedule(uint64_t number, MonoTime due)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void Schedule(uint64_t number, MonoTime due) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void Wake(uint64_t number) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   engine::Engine& engine_;
   AckWaiter& thread_;
   const Clock& clock_;
 
-  Mutex run_mu_;  // taken before the engine's locks
-  Mutex mu_;      // taken after them
+  Mutex run_mu_;                                         // taken before the engine's locks
+  Mutex mu_;                                             // taken after them
   std::map<uint64_t, Wait> waits_ ABSL_GUARDED_BY(mu_);  // only Run() erases
   std::set<std::pair<MonoTime, uint64_t>> schedule_ ABSL_GUARDED_BY(mu_);
   std::set<std::pair<std::string, uint64_t>> turns_ ABSL_GUARDED_BY(mu_);

@@ -28,8 +28,7 @@ struct WaitStep {
   bool is_pause = false;
 
   CallStep For(SharedCommand command) const {
-    return {is_pause ? CallStep::kPause : CallStep::kAwait, std::move(command),
-            until, since};
+    return {is_pause ? CallStep::kPause : CallStep::kAwait, std::move(command), until, since};
   }
 };
 
@@ -39,8 +38,7 @@ inline absl::Status WaitCancelled() {
 
 class WaitLoop {
  public:
-  WaitLoop(MonoTime now, absl::Duration wait)
-      : since_(now), until_(now + wait) {}
+  WaitLoop(MonoTime now, absl::Duration wait) : since_(now), until_(now + wait) {}
 
   static Command AttemptOf(Command command) {
     command.wait = absl::ZeroDuration();
@@ -48,8 +46,7 @@ class WaitLoop {
   }
 
   // nullopt: the outcome of this attempt is the answer.
-  std::optional<WaitStep> After(const absl::StatusOr<Outcome>& outcome,
-                                MonoTime now) const {
+  std::optional<WaitStep> After(const absl::StatusOr<Outcome>& outcome, MonoTime now) const {
     if (now >= until_) return std::nullopt;
     if (outcome.ok() && outcome->tuple.empty()) return WaitStep{since_, until_};
     if (!absl::IsUnavailable(outcome.status())) return std::nullopt;

@@ -9,26 +9,22 @@
 
 namespace vigil {
 
-absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
-                                            OnFull on_full,
-                                            const Deadline& deadline,
-                                            bool from_source) {
+absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command, OnFull on_full,
+                                            const Deadline& deadline, bool from_source) {
   const replication::WriteTerms terms = port_.write_terms();
   // Nothing but these can stand in the way of a write that waits for nothing.
-  if (command.ack == Ack::kMemory && terms.epoch && !terms.lacks_replicas &&
-      !closed_ && !suspended_ && !options_.refuses_when_isolated &&
-      !has_bounds())
+  if (command.ack == Ack::kMemory && terms.epoch && !terms.lacks_replicas && !closed_ &&
+      !suspended_ && !options_.refuses_when_isolated && !has_bounds())
     return terms.epoch;
   return AdmitOrRefuse(command, on_full, deadline, from_source);
 }
 
-[[gnu::noinline]] absl::StatusOr<Epoch> WriteAdmission::AdmitOrRefuse(
-    const Command& command, OnFull on_full, const Deadline& deadline,
-    bool from_source) {
+[[gnu::noinline]] absl::StatusOr<Epoch> WriteAdmission::AdmitOrRefuse(const Command& command,
+                                                                      OnFull on_full,
+                                                                      const Deadline& deadline,
+                                                                      bool from_source) {
   absl::StatusOr<Epoch> epoch = TryAdmit(command, from_source);
-  const auto at_bound = [&] {
-    return !epoch.ok() && engine::IsBackPressure(epoch.status());
-  };
+  const auto at_bound = [&] { return !epoch.ok() && engine::IsBackPressure(epoch.status()); };
   if (!at_bound()) return epoch;
   if (on_full == OnFull::kWait) {
     std::optional<WaitMeter::Wait> wait;
@@ -45,11 +41,9 @@ absl::StatusOr<Epoch> WriteAdmission::Admit(const Command& command,
 }
 
 // Counts every refusal but that for a bound, which may yet be waited out.
-absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
-                                               bool from_source) {
+absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command, bool from_source) {
   if (closed_) {
-    return absl::CancelledError(
-        "the node is being destroyed; nothing was applied");
+    return absl::CancelledError("the node is being destroyed; nothing was applied");
   }
   replication::WriteTerms terms = port_.write_terms();
   terms.strict |= from_source;
@@ -60,54 +54,47 @@ absl::StatusOr<Epoch> WriteAdmission::TryAdmit(const Command& command,
   }
   if (suspended_ && !from_source) {
     CountRefusal(&RefusedWrites::replicas);
-    return engine::WithReason(Reason::kNoReplicas,
-                              absl::UnavailableError(absl::StrCat(
-                                  suspension(), "; nothing was applied")));
+    return engine::WithReason(Reason::kNoReplicas, absl::UnavailableError(absl::StrCat(
+                                                       suspension(), "; nothing was applied")));
   }
   // An external replica refuses all other writes, and for a better reason.
   if (terms.lacks_replicas && !from_source &&
       engine_.external_replica_phase() == engine::ExternalReplicaPhase::kOff) {
     CountRefusal(&RefusedWrites::replicas);
-    return engine::WithReason(
-        Reason::kNoReplicas,
-        absl::UnavailableError(absl::StrCat(
-            terms.good_replicas, " good replicas, ", terms.replicas_needed,
-            " needed (min_replicas_to_write); nothing was applied")));
+    return engine::WithReason(Reason::kNoReplicas,
+                              absl::UnavailableError(absl::StrCat(
+                                  terms.good_replicas, " good replicas, ", terms.replicas_needed,
+                                  " needed (min_replicas_to_write); nothing was applied")));
   }
   if (options_.refuses_when_isolated && port_.isolated()) {
     const absl::Status refused = engine::WithReason(
         Reason::kNoQuorum,
-        absl::UnavailableError("too few members are in reach "
-                               "(refuse_writes_when_isolated); nothing "
-                               "was applied"));
+        absl::UnavailableError(
+            "too few members are in reach (refuse_writes_when_isolated); nothing was applied"));
     Count(refused, command);
     return refused;
   }
   if (!has_bounds()) return epoch;
   const WriteBounds bounds = bounds_.Load();
   // Reading the clock costs a write 3 % of its time.
-  const MonoTime now =
-      bounds.time > absl::ZeroDuration() ? clock_.Mono() : MonoTime{};
+  const MonoTime now = bounds.time > absl::ZeroDuration() ? clock_.Mono() : MonoTime{};
   const std::string reached = ReachedBound(Unreplicated(terms, now), bounds);
   if (reached.empty()) return epoch;
-  return engine::BackPressureError(
-      absl::StrCat(reached, "; nothing was applied"));
+  return engine::BackPressureError(absl::StrCat(reached, "; nothing was applied"));
 }
 
-absl::StatusOr<Epoch> WriteAdmission::CheckAck(
-    Ack ack, const replication::WriteTerms& terms, uint64_t applied) const {
+absl::StatusOr<Epoch> WriteAdmission::CheckAck(Ack ack, const replication::WriteTerms& terms,
+                                               uint64_t applied) const {
   // This comes first: unlike this node, the master may have a disk.
   if (!terms.epoch) {
     if (absl::Status health = engine_.health(); !health.ok()) return health;
     return port_.NotMaster();
   }
-  const bool durable =
-      ack.level() == Ack::kDisk || ack.level() == Ack::kQuorumDurable;
+  const bool durable = ack.level() == Ack::kDisk || ack.level() == Ack::kQuorumDurable;
   if (durable && engine_.memory_only()) {
     return absl::InvalidArgumentError(
         absl::StrCat("ack is '", ToString(ack),
-                     "' on a node without data_dir; allowed: kMemory, "
-                     "kReplicas, kQuorum"));
+                     "' on a node without data_dir; allowed: kMemory, kReplicas, kQuorum"));
   }
   if (ack.level() == Ack::kDisk) {
     if (absl::Status disk = engine_.storage_health(); !disk.ok()) return disk;
@@ -118,26 +105,23 @@ absl::StatusOr<Epoch> WriteAdmission::CheckAck(
     if (ack.replicas() < 1 || ack.replicas() > replicas) {
       // The role may have changed since `terms` were read.
       if (point.epoch != terms.epoch) return port_.NotMaster();
-      return absl::InvalidArgumentError(
-          absl::StrCat("ack is '", ToString(ack), "'; the master has ",
-                       replicas, " replicas in its group"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "ack is '", ToString(ack), "'; the master has ", replicas, " replicas in its group"));
     }
   }
   if (IsQuorum(ack) && !terms.strict) {
     return absl::InvalidArgumentError(
-        "this group lets one node take over, so it cannot keep a quorum Ack; "
-        "nothing was applied. Restart all members without "
-        "sentinel.takeover_after (vigil-server: with write-ack quorum)");
+        "this group lets one node take over, so it cannot keep a quorum Ack; nothing was applied. "
+        "Restart all members without sentinel.takeover_after (vigil-server: with write-ack "
+        "quorum)");
   }
   if (!IsQuorum(ack) || !port_.isolated()) return terms.epoch;
   const replication::CommitPoint group = port_.commit_point();
-  if (applied != 0 && applied <= (durable ? group.durable : group.index))
-    return terms.epoch;
-  return engine::WithReason(
-      Reason::kNoQuorum, absl::UnavailableError(absl::StrCat(
-                             "too few members are in reach for a quorum; ",
-                             applied == 0 ? "nothing was applied"
-                                          : "the write may reach it later")));
+  if (applied != 0 && applied <= (durable ? group.durable : group.index)) return terms.epoch;
+  return engine::WithReason(Reason::kNoQuorum, absl::UnavailableError(absl::StrCat(
+                                                   "too few members are in reach for a quorum; ",
+                                                   applied == 0 ? "nothing was applied"
+                                                                : "the write may reach it later")));
 }
 
 bool WriteAdmission::AdmitsFills() const {
@@ -145,20 +129,16 @@ bool WriteAdmission::AdmitsFills() const {
   if (suspended_ || terms.lacks_replicas || port_.isolated()) return false;
   if (!has_bounds()) return true;
   const WriteBounds bounds = bounds_.Load();
-  return ReachedBound(Unreplicated(terms, clock_.Mono()),
-                      {(bounds.bytes + 1) / 2, bounds.time / 2})
+  return ReachedBound(Unreplicated(terms, clock_.Mono()), {(bounds.bytes + 1) / 2, bounds.time / 2})
       .empty();
 }
 
-void WriteAdmission::Count(const absl::Status& refusal,
-                           const Command& command) {
+void WriteAdmission::Count(const absl::Status& refusal, const Command& command) {
   // As Forwarder::Takes().
-  const bool forwards =
-      options_.forwards && command.timeout > absl::ZeroDuration();
+  const bool forwards = options_.forwards && command.timeout > absl::ZeroDuration();
   if (forwards && absl::IsFailedPrecondition(refusal)) return;
   // Other codes are of invalid writes, or the engine counts them itself.
-  if (absl::IsFailedPrecondition(refusal))
-    CountRefusal(&RefusedWrites::not_master);
+  if (absl::IsFailedPrecondition(refusal)) CountRefusal(&RefusedWrites::not_master);
   if (absl::IsUnavailable(refusal)) CountRefusal(&RefusedWrites::quorum);
   if (absl::IsInternal(refusal)) CountRefusal(&RefusedWrites::storage);
 }
@@ -179,8 +159,7 @@ void WriteAdmission::CountRefusal(uint64_t RefusedWrites::*reason) {
   ++(refused_.*reason);
 }
 
-BackPressureStatus WriteAdmission::back_pressure(
-    const BackPressureStatus& of_engine) const {
+BackPressureStatus WriteAdmission::back_pressure(const BackPressureStatus& of_engine) const {
   BackPressureStatus all = of_engine;
   delays_.waits().AddTo(all);
   const MutexLock lock(mu_);
@@ -190,16 +169,14 @@ BackPressureStatus WriteAdmission::back_pressure(
   return all;
 }
 
-UnreplicatedStatus WriteAdmission::Unreplicated(
-    const replication::WriteTerms& terms, MonoTime now) const {
-  return UnreplicatedAt(terms.unreplicated, engine_.last_index(),
-                        engine_.appended_bytes(), now);
+UnreplicatedStatus WriteAdmission::Unreplicated(const replication::WriteTerms& terms,
+                                                MonoTime now) const {
+  return UnreplicatedAt(terms.unreplicated, engine_.last_index(), engine_.appended_bytes(), now);
 }
 
 UnreplicatedStatus WriteAdmission::unreplicated() const {
   const auto terms = port_.write_terms();
-  return terms.epoch ? Unreplicated(terms, clock_.Mono())
-                     : UnreplicatedStatus{};
+  return terms.epoch ? Unreplicated(terms, clock_.Mono()) : UnreplicatedStatus{};
 }
 
 }  // namespace vigil

@@ -46,15 +46,15 @@ struct WriterOptions {
 
 class WriteAdmission {
  public:
-  WriteAdmission(const engine::Engine& engine, ReplicationPort& port,
-                 const Clock& clock, const WriterOptions& options)
+  WriteAdmission(const engine::Engine& engine, ReplicationPort& port, const Clock& clock,
+                 const WriterOptions& options)
       : engine_(engine), port_(port), clock_(clock), options_(options) {}
 
   // Returns the epoch to write in, or the error that refuses the write.
   // Neither min_replicas_to_write nor the mode refuses a write that is `from_source`: its source
   // has it, too.
-  absl::StatusOr<Epoch> Admit(const Command& command, OnFull on_full,
-                              const Deadline& deadline, bool from_source);
+  absl::StatusOr<Epoch> Admit(const Command& command, OnFull on_full, const Deadline& deadline,
+                              bool from_source);
   // Checks only the role and the Ack, for a write that is in the log already.
   // Up to `applied`, an isolated master still answers for what is committed.
   absl::StatusOr<Epoch> CheckAck(Ack ack, uint64_t applied = 0) const {
@@ -84,15 +84,13 @@ class WriteAdmission {
 
  private:
   absl::StatusOr<Epoch> AdmitOrRefuse(const Command& command, OnFull on_full,
-                                      const Deadline& deadline,
-                                      bool from_source);
+                                      const Deadline& deadline, bool from_source);
   absl::StatusOr<Epoch> TryAdmit(const Command& command, bool from_source);
   absl::StatusOr<Epoch> CheckAck(Ack ack, const replication::WriteTerms& terms,
                                  uint64_t applied) const;
   void CountRefusal(uint64_t RefusedWrites::*reason);
   // `now` is only needed for the age.
-  UnreplicatedStatus Unreplicated(const replication::WriteTerms& terms,
-                                  MonoTime now) const;
+  UnreplicatedStatus Unreplicated(const replication::WriteTerms& terms, MonoTime now) const;
 
   const engine::Engine& engine_;
   ReplicationPort& port_;

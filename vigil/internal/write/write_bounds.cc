@@ -7,12 +7,11 @@
 namespace vigil {
 
 WriteBounds BoundsIn(const Options& options) {
-  return {.bytes = options.max_unreplicated_bytes,
-          .time = options.max_unreplicated_time};
+  return {.bytes = options.max_unreplicated_bytes, .time = options.max_unreplicated_time};
 }
 
-UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from,
-                                  uint64_t last, uint64_t bytes, MonoTime now) {
+UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from, uint64_t last,
+                                  uint64_t bytes, MonoTime now) {
   // The two were not read at the same moment.
   if (last <= from.index) return {};
   UnreplicatedStatus status{
@@ -23,18 +22,14 @@ UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from,
   return status;
 }
 
-std::string ReachedBound(const UnreplicatedStatus& unreplicated,
-                         const WriteBounds& bounds) {
+std::string ReachedBound(const UnreplicatedStatus& unreplicated, const WriteBounds& bounds) {
   if (bounds.bytes != 0 && unreplicated.bytes >= bounds.bytes) {
-    return absl::StrCat(
-        unreplicated.bytes,
-        " bytes are not replicated yet; max_unreplicated_bytes is ",
-        bounds.bytes);
+    return absl::StrCat(unreplicated.bytes,
+                        " bytes are not replicated yet; max_unreplicated_bytes is ", bounds.bytes);
   }
   if (bounds.time > absl::ZeroDuration() && unreplicated.age >= bounds.time) {
     return absl::StrCat("an operation is not replicated after ",
-                        absl::FormatDuration(unreplicated.age),
-                        "; max_unreplicated_time is ",
+                        absl::FormatDuration(unreplicated.age), "; max_unreplicated_time is ",
                         absl::FormatDuration(bounds.time));
   }
   return {};

@@ -36,9 +36,7 @@ class AtomicWriteBounds {
     any_ = bytes_ != 0 || time_ns_ > 0;
   }
   bool any() const { return any_; }
-  WriteBounds Load() const {
-    return {bytes_, absl::Nanoseconds(time_ns_.load())};
-  }
+  WriteBounds Load() const { return {bytes_, absl::Nanoseconds(time_ns_.load())}; }
 
  private:
   std::atomic<uint64_t> bytes_;
@@ -48,12 +46,11 @@ class AtomicWriteBounds {
 
 // What is unreplicated after `from`, if the log ends at `last` and writers have
 // appended `bytes` in total.
-UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from,
-                                  uint64_t last, uint64_t bytes, MonoTime now);
+UnreplicatedStatus UnreplicatedAt(const replication::UnreplicatedFrom& from, uint64_t last,
+                                  uint64_t bytes, MonoTime now);
 
 // Names the first bound that is reached. Empty: none is, so another write fits.
-std::string ReachedBound(const UnreplicatedStatus& unreplicated,
-                         const WriteBounds& bounds);
+std::string ReachedBound(const UnreplicatedStatus& unreplicated, const WriteBounds& bounds);
 
 }  // namespace vigil
 

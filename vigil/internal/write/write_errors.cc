@@ -14,18 +14,15 @@
 namespace vigil {
 namespace {
 
-constexpr char kMasterPayload[] = "vigil/master";  // "name address"
-constexpr char kReceiptPayload[] =
-    "vigil/receipt";  // "epoch index level replicas leader"
+constexpr char kMasterPayload[] = "vigil/master";    // "name address"
+constexpr char kReceiptPayload[] = "vigil/receipt";  // "epoch index level replicas leader"
 
 // The words of a payload, if it has exactly `count`.
-std::optional<std::vector<std::string>> Words(const absl::Status& status,
-                                              const char* payload,
+std::optional<std::vector<std::string>> Words(const absl::Status& status, const char* payload,
                                               size_t count) {
   const auto bytes = status.GetPayload(payload);
   if (!bytes) return std::nullopt;
-  std::vector<std::string> words =
-      absl::StrSplit(std::string(*bytes), ' ', absl::SkipEmpty());
+  std::vector<std::string> words = absl::StrSplit(std::string(*bytes), ' ', absl::SkipEmpty());
   if (words.size() != count) return std::nullopt;
   return words;
 }
@@ -37,23 +34,20 @@ absl::Status NotMasterError(const RoleView& view) {
     // A view that still says kMaster: this node has just stepped down.
     return engine::WithReason(
         Reason::kNotMaster,
-        absl::FailedPreconditionError(
-            "not the master, and no master is known at this moment"));
+        absl::FailedPreconditionError("not the master, and no master is known at this moment"));
   }
-  absl::Status status = absl::FailedPreconditionError(absl::StrCat(
-      "not the master: that is '", view.master, "' at ", view.master_address));
-  status.SetPayload(
-      kMasterPayload,
-      absl::Cord(absl::StrCat(view.master, " ", view.master_address)));
+  absl::Status status = absl::FailedPreconditionError(
+      absl::StrCat("not the master: that is '", view.master, "' at ", view.master_address));
+  status.SetPayload(kMasterPayload,
+                    absl::Cord(absl::StrCat(view.master, " ", view.master_address)));
   return engine::WithReason(Reason::kNotMaster, std::move(status));
 }
 
 absl::Status WithReceipt(absl::Status status, const Receipt& receipt) {
   status.SetPayload(kReceiptPayload,
-                    absl::Cord(absl::StrCat(
-                        receipt.epoch, " ", receipt.index, " ",
-                        static_cast<int>(receipt.reached.level()), " ",
-                        receipt.reached.replicas(), " ", receipt.leader)));
+                    absl::Cord(absl::StrCat(receipt.epoch, " ", receipt.index, " ",
+                                            static_cast<int>(receipt.reached.level()), " ",
+                                            receipt.reached.replicas(), " ", receipt.leader)));
   return status;
 }
 
@@ -76,9 +70,8 @@ std::optional<Receipt> ReceiptOf(const absl::Status& status) {
   Receipt receipt;
   int level = 0, replicas = 0;
   if (!words || !absl::SimpleAtoi((*words)[0], &receipt.epoch) ||
-      !absl::SimpleAtoi((*words)[1], &receipt.index) ||
-      !absl::SimpleAtoi((*words)[2], &level) || level < 0 ||
-      level > static_cast<int>(Ack::kQuorumDurable) ||
+      !absl::SimpleAtoi((*words)[1], &receipt.index) || !absl::SimpleAtoi((*words)[2], &level) ||
+      level < 0 || level > static_cast<int>(Ack::kQuorumDurable) ||
       !absl::SimpleAtoi((*words)[3], &replicas) ||
       !absl::SimpleAtoi((*words)[4], &receipt.leader)) {
     return std::nullopt;

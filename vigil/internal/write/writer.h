@@ -56,8 +56,7 @@ struct WriteMode {
 
 // A write that was decided. Its receipt is known after the wait for `ack`.
 struct Written {
-  explicit Written(const Deadline& until = {}, const Epoch& epoch = {})
-      : deadline(until) {
+  explicit Written(const Deadline& until = {}, const Epoch& epoch = {}) : deadline(until) {
     ack.epoch = epoch;
   }
 
@@ -83,8 +82,7 @@ class Writer {
         admission_(engine, port, clock, options) {}
 
   // Errors are those of WriteCommands; nothing was applied.
-  absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode,
-                                Outcome& outcome);
+  absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode, Outcome& outcome);
   // Likewise, for a caller that blocks. A write that is complete at once gets its receipt
   // here. Of any other, it returns await(what Apply has returned).
   using Await = absl::FunctionRef<absl::Status(absl::StatusOr<Written>*)>;
@@ -92,13 +90,11 @@ class Writer {
   // As Apply, for a transaction: `command` gives only the Ack and the time-out.
   // `write` calls the engine, and returns the index of its record, or 0.
   // It may raise command.ack to one that has passed admission().CheckAck().
-  absl::StatusOr<Written> Apply(
-      const Command& command, const WriteMode& mode,
-      absl::FunctionRef<absl::StatusOr<uint64_t>(const Admitted&)> write);
+  absl::StatusOr<Written> Apply(const Command& command, const WriteMode& mode,
+                                absl::FunctionRef<absl::StatusOr<uint64_t>(const Admitted&)> write);
   // Prepares the wait for the Ack of a record that is in the log already,
   // whichever master wrote it, as with WriteMode::defer_send. Errors are those of a write that was not applied.
-  absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack,
-                                 absl::Duration timeout);
+  absl::StatusOr<Written> Rejoin(uint64_t index, Ack ack, absl::Duration timeout);
 
   // Whether a write with this Ack has anything to wait for.
   bool Waits(Ack ack) const { return ack != Ack::kMemory || SyncsAll(); }
@@ -120,13 +116,12 @@ class Writer {
 
  private:
   template <typename Write>
-  absl::StatusOr<Written> AdmitAndWrite(const Command& command,
-                                        const WriteMode& mode, Write write);
+  absl::StatusOr<Written> AdmitAndWrite(const Command& command, const WriteMode& mode, Write write);
   template <typename Write>
-  absl::Status AdmitAndWrite(const Command& command, const WriteMode& mode,
-                             Write write, Written& written);
-  absl::StatusOr<Written> ApplyOther(const Command& command,
-                                     const WriteMode& mode, Outcome& outcome);
+  absl::Status AdmitAndWrite(const Command& command, const WriteMode& mode, Write write,
+                             Written& written);
+  absl::StatusOr<Written> ApplyOther(const Command& command, const WriteMode& mode,
+                                     Outcome& outcome);
   // After a failure of the disk, only writes with Ack::kDisk wait for it.
   bool SyncsAll() const {
     return sync_all_ && !engine_.memory_only() && engine_.storage_health().ok();
@@ -135,40 +130,30 @@ class Writer {
   bool Has(const LogPosition& receipt) const;
   absl::StatusOr<Written> Wait(const Command& command);
   Written Touch(const Command& command);
-  absl::StatusOr<Written> Fill(const Command& command, const WriteMode& mode,
-                               Outcome& outcome);
+  absl::StatusOr<Written> Fill(const Command& command, const WriteMode& mode, Outcome& outcome);
   // Raises `last` to the index of its record. An error is one of the node, and not of this fill.
-  absl::StatusOr<FillResult> FillOne(const EncodedFill& fill,
-                                     const Admitted& admitted, uint64_t& last);
-  absl::StatusOr<Written> Call(const Command& call, const WriteMode& mode,
-                               Outcome& outcome);
+  absl::StatusOr<FillResult> FillOne(const EncodedFill& fill, const Admitted& admitted,
+                                     uint64_t& last);
+  absl::StatusOr<Written> Call(const Command& call, const WriteMode& mode, Outcome& outcome);
   // The body of its transaction. Returns the Ack that the call needs.
-  absl::StatusOr<Ack> RunProcedure(const Command& call,
-                                   absl::Span<const KeyName> keys,
-                                   engine::Transaction& transaction,
-                                   Outcome& outcome);
+  absl::StatusOr<Ack> RunProcedure(const Command& call, absl::Span<const KeyName> keys,
+                                   engine::Transaction& transaction, Outcome& outcome);
   // The scope of a command, but for its keys.
-  engine::TransactionScope ScopeOf(const Command& command,
-                                   uint64_t gate) const {
+  engine::TransactionScope ScopeOf(const Command& command, uint64_t gate) const {
     const uint64_t read_at = command.receipt.index;
-    return {.read_at = read_at,
-            .lost = read_at != 0 && !Has(command.receipt),
-            .gate = gate};
+    return {.read_at = read_at, .lost = read_at != 0 && !Has(command.receipt), .gate = gate};
   }
   // The rest of AdmitAndWrite(), if the write has changed nothing.
-  absl::Status Unchanged(const Command& command, const WriteMode& mode,
-                         const absl::Status& verdict, const Admitted& admitted,
-                         PendingAck& ack);
+  absl::Status Unchanged(const Command& command, const WriteMode& mode, const absl::Status& verdict,
+                         const Admitted& admitted, PendingAck& ack);
   // The index whose Ack to wait for if nothing changed.
-  absl::StatusOr<uint64_t> IndexIfUnchanged(const Command& command,
-                                            const WriteMode& mode,
+  absl::StatusOr<uint64_t> IndexIfUnchanged(const Command& command, const WriteMode& mode,
                                             const Deadline& engine_deadline);
   // Counts an error of the engine, and returns it as the caller gets it.
   absl::Status Refusal(const absl::Status& error, const Command& command);
   // Says in `pending`, which has its epoch, what the record `index` waits for. Asks the disk
   // and the replicas for it.
-  void RequestAck(const Ack& ack, uint64_t index, bool defer_send,
-                  PendingAck& pending);
+  void RequestAck(const Ack& ack, uint64_t index, bool defer_send, PendingAck& pending);
 
   engine::Engine& engine_;
   ReplicationPort& port_;

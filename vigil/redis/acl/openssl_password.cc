@@ -11,8 +11,7 @@ namespace vigil::redis::acl {
 std::string HashPassword(std::string_view password) {
   unsigned char digest[EVP_MAX_MD_SIZE];
   unsigned int size = 0;
-  if (EVP_Digest(password.data(), password.size(), digest, &size, EVP_sha256(),
-                 nullptr) != 1)
+  if (EVP_Digest(password.data(), password.size(), digest, &size, EVP_sha256(), nullptr) != 1)
     return "";
   return absl::BytesToHexString({reinterpret_cast<const char*>(digest), size});
 }

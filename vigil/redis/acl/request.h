@@ -13,11 +13,9 @@ namespace vigil::redis::acl {
 
 // In Redis' order. Bit i of Categories stands for the i-th.
 inline constexpr std::string_view kCategoryNames[] = {
-    "keyspace", "read",     "write",     "set",        "sortedset",
-    "list",     "hash",     "string",    "bitmap",     "hyperloglog",
-    "geo",      "stream",   "pubsub",    "admin",      "fast",
-    "slow",     "blocking", "dangerous", "connection", "transaction",
-    "scripting"};
+    "keyspace", "read",   "write",       "set",       "sortedset",  "list",        "hash",
+    "string",   "bitmap", "hyperloglog", "geo",       "stream",     "pubsub",      "admin",
+    "fast",     "slow",   "blocking",    "dangerous", "connection", "transaction", "scripting"};
 using Categories = uint32_t;
 
 // In any case, without the @. 0: there is no such category.
@@ -32,8 +30,7 @@ struct KeyAccess {
   Permission others = kAny;
 };
 // `command` is in lower case. `writes`: it is of the category @write, or may be.
-KeyAccess KeyAccessOf(std::string_view command, Arguments arguments,
-                      bool writes);
+KeyAccess KeyAccessOf(std::string_view command, Arguments arguments, bool writes);
 
 // It refers to the command's name and arguments.
 struct AccessRequest {

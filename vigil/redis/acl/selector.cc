@@ -10,26 +10,21 @@ namespace vigil::redis::acl {
 namespace {
 
 constexpr std::pair<std::string_view, std::string_view> kRuleAliases[] = {
-    {"allkeys", "~*"},
-    {"allchannels", "&*"},
-    {"allcommands", "+@all"},
-    {"nocommands", "-@all"}};
+    {"allkeys", "~*"}, {"allchannels", "&*"}, {"allcommands", "+@all"}, {"nocommands", "-@all"}};
 
 // Of Redis 8. Vigil has none of their commands.
 constexpr std::string_view kEmptyCategories[] = {
-    "@array",  "@bloom",   "@cms",        "@cuckoo", "@json",
-    "@search", "@tdigest", "@timeseries", "@topk"};
+    "@array", "@bloom", "@cms", "@cuckoo", "@json", "@search", "@tdigest", "@timeseries", "@topk"};
 
 absl::Status PatternAfterAll(std::string_view kind, std::string_view list) {
   return absl::InvalidArgumentError(
       Concat({"Adding a pattern after the * pattern (or the 'all", kind,
-              "' flag) is not valid and does not have any effect. Try 'reset",
-              kind, "' to start with an empty list of ", list}));
+              "' flag) is not valid and does not have any effect. Try 'reset", kind,
+              "' to start with an empty list of ", list}));
 }
 
 // A misspelt -name would forbid nothing.
-absl::Status CheckCommandName(std::string_view name, bool allows,
-                              const Dialect& dialect) {
+absl::Status CheckCommandName(std::string_view name, bool allows, const Dialect& dialect) {
   if (!dialect.has_command || dialect.has_command(name) ||
       std::ranges::count(kEmptyCategories, name) != 0)
     return absl::OkStatus();
@@ -37,8 +32,7 @@ absl::Status CheckCommandName(std::string_view name, bool allows,
   const std::string_view command = name.substr(0, name.rfind('|'));
   if (allows && dialect.has_command(command)) {
     if (command.find('|') != command.npos)
-      return absl::InvalidArgumentError(
-          "Allowing first-arg of a subcommand is not supported");
+      return absl::InvalidArgumentError("Allowing first-arg of a subcommand is not supported");
     if (name.ends_with('|')) return SyntaxError();
     const bool is_container = dialect.has_command(Concat({command, "|help"}));
     if (!is_container) return absl::OkStatus();
@@ -75,8 +69,7 @@ absl::Status Selector::Apply(std::string_view rule, const Dialect& dialect) {
   if (rule[0] == '+' || rule[0] == '-') return ApplyToCommands(rule, dialect);
   if (rule[0] == '~' || rule[0] == '%') return ApplyToKeys(rule);
   if (rule[0] == '&') {
-    if (IsAll(channels_) && rule != "&*")
-      return PatternAfterAll("channels", "channels");
+    if (IsAll(channels_) && rule != "&*") return PatternAfterAll("channels", "channels");
     Add(channels_, rule.substr(1), kReadWrite);
   } else if (Is(rule, "resetkeys")) {
     keys_.clear();
@@ -103,8 +96,7 @@ absl::Status Selector::ApplyToKeys(std::string_view rule) {
   return absl::OkStatus();
 }
 
-void Selector::Add(Patterns& patterns, std::string_view text,
-                   Permission access) {
+void Selector::Add(Patterns& patterns, std::string_view text, Permission access) {
   auto pattern = std::ranges::find(patterns, text, &Pattern::text);
   if (pattern == patterns.end()) {
     pattern = patterns.insert(pattern, {std::string(text), access});
@@ -115,8 +107,7 @@ void Selector::Add(Patterns& patterns, std::string_view text,
   if (text == "*" && pattern->access == kReadWrite) patterns = {*pattern};
 }
 
-absl::Status Selector::ApplyToCommands(std::string_view rule,
-                                       const Dialect& dialect) {
+absl::Status Selector::ApplyToCommands(std::string_view rule, const Dialect& dialect) {
   const bool allows = rule[0] == '+';
   const std::string name = absl::AsciiStrToLower(std::string(rule.substr(1)));
   if (name == "@all") {
@@ -124,8 +115,7 @@ absl::Status Selector::ApplyToCommands(std::string_view rule,
     commands_.clear();
     return absl::OkStatus();
   }
-  const Categories category =
-      name.starts_with('@') ? CategoryNamed(name.substr(1)) : 0;
+  const Categories category = name.starts_with('@') ? CategoryNamed(name.substr(1)) : 0;
   if (category == 0) {
     if (auto s = CheckCommandName(name, allows, dialect); !s.ok()) return s;
   }
@@ -144,22 +134,19 @@ bool Selector::AllowsCommand(const AccessRequest& request) const {
 }
 
 bool Selector::AllowsChannel(std::string_view name, bool is_pattern) const {
-  return IsAll(channels_) ||
-         std::ranges::any_of(channels_, [&](const Pattern& each) {
+  return IsAll(channels_) || std::ranges::any_of(channels_, [&](const Pattern& each) {
            return is_pattern ? each.text == name : each.Matches(name);
          });
 }
 
 std::optional<Denial> Selector::Check(const AccessRequest& request) const {
-  if (!AllowsCommand(request))
-    return Denial{Denial::kCommand, 0, request.command};
+  if (!AllowsCommand(request)) return Denial{Denial::kCommand, 0, request.command};
   for (size_t i = 0; i < request.keys.size(); ++i) {
     const AccessRequest::Key& key = request.keys[i];
     const auto allows = [&](const Pattern& each) {
       return (key.access & ~each.access) == 0 && each.Matches(key.name);
     };
-    if (std::ranges::none_of(keys_, allows))
-      return Denial{Denial::kKey, i, key.name};
+    if (std::ranges::none_of(keys_, allows)) return Denial{Denial::kKey, i, key.name};
   }
   const auto reads_all = [](const Pattern& each) {
     return each.text == "*" && (each.access & kRead) != 0;
@@ -175,8 +162,7 @@ std::optional<Denial> Selector::Check(const AccessRequest& request) const {
 
 std::string Selector::CommandRules() const {
   std::string rules = all_commands_ ? "+@all" : "-@all";
-  for (const CommandRule& each : commands_)
-    rules += (each.allows ? " +" : " -") + each.name;
+  for (const CommandRule& each : commands_) rules += (each.allows ? " +" : " -") + each.name;
   return rules;
 }
 
@@ -190,15 +176,13 @@ std::string Selector::KeyRules() const {
 
 std::string Selector::ChannelRules() const {
   std::string rules;
-  for (const Pattern& each : channels_)
-    rules += (rules.empty() ? "&" : " &") + each.text;
+  for (const Pattern& each : channels_) rules += (rules.empty() ? "&" : " &") + each.text;
   return rules;
 }
 
 std::string Selector::Rules() const {
-  return Concat({KeyRules(), keys_.empty() ? "" : " ",
-                 IsAll(channels_) ? "" : "resetchannels ", ChannelRules(),
-                 channels_.empty() ? "" : " ", CommandRules()});
+  return Concat({KeyRules(), keys_.empty() ? "" : " ", IsAll(channels_) ? "" : "resetchannels ",
+                 ChannelRules(), channels_.empty() ? "" : " ", CommandRules()});
 }
 
 }  // namespace vigil::redis::acl

@@ -40,8 +40,7 @@ class Selector {
   // A pattern must be spelt as in the rule.
   bool AllowsChannel(std::string_view name, bool is_pattern) const;
   bool allows_everything() const {
-    return all_commands_ && commands_.empty() && IsAll(keys_) &&
-           IsAll(channels_);
+    return all_commands_ && commands_.empty() && IsAll(keys_) && IsAll(channels_);
   }
 
   // As ACL GETUSER shows them.
@@ -70,8 +69,8 @@ class Selector {
 
   // Every command asks this, so it calls no function to compare strings.
   static bool IsAll(const Patterns& patterns) {
-    return !patterns.empty() && patterns[0].text.size() == 1 &&
-           patterns[0].text[0] == '*' && patterns[0].access == kReadWrite;
+    return !patterns.empty() && patterns[0].text.size() == 1 && patterns[0].text[0] == '*' &&
+           patterns[0].access == kReadWrite;
   }
   static void Add(Patterns& patterns, std::string_view text, Permission access);
   absl::Status ApplyToKeys(std::string_view rule);
@@ -89,9 +88,7 @@ inline bool HasSpaces(std::string_view text) {
   return text.find_first_of(std::string_view(" \t\n\v\f\r\0", 7)) != text.npos;
 }
 
-inline absl::Status SyntaxError() {
-  return absl::InvalidArgumentError("Syntax error");
-}
+inline absl::Status SyntaxError() { return absl::InvalidArgumentError("Syntax error"); }
 
 }  // namespace vigil::redis::acl
 

@@ -13,8 +13,7 @@ namespace vigil::redis::acl {
 User::User(std::string name, const Dialect& dialect)
     : name_(std::move(name)), selectors_{Selector(dialect)} {}
 
-std::optional<User::BadRule> User::Apply(Arguments rules,
-                                         const Dialect& dialect) {
+std::optional<User::BadRule> User::Apply(Arguments rules, const Dialect& dialect) {
   for (size_t i = 0; i < rules.size(); ++i) {
     const std::string_view first = rules[i];
     std::string rule(first);
@@ -30,17 +29,14 @@ std::optional<User::BadRule> User::Apply(Arguments rules,
 }
 
 absl::Status User::ApplyOne(std::string_view rule, const Dialect& dialect) {
-  if (rule.find_first_of("><#!") == 0)
-    return ApplyToPasswords(rule[0], rule.substr(1));
-  if (rule.starts_with('('))
-    return AddSelector(rule.substr(1, rule.size() - 2), dialect);
+  if (rule.find_first_of("><#!") == 0) return ApplyToPasswords(rule[0], rule.substr(1));
+  if (rule.starts_with('(')) return AddSelector(rule.substr(1, rule.size() - 2), dialect);
   if (Is(rule, "on") || Is(rule, "off")) {
     on_ = Is(rule, "on");
   } else if (Is(rule, "nopass") || Is(rule, "resetpass")) {
     nopass_ = Is(rule, "nopass");
     hashes_.clear();
-  } else if (Is(rule, "sanitize-payload") ||
-             Is(rule, "skip-sanitize-payload")) {
+  } else if (Is(rule, "sanitize-payload") || Is(rule, "skip-sanitize-payload")) {
     payload_flag_ = absl::AsciiStrToLower(std::string(rule));
   } else if (Is(rule, "clearselectors")) {
     selectors_.erase(selectors_.begin() + 1, selectors_.end());
@@ -55,11 +51,10 @@ absl::Status User::ApplyOne(std::string_view rule, const Dialect& dialect) {
 absl::Status User::ApplyToPasswords(char sign, std::string_view operand) {
   const std::string hash =
       sign == '>' || sign == '<' ? HashPassword(operand) : std::string(operand);
-  if (hash.size() != 64 ||
-      hash.find_first_not_of("0123456789abcdef") != hash.npos) {
+  if (hash.size() != 64 || hash.find_first_not_of("0123456789abcdef") != hash.npos) {
     return absl::InvalidArgumentError(
-        "The password hash must be exactly 64 characters and contain only "
-        "lowercase hexadecimal characters");
+        "The password hash must be exactly 64 characters and contain only lowercase hexadecimal "
+        "characters");
   }
   if (sign == '>' || sign == '#') {
     if (std::ranges::count(hashes_, hash) == 0) hashes_.push_back(hash);
@@ -87,23 +82,22 @@ std::optional<Denial> User::Check(const AccessRequest& request) const {
   for (const Selector& selector : selectors_) {
     const std::optional<Denial> denial = selector.Check(request);
     if (!denial) return std::nullopt;
-    if (!closest || std::tie(denial->reason, denial->position) >
-                        std::tie(closest->reason, closest->position))
+    if (!closest ||
+        std::tie(denial->reason, denial->position) > std::tie(closest->reason, closest->position))
       closest = denial;
   }
   return closest;
 }
 
 bool User::AllowsChannel(std::string_view name, bool is_pattern) const {
-  return std::ranges::any_of(selectors_, [&](const Selector& each) {
-    return each.AllowsChannel(name, is_pattern);
-  });
+  return std::ranges::any_of(
+      selectors_, [&](const Selector& each) { return each.AllowsChannel(name, is_pattern); });
 }
 
 bool User::HasPassword(std::string_view password) const {
   const std::string guess = HashPassword(password);
-  return std::ranges::any_of(
-      hashes_, [&](const std::string& hash) { return IsSecret(guess, hash); });
+  return std::ranges::any_of(hashes_,
+                             [&](const std::string& hash) { return IsSecret(guess, hash); });
 }
 
 std::vector<std::string_view> User::Flags() const {
@@ -131,8 +125,7 @@ UserMap WithDefaultPassword(UserMap users, std::string_view password) {
   std::shared_ptr<const User>& present = users[kDefaultUser];
   User user = present ? *present : User(kDefaultUser);
   if (!present) user.Apply(SplitAtSpaces("on ~* &* +@all"));
-  const std::string rule =
-      password.empty() ? "nopass" : Concat({">", password});
+  const std::string rule = password.empty() ? "nopass" : Concat({">", password});
   const std::string_view rules[] = {"resetpass", rule};
   user.Apply(rules);
   present = std::make_shared<const User>(std::move(user));

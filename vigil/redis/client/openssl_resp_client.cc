@@ -10,17 +10,16 @@
 
 namespace vigil::redis {
 
-RespClient::RespClient(const Endpoint& to, Descriptor connected,
-                       const Limits& limits)
+RespClient::RespClient(const Endpoint& to, Descriptor connected, const Limits& limits)
     : server_(to),
       timeout_(limits.timeout),
       socket_(std::move(connected)),
       stream_(BIO_new_socket(socket_.get(), BIO_NOCLOSE), BIO_free_all),
       parser_(limits.response_bytes_max) {}
 
-absl::StatusOr<RespClient> RespClient::Open(
-    const Endpoint& server, const ServerCredentials& credentials,
-    const Limits& limits) {
+absl::StatusOr<RespClient> RespClient::Open(const Endpoint& server,
+                                            const ServerCredentials& credentials,
+                                            const Limits& limits) {
   bool uses_tls = credentials.tls.has_value();
   if (uses_tls && credentials.tls->optional) {
     // A port with TLS closes this connection. It must not be sent the password.
@@ -37,11 +36,9 @@ absl::StatusOr<RespClient> RespClient::Open(
   if (!credentials.password.empty()) {
     // A server without a password refuses AUTH, and serves all the same.
     std::vector<std::string> auth = {"AUTH", credentials.password};
-    if (!credentials.user.empty())
-      auth.insert(auth.begin() + 1, credentials.user);
+    if (!credentials.user.empty()) auth.insert(auth.begin() + 1, credentials.user);
     const absl::Status s = client.Ask(auth).status();
-    client.has_no_password_ =
-        s.message().find("without any password") != std::string::npos;
+    client.has_no_password_ = s.message().find("without any password") != std::string::npos;
     if (!s.ok() && !client.has_no_password_) return s;
   }
   return client;
@@ -49,8 +46,8 @@ absl::StatusOr<RespClient> RespClient::Open(
 
 // As in Redis, any certificate of the authority is accepted.
 absl::Status RespClient::StartTls(const TlsOptions& tls) {
-  const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> owner(
-      SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+  const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> owner(SSL_CTX_new(TLS_client_method()),
+                                                           SSL_CTX_free);
   SSL_CTX* const context = owner.get();
   const auto or_null = [](const std::string& path) {
     return path.empty() ? nullptr : path.c_str();
@@ -60,27 +57,22 @@ absl::Status RespClient::StartTls(const TlsOptions& tls) {
       or_null(separate ? tls.client_certificate_file : tls.certificate_file);
   const std::string& key = separate ? tls.client_key_file : tls.key_file;
   if (context == nullptr ||
-      !SSL_CTX_load_verify_locations(context, or_null(tls.ca_file),
-                                     or_null(tls.ca_directory)) ||
+      !SSL_CTX_load_verify_locations(context, or_null(tls.ca_file), or_null(tls.ca_directory)) ||
       (certificate != nullptr &&
        (!SSL_CTX_use_certificate_chain_file(context, certificate) ||
-        !SSL_CTX_use_PrivateKey_file(context, key.c_str(),
-                                     SSL_FILETYPE_PEM)))) {
+        !SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM)))) {
     ERR_clear_error();
-    return Error(absl::StatusCode::kUnavailable,
-                 "the certificates cannot be read");
+    return Error(absl::StatusCode::kUnavailable, "the certificates cannot be read");
   }
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   BIO* const filter = BIO_new_ssl(context, /*client=*/1);
   if (filter != nullptr) stream_.reset(BIO_push(filter, stream_.release()));
-  if (filter != nullptr && BIO_do_handshake(filter) > 0)
-    return absl::OkStatus();
+  if (filter != nullptr && BIO_do_handshake(filter) > 0) return absl::OkStatus();
   ERR_clear_error();
   return Error(absl::StatusCode::kUnavailable, "the TLS handshake failed");
 }
 
-absl::StatusOr<Response> RespClient::Ask(
-    const std::vector<std::string>& words) {
+absl::StatusOr<Response> RespClient::Ask(const std::vector<std::string>& words) {
   if (absl::Status s = Send(EncodeRequest(words)); !s.ok()) return s;
   absl::StatusOr<Response> response = ReadResponse();
   if (!response.ok() || !response->is_error) return response;
@@ -89,8 +81,7 @@ absl::StatusOr<Response> RespClient::Ask(
 
 absl::Status RespClient::Send(std::string_view bytes) {
   for (size_t sent = 0; !bytes.empty(); bytes.remove_prefix(sent)) {
-    if (BIO_write_ex(stream_.get(), bytes.data(), bytes.size(), &sent))
-      continue;
+    if (BIO_write_ex(stream_.get(), bytes.data(), bytes.size(), &sent)) continue;
     ERR_clear_error();
     return Error(absl::StatusCode::kUnavailable, "the connection is lost");
   }
@@ -101,12 +92,10 @@ absl::StatusOr<Response> RespClient::ReadResponse() {
   for (;;) {
     absl::StatusOr<std::optional<Response>> next = parser_.Next();
     if (!next.ok())
-      return Error(absl::StatusCode::kUnavailable,
-                   std::string(next.status().message()));
+      return Error(absl::StatusCode::kUnavailable, std::string(next.status().message()));
     if (*next) return std::move(**next);
     const std::string_view bytes = ReadBytes().value_or("");
-    if (bytes.empty())
-      return Error(absl::StatusCode::kUnavailable, "no answer");
+    if (bytes.empty()) return Error(absl::StatusCode::kUnavailable, "no answer");
     parser_.Append(bytes);
   }
 }
@@ -122,8 +111,7 @@ absl::StatusOr<std::string_view> RespClient::ReadBytes() {
 
 void RespClient::Interrupt() const { shutdown(socket_.get(), SHUT_RDWR); }
 
-absl::Status RespClient::Error(absl::StatusCode code,
-                               const std::string& what) const {
+absl::Status RespClient::Error(absl::StatusCode code, const std::string& what) const {
   return {code, server_.ToString() + ": " + what};
 }
 

@@ -10,8 +10,7 @@ namespace vigil::redis {
 
 absl::Status SystemError(const std::string& what) {
   const int error = errno;
-  return {error == ENOENT ? absl::StatusCode::kNotFound
-                          : absl::StatusCode::kUnavailable,
+  return {error == ENOENT ? absl::StatusCode::kNotFound : absl::StatusCode::kUnavailable,
           what + ": " + std::generic_category().message(error)};
 }
 
@@ -20,8 +19,8 @@ absl::StatusOr<Descriptor> FirstSocket(
     const std::function<bool(const Descriptor&, const addrinfo&)>& use) {
   const addrinfo hints{.ai_socktype = type};
   addrinfo* all = nullptr;
-  if (const int failed = getaddrinfo(
-          at.host.c_str(), std::to_string(at.port).c_str(), &hints, &all))
+  if (const int failed =
+          getaddrinfo(at.host.c_str(), std::to_string(at.port).c_str(), &hints, &all))
     return absl::UnavailableError(at.host + ": " + gai_strerror(failed));
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(all, freeaddrinfo);
   absl::Status last;

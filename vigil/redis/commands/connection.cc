@@ -20,8 +20,7 @@ namespace {
 // False: it has replied with the error.
 bool Authenticate(Call& call, std::string_view user, std::string_view guess) {
   if (LogIn(call.session().client(), call[0], user, guess)) return true;
-  return Reject(
-      call, "WRONGPASS invalid username-password pair or user is disabled.");
+  return Reject(call, "WRONGPASS invalid username-password pair or user is disabled.");
 }
 
 void Auth(Call& call) {
@@ -31,20 +30,15 @@ void Auth(Call& call) {
         "ERR AUTH <password> called without any password configured for the "
         "default user. Are you sure your configuration is correct?");
   }
-  if (Authenticate(call, call.size() == 3 ? call[1] : "default",
-                   call.arguments.back()))
+  if (Authenticate(call, call.size() == 3 ? call[1] : "default", call.arguments.back()))
     call.reply.Ok();
 }
 
 // Whether `text` can be shown in CLIENT LIST.
 bool CheckClientText(Call& call, std::string_view what, std::string_view text) {
-  return std::ranges::all_of(text,
-                             [](char c) { return c >= '!' && c <= '~'; }) ||
-         Reject(
-             call,
-             Concat(
-                 {"ERR ", what,
-                  " cannot contain spaces, newlines or special characters."}));
+  return std::ranges::all_of(text, [](char c) { return c >= '!' && c <= '~'; }) ||
+         Reject(call,
+                Concat({"ERR ", what, " cannot contain spaces, newlines or special characters."}));
 }
 
 void ReplyHello(Call& call) {
@@ -56,9 +50,7 @@ void ReplyHello(Call& call) {
   reply.Field("proto", reply.protocol());
   reply.Field("id", call.session().mailbox().id());
   reply.Field("mode", node ? "standalone" : "sentinel");
-  if (node)
-    reply.Field("role",
-                node->role().role == NodeRole::kMaster ? "master" : "replica");
+  if (node) reply.Field("role", node->role().role == NodeRole::kMaster ? "master" : "replica");
   reply.Bulk("modules");
   reply.Array(0);
 }
@@ -67,8 +59,7 @@ void Hello(Call& call) {
   Session& session = call.session();
   std::optional<int64_t> protocol = session.state().protocol;
   if (call.size() > 1)
-    protocol = call.Integer(
-        1, "ERR Protocol version is not an integer or out of range");
+    protocol = call.Integer(1, "ERR Protocol version is not an integer or out of range");
   if (!protocol) return;
   if (*protocol != 2 && *protocol != 3)
     return call.reply.Error("NOPROTO unsupported protocol version");
@@ -80,12 +71,10 @@ void Hello(Call& call) {
       name_at = ++i;
       if (!CheckClientText(call, "Client names", call[i])) return;
     } else {
-      return call.reply.Error(
-          Concat({"ERR Syntax error in HELLO option '", call[i], "'"}));
+      return call.reply.Error(Concat({"ERR Syntax error in HELLO option '", call[i], "'"}));
     }
   }
-  if (auth_at != 0 && !Authenticate(call, call[auth_at], call[auth_at + 1]))
-    return;
+  if (auth_at != 0 && !Authenticate(call, call[auth_at], call[auth_at + 1])) return;
   if (session.client().needs_auth()) {
     return call.reply.Error(
         "NOAUTH HELLO must be called with the client already authenticated, "
@@ -145,69 +134,57 @@ void ClientList(Call& call) {
   auto clients = call.service().clients().List();
   if (call.size() == 4 && Is(call[2], "type")) {
     if (!CheckClientType(call, call[3])) return;
-    std::erase_if(clients,
-                  [&](auto& each) { return !HasType(*each, call[3]); });
+    std::erase_if(clients, [&](auto& each) { return !HasType(*each, call[3]); });
   } else if (call.size() > 3 && Is(call[2], "id")) {
     clients.clear();
     for (size_t i = 3; i < call.size(); ++i) {
       const auto id = call.Integer(i, "ERR Invalid client ID");
       if (!id) return;
-      if (auto client = call.service().clients().Find(*id))
-        clients.push_back(client);
+      if (auto client = call.service().clients().Find(*id)) clients.push_back(client);
     }
   } else if (call.size() != 2) {
     return call.reply.Error(kSyntaxError);
   }
   std::string lines;
-  for (const auto& client : clients)
-    lines += ClientLine(*client, call.session().now());
+  for (const auto& client : clients) lines += ClientLine(*client, call.session().now());
   call.reply.Verbatim(lines);
 }
 
 void ClientInfoCommand(Call& call) {
   call.session().client().PublishInfo();
-  call.reply.Verbatim(
-      ClientLine(call.session().mailbox(), call.session().now()));
+  call.reply.Verbatim(ClientLine(call.session().mailbox(), call.session().now()));
 }
 
 // Removes the clients that the filter at argument `i` does not select. False: it has
 // replied with an error.
-bool FilterClients(Call& call, size_t i,
-                   std::vector<std::shared_ptr<Mailbox>>& all) {
+bool FilterClients(Call& call, size_t i, std::vector<std::shared_ptr<Mailbox>>& all) {
   const std::string_view filter = call[i], value = call[i + 1];
   const auto keep = [&all](auto selected) {
     std::erase_if(all, [&](const auto& client) { return !selected(*client); });
     return true;
   };
   if (Is(filter, "addr"))
-    return keep(
-        [&](Mailbox& client) { return client.peer().address == value; });
+    return keep([&](Mailbox& client) { return client.peer().address == value; });
   if (Is(filter, "laddr"))
-    return keep(
-        [&](Mailbox& client) { return client.peer().local_address == value; });
+    return keep([&](Mailbox& client) { return client.peer().local_address == value; });
   if (Is(filter, "type")) {
     return CheckClientType(call, value) &&
            keep([&](Mailbox& client) { return HasType(client, value); });
   }
   if (Is(filter, "maxage")) {
-    const auto age =
-        call.Integer(i + 1, "ERR maxage is not an integer or out of range");
+    const auto age = call.Integer(i + 1, "ERR maxage is not an integer or out of range");
     if (!age) return false;
     if (*age <= 0) return Reject(call, "ERR maxage should be greater than 0");
     const absl::Time latest = call.session().now() - absl::Seconds(*age);
-    return keep(
-        [&](Mailbox& client) { return client.info().connected_at <= latest; });
+    return keep([&](Mailbox& client) { return client.info().connected_at <= latest; });
   }
-  if (const int64_t id = ParseInteger(value).value_or(0);
-      Is(filter, "id") && id > 0)
-    return keep(
-        [id](Mailbox& client) { return std::cmp_equal(client.id(), id); });
+  if (const int64_t id = ParseInteger(value).value_or(0); Is(filter, "id") && id > 0)
+    return keep([id](Mailbox& client) { return std::cmp_equal(client.id(), id); });
   if (Is(filter, "user") && call.service().users().Find(value).user)
     return keep([&](Mailbox& client) { return client.info().user == value; });
-  return Reject(
-      call, Is(filter, "id")     ? "ERR client-id should be greater than 0"
-            : Is(filter, "user") ? Concat({"ERR No such user '", value, "'"})
-                                 : std::string(kSyntaxError));
+  return Reject(call, Is(filter, "id")     ? "ERR client-id should be greater than 0"
+                      : Is(filter, "user") ? Concat({"ERR No such user '", value, "'"})
+                                           : std::string(kSyntaxError));
 }
 
 void ClientKill(Call& call) {
@@ -216,14 +193,12 @@ void ClientKill(Call& call) {
   const bool by_address = call.size() == 3;
   bool skip_me = !by_address;
   if (by_address) {
-    std::erase_if(clients,
-                  [&](auto& each) { return each->peer().address != call[2]; });
+    std::erase_if(clients, [&](auto& each) { return each->peer().address != call[2]; });
     if (clients.empty()) return call.reply.Error("ERR No such client");
   }
   for (size_t i = 2; !by_address && i < call.size(); i += 2) {
     if (i + 1 == call.size()) return call.reply.Error(kSyntaxError);
-    if (Is(call[i], "skipme") &&
-        (Is(call[i + 1], "yes") || Is(call[i + 1], "no"))) {
+    if (Is(call[i], "skipme") && (Is(call[i + 1], "yes") || Is(call[i + 1], "no"))) {
       skip_me = Is(call[i + 1], "yes");
     } else if (!FilterClients(call, i, clients)) {
       return;
@@ -251,14 +226,12 @@ void ClientUnblock(Call& call) {
   if (call.size() > 4) return call.reply.Error(kSyntaxError);
   const bool with_error = call.size() == 4 && Is(call[3], "error");
   if (call.size() == 4 && !with_error && !Is(call[3], "timeout"))
-    return call.reply.Error(
-        "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+    return call.reply.Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
   const auto id = call.Integer(2);
   if (!id) return;
   const auto client = call.service().clients().Find(*id);
   const bool blocked = client && client->info().blocked;
-  if (blocked)
-    client->Interrupt([with_error](Session& its) { its.Unblock(with_error); });
+  if (blocked) client->Interrupt([with_error](Session& its) { its.Unblock(with_error); });
   call.reply.Integer(blocked);
 }
 
@@ -267,8 +240,7 @@ void ClientPause(Call& call) {
   const bool all = call.size() == 3 || Is(call[3], "all");
   if (!all && !Is(call[3], "write"))
     return call.reply.Error("ERR CLIENT PAUSE mode must be WRITE or ALL");
-  const auto ms =
-      call.Integer(2, "ERR timeout is not an integer or out of range");
+  const auto ms = call.Integer(2, "ERR timeout is not an integer or out of range");
   if (!ms) return;
   if (*ms < 0) return call.reply.Error("ERR timeout is negative");
   const absl::Time now = call.session().now();
@@ -300,8 +272,7 @@ void ClientReply(Call& call) {
 
 template <bool SessionState::*flag>
 void ClientSwitch(Call& call) {
-  if (!Is(call[2], "on") && !Is(call[2], "off"))
-    return call.reply.Error(kSyntaxError);
+  if (!Is(call[2], "on") && !Is(call[2], "off")) return call.reply.Error(kSyntaxError);
   call.session().state().*flag = Is(call[2], "on");
   call.reply.Ok();
 }
@@ -328,8 +299,7 @@ void ClientSetName(Call& call) {
 void ClientSetInfo(Call& call) {
   const bool is_name = Is(call[2], "lib-name");
   if (!is_name && !Is(call[2], "lib-ver"))
-    return call.reply.Error(
-        Concat({"ERR Unrecognized option '", call[2], "'"}));
+    return call.reply.Error(Concat({"ERR Unrecognized option '", call[2], "'"}));
   if (!CheckClientText(call, call[2], call[3])) return;
   ClientLibrary library = call.session().mailbox().library();
   (is_name ? library.name : library.version) = call[3];
@@ -339,8 +309,7 @@ void ClientSetInfo(Call& call) {
 
 // Not in Redis: CLIENT ACK [memory|disk|quorum|quorum-durable|<replicas>]
 void ClientAck(Call& call) {
-  if (call.size() == 2)
-    return call.reply.Bulk(option_text::Format(call.session().client().ack()));
+  if (call.size() == 2) return call.reply.Bulk(option_text::Format(call.session().client().ack()));
   Ack ack = Ack::kMemory;
   const bool parsed = !option_text::Parse(std::string(call[2]), ack);
   // A group has up to 7 members.
@@ -354,8 +323,7 @@ void ClientAck(Call& call) {
   if (!call.Check(call.service().CheckAck(ack))) return;
   // Write admission would refuse each write.
   if (const Node* const node = call.service().node();
-      node != nullptr && IsQuorum(ack) &&
-      node->status().failover_mode != "strict")
+      node != nullptr && IsQuorum(ack) && node->status().failover_mode != "strict")
     return call.reply.Error(
         "ERR this group may fail over without a majority, and lose quorum "
         "writes. Use WAIT, or put write-ack quorum into the files of all "
@@ -374,8 +342,7 @@ void ClientFreshness(Call& call) {
   } else if (const auto receipt = LogPosition::Parse(call[2])) {
     freshness = Freshness::AtLeast(*receipt);
   } else if (absl::Duration age;
-             absl::ParseDuration(std::string(call[2]), &age) &&
-             age >= absl::ZeroDuration()) {
+             absl::ParseDuration(std::string(call[2]), &age) && age >= absl::ZeroDuration()) {
     freshness = Freshness::MaxStaleness(age);
   } else {
     return call.reply.Error(
@@ -398,40 +365,36 @@ void ClientReceipt(Call& call) {
 }  // namespace
 
 void AddConnectionCommands(CommandTable& table) {
-  constexpr uint32_t kAlways =
-      kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy;
+  constexpr uint32_t kAlways = kNoScript | kLoading | kStale | kFast | kNoAuth | kAllowBusy;
+  table.Add("connection", {
+                              {"auth", -2, kAlways | kSensitive, Auth},
+                              {"echo", 2, kPure | kLoading | kStale | kFast, Echo},
+                              {"hello", -1, kAlways | kSensitive, Hello},
+                              {"ping", -1, kPure | kFast | kSubscribed, Ping},
+                              {"quit", -1, kAlways | kNotQueued | kSubscribed, Quit},
+                              {"reset", 1, kAlways | kNotQueued | kSubscribed, Reset},
+                          });
+  constexpr uint32_t kOwn = kNoScript | kLoading | kStale;
   table.Add("connection",
             {
-                {"auth", -2, kAlways | kSensitive, Auth},
-                {"echo", 2, kPure | kLoading | kStale | kFast, Echo},
-                {"hello", -1, kAlways | kSensitive, Hello},
-                {"ping", -1, kPure | kFast | kSubscribed, Ping},
-                {"quit", -1, kAlways | kNotQueued | kSubscribed, Quit},
-                {"reset", 1, kAlways | kNotQueued | kSubscribed, Reset},
+                // EXEC would apply it only after the writes that it is meant for.
+                {"client|ack", -2, kOwn | kNoMulti, ClientAck},
+                {"client|freshness", 3, kOwn | kNoMulti, ClientFreshness},
+                {"client|getname", 2, kOwn, ClientGetName},
+                {"client|id", 2, kOwn, ClientId},
+                {"client|info", 2, kOwn, ClientInfoCommand},
+                {"client|kill", -3, kOwn | kAdmin, ClientKill},
+                {"client|list", -2, kOwn | kAdmin, ClientList},
+                {"client|no-evict", 3, kOwn | kAdmin, ClientSwitch<&SessionState::no_evict>},
+                {"client|no-touch", 3, kOwn, ClientSwitch<&SessionState::no_touch>},
+                {"client|pause", -3, kOwn | kAdmin, ClientPause},
+                {"client|receipt", 2, kOwn, ClientReceipt},
+                {"client|reply", 3, kOwn, ClientReply},
+                {"client|setinfo", 4, kOwn, ClientSetInfo},
+                {"client|setname", 3, kOwn, ClientSetName},
+                {"client|unblock", -3, kOwn | kAdmin, ClientUnblock},
+                {"client|unpause", 2, kOwn | kAdmin, ClientUnpause},
             });
-  constexpr uint32_t kOwn = kNoScript | kLoading | kStale;
-  table.Add(
-      "connection",
-      {
-          // EXEC would apply it only after the writes that it is meant for.
-          {"client|ack", -2, kOwn | kNoMulti, ClientAck},
-          {"client|freshness", 3, kOwn | kNoMulti, ClientFreshness},
-          {"client|getname", 2, kOwn, ClientGetName},
-          {"client|id", 2, kOwn, ClientId},
-          {"client|info", 2, kOwn, ClientInfoCommand},
-          {"client|kill", -3, kOwn | kAdmin, ClientKill},
-          {"client|list", -2, kOwn | kAdmin, ClientList},
-          {"client|no-evict", 3, kOwn | kAdmin,
-           ClientSwitch<&SessionState::no_evict>},
-          {"client|no-touch", 3, kOwn, ClientSwitch<&SessionState::no_touch>},
-          {"client|pause", -3, kOwn | kAdmin, ClientPause},
-          {"client|receipt", 2, kOwn, ClientReceipt},
-          {"client|reply", 3, kOwn, ClientReply},
-          {"client|setinfo", 4, kOwn, ClientSetInfo},
-          {"client|setname", 3, kOwn, ClientSetName},
-          {"client|unblock", -3, kOwn | kAdmin, ClientUnblock},
-          {"client|unpause", 2, kOwn | kAdmin, ClientUnpause},
-      });
 }
 
 }  // namespace vigil::redis

@@ -25,8 +25,7 @@ void Select(Call& call) {
 }
 
 void DbSize(Call& call) {
-  call.reply.Integer(
-      static_cast<int64_t>(call.data().KeyCount({call.database()})));
+  call.reply.Integer(static_cast<int64_t>(call.data().KeyCount({call.database()})));
 }
 
 void RandomKey(Call& call) {
@@ -39,17 +38,15 @@ void RandomKey(Call& call) {
 }
 
 // ScanOptions take an empty pattern for none. In Redis it matches the empty key.
-ScanPage ScanMatching(Call& call, uint64_t cursor, std::string_view pattern,
-                      size_t count, std::optional<ValueType> type = {}) {
-  ScanPage page =
-      call.data().Scan({.cursor = cursor,
-                        .pattern = std::string(pattern == "*" ? "" : pattern),
-                        .type = type,
-                        .count = count,
-                        .database = call.database()});
+ScanPage ScanMatching(Call& call, uint64_t cursor, std::string_view pattern, size_t count,
+                      std::optional<ValueType> type = {}) {
+  ScanPage page = call.data().Scan({.cursor = cursor,
+                                    .pattern = std::string(pattern == "*" ? "" : pattern),
+                                    .type = type,
+                                    .count = count,
+                                    .database = call.database()});
   if (pattern.empty())
-    std::erase_if(page.keys,
-                  [](const std::string& key) { return !key.empty(); });
+    std::erase_if(page.keys, [](const std::string& key) { return !key.empty(); });
   return page;
 }
 
@@ -74,22 +71,19 @@ void Scan(Call& call) {
   const auto scan = ParseScan(call, /*collection=*/std::nullopt);
   if (!scan) return;
   const auto type = scan->type ? TypeNamed(*scan->type) : std::nullopt;
-  const ScanPage page =
-      scan->type && !type
-          ? ScanPage{}
-          : ScanMatching(call, scan->cursor, scan->pattern, scan->count, type);
+  const ScanPage page = scan->type && !type
+                            ? ScanPage{}
+                            : ScanMatching(call, scan->cursor, scan->pattern, scan->count, type);
   BeginScanReply(call, page.cursor);
   call.reply.Bulks(page.keys);
 }
 
 template <bool all>
 void Flush(Call& call) {
-  if (call.size() > 2 ||
-      (call.size() == 2 && !Is(call[1], "sync") && !Is(call[1], "async")))
+  if (call.size() > 2 || (call.size() == 2 && !Is(call[1], "sync") && !Is(call[1], "async")))
     return call.reply.Error(kSyntaxError);
-  if (call.Check(
-          all ? call.data().FlushAll()
-              : call.data().FlushDatabase({.database = call.database()})))
+  if (call.Check(all ? call.data().FlushAll()
+                     : call.data().FlushDatabase({.database = call.database()})))
     call.reply.Ok();
 }
 
@@ -97,21 +91,18 @@ void SwapDb(Call& call) {
   for (const size_t i : {1u, 2u}) {
     const std::optional<int64_t> number = ParseInteger(call[i]);
     if (number && *number == static_cast<int32_t>(*number)) continue;
-    return call.reply.Error(i == 1 ? "ERR invalid first DB index"
-                                   : "ERR invalid second DB index");
+    return call.reply.Error(i == 1 ? "ERR invalid first DB index" : "ERR invalid second DB index");
   }
   const auto first = call.Database(1);
   if (!first) return;
   const auto second = call.Database(2);
-  if (second && call.Check(call.data().SwapDatabases(*first, *second)))
-    call.reply.Ok();
+  if (second && call.Check(call.data().SwapDatabases(*first, *second))) call.reply.Ok();
 }
 
 void Monitor(Call& call) {
   Session& session = call.session();
   if (!session.may_wait())
-    return call.reply.Error(
-        "ERR MONITOR isn't allowed for DENY BLOCKING client");
+    return call.reply.Error("ERR MONITOR isn't allowed for DENY BLOCKING client");
   if (session.state().monitor) return;
   session.state().monitor = true;
   call.service().clients().SetMonitor(session.mailbox(), true);
@@ -120,24 +111,22 @@ void Monitor(Call& call) {
 
 void Time(Call& call) {
   const int64_t now = absl::ToUnixMicros(absl::Now());
-  call.reply.Bulks(
-      {std::to_string(now / 1'000'000), std::to_string(now % 1'000'000)});
+  call.reply.Bulks({std::to_string(now / 1'000'000), std::to_string(now % 1'000'000)});
 }
 
 }  // namespace
 
 void AddDatabaseCommands(CommandTable& table) {
   constexpr uint32_t kAnyTime = kLoading | kStale;
-  table.Add("keyspace",
-            {
-                {"dbsize", 1, kReadOnly | kAllKeys | kFast, DbSize},
-                {"flushall", -1, kWrite | kAllKeys | kDangerous, Flush<true>},
-                {"flushdb", -1, kWrite | kAllKeys | kDangerous, Flush<false>},
-                {"keys", 2, kReadOnly | kAllKeys | kDangerous, Keys},
-                {"randomkey", 1, kReadOnly | kAllKeys, RandomKey},
-                {"scan", -2, kReadOnly | kAllKeys, Scan},
-                {"swapdb", 3, kWrite | kAllKeys | kFast | kDangerous, SwapDb},
-            });
+  table.Add("keyspace", {
+                            {"dbsize", 1, kReadOnly | kAllKeys | kFast, DbSize},
+                            {"flushall", -1, kWrite | kAllKeys | kDangerous, Flush<true>},
+                            {"flushdb", -1, kWrite | kAllKeys | kDangerous, Flush<false>},
+                            {"keys", 2, kReadOnly | kAllKeys | kDangerous, Keys},
+                            {"randomkey", 1, kReadOnly | kAllKeys, RandomKey},
+                            {"scan", -2, kReadOnly | kAllKeys, Scan},
+                            {"swapdb", 3, kWrite | kAllKeys | kFast | kDangerous, SwapDb},
+                        });
   table.Add("connection", {{"select", 2, kPure | kAnyTime | kFast, Select}});
   table.Add("", {{"monitor", 1, kAdmin | kNoScript | kAnyTime, Monitor},
                  {"time", 1, kPure | kAnyTime | kFast, Time}});

@@ -42,8 +42,7 @@ constexpr std::pair<uint32_t, std::string_view> kFlagNames[] = {
 std::vector<std::string> CategoriesOf(const RedisCommand& command) {
   std::vector<std::string> names;
   for (const std::string_view name : acl::kCategoryNames) {
-    if (command.categories & acl::CategoryNamed(name))
-      names.push_back(Concat({"@", name}));
+    if (command.categories & acl::CategoryNamed(name)) names.push_back(Concat({"@", name}));
   }
   return names;
 }
@@ -56,10 +55,9 @@ void StatusSet(const std::vector<std::string>& names, Reply& reply) {
 // The table does not say what a command does to each key, so each gets the most that
 // the command may do. Redis answers the same for the commands of old modules.
 void DescribeKeyUse(const RedisCommand& command, Reply& reply) {
-  const std::string_view flags = command.has(kPubSub) ? "not_key"
-                                 : command.has(kWrite | kMayWrite)
-                                     ? "RW access update"
-                                     : "RO access";
+  const std::string_view flags = command.has(kPubSub)              ? "not_key"
+                                 : command.has(kWrite | kMayWrite) ? "RW access update"
+                                                                   : "RO access";
   StatusSet(*SplitWords(flags), reply);
 }
 
@@ -69,9 +67,7 @@ struct KeySearchStep {
   std::vector<std::pair<std::string_view, int>> numbers = {};
   std::string_view keyword = {};
 
-  static KeySearchStep Index(int index) {
-    return {"index", {{"index", index}}};
-  }
+  static KeySearchStep Index(int index) { return {"index", {{"index", index}}}; }
   static KeySearchStep Keyword(std::string_view word, int from) {
     return {"keyword", {{"startfrom", from}}, word};
   }
@@ -98,15 +94,12 @@ void DescribeKeySpecs(const RedisCommand& command, Reply& reply) {
   const KeySpec& keys = command.keys;
   std::vector<std::pair<Step, Step>> specs;
   if (const auto [first, last, step] = keys.fixed; first != 0)
-    specs.emplace_back(Step::Index(first),
-                       Step::Range(last < 0 ? last : last - first, step));
+    specs.emplace_back(Step::Index(first), Step::Range(last < 0 ? last : last - first, step));
   if (keys.search == KeySpec::Search::kCounted) {
-    specs.emplace_back(Step::Index(keys.from),
-                       Step::Counted(keys.counted_step));
+    specs.emplace_back(Step::Index(keys.from), Step::Counted(keys.counted_step));
   } else if (keys.search == KeySpec::Search::kStreams) {
     // The shortest call ends with STREAMS, a key and an id.
-    specs.emplace_back(Step::Keyword("STREAMS", -command.arity - 3),
-                       Step::Range(-1, 1, 2));
+    specs.emplace_back(Step::Keyword("STREAMS", -command.arity - 3), Step::Range(-1, 1, 2));
   } else if (keys.search == KeySpec::Search::kStore) {
     for (const std::string_view word : {"STORE", "STOREDIST"})
       specs.emplace_back(Step::Keyword(word, keys.from), Step::Range(0, 1));
@@ -128,16 +121,14 @@ void Describe(const RedisCommand& command, Reply& reply) {
   for (const auto& [flag, name] : kFlagNames) {
     // To Redis, libraries are no data.
     if (flag == kReadOnly && command.name.starts_with("function|")) continue;
-    if (flag == kMovableKeys ? command.keys.movable() : command.has(flag))
-      flags.emplace_back(name);
+    if (flag == kMovableKeys ? command.keys.movable() : command.has(flag)) flags.emplace_back(name);
   }
   reply.Array(10);
   reply.Bulk(command.name);
   reply.Integer(command.arity);
   StatusSet(flags, reply);
   const KeyRange& fixed = command.keys.fixed;
-  for (const int index : {fixed.first, fixed.last, fixed.step})
-    reply.Integer(index);
+  for (const int index : {fixed.first, fixed.last, fixed.step}) reply.Integer(index);
   StatusSet(CategoriesOf(command), reply);
   reply.Set(0);  // tips
   DescribeKeySpecs(command, reply);
@@ -150,11 +141,9 @@ std::string_view GroupOf(const RedisCommand& command) {
   if (!command.subcommands.empty()) return GroupOf(*command.subcommands.back());
   const std::string_view category = command.category;
   if (command.has(kPubSub)) return "pubsub";
-  if (category.empty() || command.has(kRecipe) ||
-      command.name.starts_with("command"))
+  if (category.empty() || command.has(kRecipe) || command.name.starts_with("command"))
     return "server";
-  if (category == "keyspace" || category.find(' ') != category.npos)
-    return "generic";
+  if (category == "keyspace" || category.find(' ') != category.npos) return "generic";
   if (category == "sortedset") return "sorted-set";
   return category == "transaction" ? "transactions" : category;
 }
@@ -167,8 +156,7 @@ void DocumentArguments(const RedisCommand& command, Reply& reply) {
   if (!command.has(kPubSub)) {
     const KeyRange& keys = command.keys.fixed;
     const int last = keys.last < 0 ? required + keys.last : keys.last;
-    for (int i = keys.first; i > 0 && i <= last && i < required; i += keys.step)
-      names[i] = "key";
+    for (int i = keys.first; i > 0 && i <= last && i < required; i += keys.step) names[i] = "key";
   }
   reply.Array(names.size() - first);
   for (int i = first; i < std::ssize(names); ++i) {
@@ -235,24 +223,19 @@ void CommandInfo(Call& call) {
   }
 }
 
-void CommandCount(Call& call) {
-  call.reply.Integer(std::ssize(TopLevelCommands(call)));
-}
+void CommandCount(Call& call) { call.reply.Integer(std::ssize(TopLevelCommands(call))); }
 
 void CommandList(Call& call) {
   const bool filtered = call.size() == 5 && Is(call[2], "filterby") &&
-                        (Is(call[3], "module") || Is(call[3], "aclcat") ||
-                         Is(call[3], "pattern"));
+                        (Is(call[3], "module") || Is(call[3], "aclcat") || Is(call[3], "pattern"));
   if (call.size() > 2 && !filtered) return call.reply.Error(kSyntaxError);
-  const std::string wanted =
-      absl::AsciiStrToLower(std::string(call.arguments.back()));
+  const std::string wanted = absl::AsciiStrToLower(std::string(call.arguments.back()));
   constexpr size_t kNameBytesMax = 64;
   engine::Glob glob(wanted, kNameBytesMax);
   std::vector<std::string_view> names;
   for (const RedisCommand& each : call.service().commands().all()) {
     if (!filtered || (Is(call[3], "pattern") && glob.Matches(each.name)) ||
-        (Is(call[3], "aclcat") &&
-         (each.categories & acl::CategoryNamed(wanted)) != 0))
+        (Is(call[3], "aclcat") && (each.categories & acl::CategoryNamed(wanted)) != 0))
       names.push_back(each.name);
   }
   call.reply.Bulks(names);
@@ -266,17 +249,12 @@ void CommandGetKeys(Call& call) {
   const RedisCommand* command = table.Resolve(words, ignored);
   const bool callable = command != nullptr;
   if (!callable) command = table.Find(words[0]);
-  if (command == nullptr)
-    return call.reply.Error("ERR Invalid command specified");
-  if ((command->keys.fixed.first == 0 && !command->keys.movable()) ||
-      command->has(kPubSub))
+  if (command == nullptr) return call.reply.Error("ERR Invalid command specified");
+  if ((command->keys.fixed.first == 0 && !command->keys.movable()) || command->has(kPubSub))
     return call.reply.Error("ERR The command has no key arguments");
-  if (!callable)
-    return call.reply.Error(
-        "ERR Invalid number of arguments specified for command");
+  if (!callable) return call.reply.Error("ERR Invalid number of arguments specified for command");
   std::vector<std::string_view> keys;
-  command->ForEachKey(words,
-                      [&](std::string_view key) { keys.push_back(key); });
+  command->ForEachKey(words, [&](std::string_view key) { keys.push_back(key); });
   const bool bad_count = command->keys.search == KeySpec::Search::kCounted &&
                          command->keys.Find(words).keys.first == 0;
   if ((keys.empty() || bad_count) && !command->has(kNoMandatoryKeys))
@@ -293,16 +271,15 @@ void CommandGetKeys(Call& call) {
 
 void AddIntrospectionCommands(CommandTable& table) {
   constexpr uint32_t kFlags = kPure | kLoading | kStale;
-  table.Add("connection",
-            {
-                {"command", -1, kFlags, CommandInfo},
-                {"command|count", 2, kFlags, CommandCount},
-                {"command|docs", -2, kFlags, CommandDocs},
-                {"command|getkeys", -3, kFlags, CommandGetKeys<false>},
-                {"command|getkeysandflags", -3, kFlags, CommandGetKeys<true>},
-                {"command|info", -2, kFlags, CommandInfo},
-                {"command|list", -2, kFlags, CommandList},
-            });
+  table.Add("connection", {
+                              {"command", -1, kFlags, CommandInfo},
+                              {"command|count", 2, kFlags, CommandCount},
+                              {"command|docs", -2, kFlags, CommandDocs},
+                              {"command|getkeys", -3, kFlags, CommandGetKeys<false>},
+                              {"command|getkeysandflags", -3, kFlags, CommandGetKeys<true>},
+                              {"command|info", -2, kFlags, CommandInfo},
+                              {"command|list", -2, kFlags, CommandList},
+                          });
 }
 
 }  // namespace vigil::redis

@@ -23,8 +23,7 @@ void ConfigResetStat(Call& call) {
 }
 
 void SlowLogLength(Call& call) {
-  call.reply.Integer(
-      std::ssize(call.service().statistics().slow_log().entries()));
+  call.reply.Integer(std::ssize(call.service().statistics().slow_log().entries()));
 }
 
 void SlowLogReset(Call& call) {
@@ -39,8 +38,7 @@ void AddCommands(CommandTable& table, const std::shared_ptr<State>& state) {
   constexpr uint32_t kAlways = kLoading | kStale;
   constexpr uint32_t kOperator = kAdmin | kNoScript;
   table.Add("", {{"info", -1, kAlways | kDangerous | kShowsNode, with(Info)},
-                 {"shutdown", -1, kOperator | kAlways | kNoMulti | kAllowBusy,
-                  with(Shutdown)}});
+                 {"shutdown", -1, kOperator | kAlways | kNoMulti | kAllowBusy, with(Shutdown)}});
   AddAclCommands(table, state);
   if (state->host.sentinel_info) return;
   // clang-format off
@@ -73,8 +71,7 @@ void AddCommands(CommandTable& table, const std::shared_ptr<State>& state) {
       {"role", 1, kNoScript | kAlways | kFast | kDangerous, with(Role)},
       {"lastsave", 1, kAlways | kFast | kDangerous, with(LastSave)}});
   // clang-format on
-  table.Add("connection",
-            {{"wait", 3, kBlocking, Wait}, {"waitaof", 4, kBlocking, WaitAof}});
+  table.Add("connection", {{"wait", 3, kBlocking, Wait}, {"waitaof", 4, kBlocking, WaitAof}});
 }
 
 }  // namespace

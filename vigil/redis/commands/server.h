@@ -37,20 +37,17 @@ struct ServerHost {
   // such as loglevel. An error refuses the command.
   std::function<absl::Status(const Config&)> set_access = {};
   // Another server says with what it has logged in. Does not wait.
-  std::function<void(std::string_view user, std::string_view password)>
-      offer_password = {};
+  std::function<void(std::string_view user, std::string_view password)> offer_password = {};
   // A sentinel has found a server that may need such an offer. Does not wait.
   std::function<void(const Endpoint&)> offer_to = {};
   // With which a sentinel gets into the group's protocol. Empty: it is not told. Does not wait.
   std::function<std::string()> witness_secret = [] { return std::string(); };
   // Rewrites `config_file`; one call at a time. kFailedPrecondition: it is not writable.
   std::function<absl::Status(const Rewriter&)> rewrite = [](const Rewriter&) {
-    return absl::FailedPreconditionError(
-        "The server is running without a config file");
+    return absl::FailedPreconditionError("The server is running without a config file");
   };
   // Writes an RDB file, with the data of a moment before its call of `on_taken`. Waits.
-  std::function<absl::Status(const std::string& path,
-                             absl::FunctionRef<void()> on_taken)>
+  std::function<absl::Status(const std::string& path, absl::FunctionRef<void()> on_taken)>
       write_rdb = {};
   // Renames such a file to `dbfilename`, durably.
   std::function<absl::Status(const std::string& path)> replace_dump = {};
@@ -69,8 +66,7 @@ struct SaveSchedule {
   // regularly, with the service of the table.
   std::function<void(Service&)> tick;
   // Call it when that service is gone. `on_signal`: the value of shutdown-on-sigterm, or its like.
-  std::function<ExitSave(const NodeStatus&, const std::string& on_signal)>
-      at_exit;
+  std::function<ExitSave(const NodeStatus&, const std::string& on_signal)> at_exit;
 };
 
 SaveSchedule AddServerCommands(CommandTable& table, ServerHost host = {});

@@ -48,14 +48,10 @@ void ReplyHistogram(Reply& reply, const CommandCounts& counts) {
 }  // namespace
 
 void SlowLogGet(Call& call) {
-  if (call.size() > 3)
-    return call.reply.Error(SubcommandError("slowlog", call[1]));
-  const int64_t count =
-      call.size() == 2 ? 10 : ParseInteger(call[2]).value_or(-2);
-  if (count < -1)
-    return call.reply.Error("ERR count should be greater than or equal to -1");
-  std::vector<SlowCommand> log =
-      call.service().statistics().slow_log().entries();
+  if (call.size() > 3) return call.reply.Error(SubcommandError("slowlog", call[1]));
+  const int64_t count = call.size() == 2 ? 10 : ParseInteger(call[2]).value_or(-2);
+  if (count < -1) return call.reply.Error("ERR count should be greater than or equal to -1");
+  std::vector<SlowCommand> log = call.service().statistics().slow_log().entries();
   if (count >= 0 && count < std::ssize(log)) log.resize(count);
   call.reply.Array(log.size());
   for (const SlowCommand& slow : log) {
@@ -124,11 +120,8 @@ void LatencyHistogram(Call& call) {
 void DebugDigest(Call& call) {
   if (call.size() != 2 || !Is(call[1], "digest"))
     return call.reply.Error("ERR Vigil has only DEBUG DIGEST");
-  const absl::StatusOr<uint64_t> digest =
-      Hooks(*call.service().node()).Digest();
-  if (!digest.ok())
-    return call.reply.Error(
-        absl::StrCat("LOADING ", digest.status().message()));
+  const absl::StatusOr<uint64_t> digest = Hooks(*call.service().node()).Digest();
+  if (!digest.ok()) return call.reply.Error(absl::StrCat("LOADING ", digest.status().message()));
   call.reply.Status(Sprintf("%040x", *digest));  // as long as Redis' SHA-1
 }
 
@@ -139,11 +132,9 @@ void MemoryStats(State& state, Call& call) {
   uint64_t keys = 0;
   for (const KeyspaceStatus& each : status.keyspaces) keys += each.keys;
   const MutexLock lock(state.mutex);
-  const uint64_t peak = state.sample.memory_peak =
-      std::max(state.sample.memory_peak, used);
+  const uint64_t peak = state.sample.memory_peak = std::max(state.sample.memory_peak, used);
   const auto percent = [](uint64_t part, uint64_t whole) {
-    return 100 * static_cast<double>(part) /
-           std::max(static_cast<double>(whole), 1.0);
+    return 100 * static_cast<double>(part) / std::max(static_cast<double>(whole), 1.0);
   };
   const std::pair<const char*, uint64_t> counts[] = {
       {"peak.allocated", peak},
@@ -168,8 +159,7 @@ void MemoryStats(State& state, Call& call) {
 
 void MemoryUsage(Call& call) {
   for (size_t i = 3; i < call.size(); i += 2) {
-    if (!Is(call[i], "samples") || i + 1 == call.size())
-      return call.reply.Error(kSyntaxError);
+    if (!Is(call[i], "samples") || i + 1 == call.size()) return call.reply.Error(kSyntaxError);
     const auto samples = call.Integer(i + 1);
     if (!samples) return;
     if (*samples < 0) return call.reply.Error(kSyntaxError);

@@ -23,8 +23,7 @@ class Fields {
  public:
   template <typename... Parts>
   void Add(const std::string& name, const Parts&... parts) {
-    if (names_.insert(name).second)
-      absl::StrAppend(&text_, name, ":", parts..., "\r\n");
+    if (names_.insert(name).second) absl::StrAppend(&text_, name, ":", parts..., "\r\n");
   }
   // Not the node's lines "slave0:ip=...", which have the nodes' own ports. Nor
   // "role_reason": the probes of charts expect one line from `INFO | grep role`.
@@ -58,8 +57,7 @@ void ServerSection(Facts& facts, Fields& fields) {
   fields.Add("redis_git_sha1", "00000000");
   fields.Add("redis_git_dirty", 0);
   fields.Add("redis_mode", host.sentinel_info ? "sentinel" : "standalone");
-  fields.Add("os", Sprintf("%s %s %s", system.sysname, system.release,
-                           system.machine));
+  fields.Add("os", Sprintf("%s %s %s", system.sysname, system.release, system.machine));
   fields.Add("arch_bits", 8 * sizeof(void*));
   fields.Add("multiplexing_api", "epoll");
   fields.Add("process_id", getpid());
@@ -104,8 +102,7 @@ void MemorySection(Facts& facts, Fields& fields) {
   fields.Add("used_memory_rss", resident * page);
   fields.Add("used_memory_peak", peak);
   fields.Add("total_system_memory", sysconf(_SC_PHYS_PAGES) * page);
-  fields.Add("mem_fragmentation_ratio",
-             Sprintf("%.2f", facts.status.memory.fragmentation));
+  fields.Add("mem_fragmentation_ratio", Sprintf("%.2f", facts.status.memory.fragmentation));
 }
 
 void PersistenceSection(Facts& facts, Fields& fields) {
@@ -115,8 +112,7 @@ void PersistenceSection(Facts& facts, Fields& fields) {
   const auto& saves = facts.state.saves;
   const uint64_t index = facts.status.last_index;
   fields.Add("rdb_bgsave_in_progress", saves.running ? 1 : 0);
-  fields.Add("rdb_changes_since_last_save",
-             index - std::min(index, saves.index.load()));
+  fields.Add("rdb_changes_since_last_save", index - std::min(index, saves.index.load()));
   fields.Add("rdb_last_save_time", saves.unix_time.load());
   fields.Add("rdb_last_bgsave_status", saves.failed ? "err" : "ok");
   fields.Add("rdb_saves", saves.count.load());
@@ -134,8 +130,7 @@ uint64_t CommandsPerSecond(State& state, uint64_t commands) {
   const uint64_t since = commands - std::min(commands, last.commands);
   last.per_second = static_cast<uint64_t>(
       static_cast<double>(since) /
-      absl::ToDoubleSeconds(
-          now - std::max(last.at, state.started - absl::Milliseconds(1))));
+      absl::ToDoubleSeconds(now - std::max(last.at, state.started - absl::Milliseconds(1))));
   last.at = now;
   last.commands = commands;
   return last.per_second;
@@ -147,8 +142,7 @@ void StatsSection(Facts& facts, Fields& fields) {
   for (const RedisCommand& command : service.commands().all())
     commands += service.statistics().Get(command).calls;
   fields.Add("total_commands_processed", commands);
-  fields.Add("instantaneous_ops_per_sec",
-             CommandsPerSecond(facts.state, commands));
+  fields.Add("instantaneous_ops_per_sec", CommandsPerSecond(facts.state, commands));
   constexpr std::pair<const char*, Counter> kCounters[] = {
       {"total_connections_received", Counter::kConnections},
       {"total_net_input_bytes", Counter::kInputBytes},
@@ -161,33 +155,26 @@ void StatsSection(Facts& facts, Fields& fields) {
       {"acl_access_denied_cmd", Counter::kDeniedCommand},
       {"acl_access_denied_key", Counter::kDeniedKey},
       {"acl_access_denied_channel", Counter::kDeniedChannel},
-      {"client_query_buffer_limit_disconnections",
-       Counter::kInputLimitDisconnections},
-      {"client_output_buffer_limit_disconnections",
-       Counter::kOutputLimitDisconnections}};
-  for (const auto& [name, counter] : kCounters)
-    fields.Add(name, service.statistics().Get(counter));
+      {"client_query_buffer_limit_disconnections", Counter::kInputLimitDisconnections},
+      {"client_output_buffer_limit_disconnections", Counter::kOutputLimitDisconnections}};
+  for (const auto& [name, counter] : kCounters) fields.Add(name, service.statistics().Get(counter));
   fields.Add("pubsub_channels", service.channels().Names(kChannel).size());
   fields.Add("pubsub_patterns", service.channels().Names(kPattern).size());
-  fields.Add("pubsubshard_channels",
-             service.channels().Names(kShardChannel).size());
+  fields.Add("pubsubshard_channels", service.channels().Names(kShardChannel).size());
 }
 
 // What Redis' Sentinels read. They must not promote a copy that lacks data.
-void AddFollowing(const RedisFollowerStatus& following, int priority,
-                  Fields& fields) {
+void AddFollowing(const RedisFollowerStatus& following, int priority, Fields& fields) {
   const Endpoint at = Endpoint::Parse(following.source).value_or(Endpoint{});
   fields.Add("role", "slave");
   fields.Add("master_host", at.host);
   fields.Add("master_port", at.port);
   fields.Add("master_link_status", following.linked ? "up" : "down");
   if (!following.linked)
-    fields.Add("master_link_down_since_seconds",
-               absl::ToInt64Seconds(following.unlinked_for));
+    fields.Add("master_link_down_since_seconds", absl::ToInt64Seconds(following.unlinked_for));
   fields.Add("master_sync_in_progress", following.has_copy ? 0 : 1);
   fields.Add("slave_repl_offset", following.offset);
-  fields.Add("slave_priority",
-             following.has_copy && !following.stopped ? priority : 0);
+  fields.Add("slave_priority", following.has_copy && !following.stopped ? priority : 0);
   fields.Add("slave_read_only", 1);
   fields.Add("redis_source", following.source);
   fields.Add("redis_source_error", following.error.message());
@@ -196,76 +183,60 @@ void AddFollowing(const RedisFollowerStatus& following, int priority,
 // A newcomer that the autopilot will make one of several voters.
 bool WaitsForItsFirstVote(const NodeStatus& status) {
   constexpr int kVotersMax = 7;
-  const auto voters =
-      std::ranges::count_if(status.members, Votes, &MemberStatus::kind);
-  return status.kind == MemberKind::kNewcomer && !status.chained &&
-         voters > 1 && voters < kVotersMax;
+  const auto voters = std::ranges::count_if(status.members, Votes, &MemberStatus::kind);
+  return status.kind == MemberKind::kNewcomer && !status.chained && voters > 1 &&
+         voters < kVotersMax;
 }
 
 void ReplicationSection(Facts& facts, Fields& fields) {
-  if (const auto following =
-          facts.shown ? facts.shown->following : facts.service.Following())
-    AddFollowing(*following,
-                 facts.service.node()->admin().GetOptions().priority, fields);
+  if (const auto following = facts.shown ? facts.shown->following : facts.service.Following())
+    AddFollowing(*following, facts.service.node()->admin().GetOptions().priority, fields);
   const NodeStatus& status = facts.status;
   const bool master = status.role.role == NodeRole::kMaster;
   fields.Add("role", master ? "master" : "slave");
   if (!master) {
-    const Endpoint at = facts.state.AddressOf(status, status.role.master,
-                                              status.role.master_address);
-    const auto peer =
-        std::ranges::find(status.peers, status.role.master, &PeerStatus::name);
+    const Endpoint at =
+        facts.state.AddressOf(status, status.role.master, status.role.master_address);
+    const auto peer = std::ranges::find(status.peers, status.role.master, &PeerStatus::name);
     fields.Add("master_host", at.host.empty() ? "?" : at.host);
     fields.Add("master_port", at.port);
     const Options options = facts.service.node()->admin().GetOptions();
     // In Redis the link is down until the first sync has ended. Rolling updates go on when it is
     // up, so here the replica must also have caught up, and count for a failover.
-    const bool up =
-        status.linked && (status.formed || status.chained) &&
-        facts.service.node()->WaitUntilReady(absl::ZeroDuration()).ok() &&
-        !WaitsForItsVote(status.members, status.server.node_id, status.kind) &&
-        !(options.autopilot && WaitsForItsFirstVote(status));
+    const bool up = status.linked && (status.formed || status.chained) &&
+                    facts.service.node()->WaitUntilReady(absl::ZeroDuration()).ok() &&
+                    !WaitsForItsVote(status.members, status.server.node_id, status.kind) &&
+                    !(options.autopilot && WaitsForItsFirstVote(status));
     fields.Add("master_link_status", up ? "up" : "down");
-    fields.Add("master_last_io_seconds_ago",
-               status.linked && peer != status.peers.end()
-                   ? absl::ToInt64Seconds(peer->last_seen)
-                   : -1);
+    fields.Add("master_last_io_seconds_ago", status.linked && peer != status.peers.end()
+                                                 ? absl::ToInt64Seconds(peer->last_seen)
+                                                 : -1);
     fields.Add("slave_priority", options.priority);
     fields.Add("slave_read_only", 1);
-    fields.Add("replica_announced",
-               facts.state.host.config.Flag("replica-announced") ? 1 : 0);
+    fields.Add("replica_announced", facts.state.host.config.Flag("replica-announced") ? 1 : 0);
   }
-  if (facts.service.refusal() == Reason::kNotMaster)
-    fields.Add("replicaof_pending", 1);
-  for (const auto& [name, value] : facts.service.standby().info)
-    fields.Add(name, value);
+  if (facts.service.refusal() == Reason::kNotMaster) fields.Add("replicaof_pending", 1);
+  for (const auto& [name, value] : facts.service.standby().info) fields.Add(name, value);
   if (HasSentinel(facts.state)) fields.Add("watched_by_sentinel", 1);
-  fields.Add("connected_slaves",
-             std::ranges::count_if(status.replicas, &ReplicaStatus::linked));
+  fields.Add("connected_slaves", std::ranges::count_if(status.replicas, &ReplicaStatus::linked));
   int number = 0;
   for (const ReplicaStatus& each : status.replicas) {
     if (!each.linked) continue;
     const Endpoint at = facts.state.AddressOf(status, each.name, each.address);
-    const char* const state =
-        each.syncing                                            ? "send_bulk"
-        : WaitsForItsVote(status.members, each.name, each.kind) ? "wait_vote"
-                                                                : "online";
-    fields.Add(absl::StrCat("slave", number++), "ip=", at.host,
-               ",port=", at.port, ",state=", state,
-               ",offset=", each.match_index,
-               ",lag=", absl::ToInt64Seconds(each.heartbeat_age));
+    const char* const state = each.syncing                                            ? "send_bulk"
+                              : WaitsForItsVote(status.members, each.name, each.kind) ? "wait_vote"
+                                                                                      : "online";
+    fields.Add(absl::StrCat("slave", number++), "ip=", at.host, ",port=", at.port, ",state=", state,
+               ",offset=", each.match_index, ",lag=", absl::ToInt64Seconds(each.heartbeat_age));
   }
-  fields.Add("master_failover_state", master && status.failover == "wait_drain"
-                                          ? "waiting-for-sync"
-                                          : "no-failover");
+  fields.Add("master_failover_state",
+             master && status.failover == "wait_drain" ? "waiting-for-sync" : "no-failover");
 }
 
 void CpuSection(Facts&, Fields& fields) {
   rusage used{};
   getrusage(RUSAGE_SELF, &used);
-  const auto seconds = [](timeval time) {
-    return Sprintf("%d.%06d", time.tv_sec, time.tv_usec);
-  };
+  const auto seconds = [](timeval time) { return Sprintf("%d.%06d", time.tv_sec, time.tv_usec); };
   fields.Add("used_cpu_sys", seconds(used.ru_stime));
   fields.Add("used_cpu_user", seconds(used.ru_utime));
 }
@@ -275,12 +246,11 @@ void CommandsSection(Facts& facts, Fields& fields) {
     const CommandCounts counts = facts.service.statistics().Get(command);
     if (counts.calls + counts.rejected == 0) continue;
     const double usec = static_cast<double>(counts.nanoseconds) / 1000;
-    fields.Add(
-        "cmdstat_" + command.name,
-        Sprintf("calls=%d,usec=%.0f,usec_per_call=%.2f,"
-                "rejected_calls=%d,failed_calls=%d",
-                counts.calls, usec, usec / std::max<double>(counts.calls, 1),
-                counts.rejected, counts.failed));
+    fields.Add("cmdstat_" + command.name,
+               Sprintf("calls=%d,usec=%.0f,usec_per_call=%.2f,"
+                       "rejected_calls=%d,failed_calls=%d",
+                       counts.calls, usec, usec / std::max<double>(counts.calls, 1),
+                       counts.rejected, counts.failed));
   }
 }
 
@@ -301,10 +271,9 @@ void LatenciesSection(Facts& facts, Fields& fields) {
   for (const RedisCommand& command : facts.service.commands().all()) {
     const CommandCounts counts = facts.service.statistics().Get(command);
     if (counts.calls == 0) continue;
-    fields.Add(
-        "latency_percentiles_usec_" + command.name,
-        Sprintf("p50=%.3f,p99=%.3f,p99.9=%.3f", PercentileOf(counts, 0.5),
-                PercentileOf(counts, 0.99), PercentileOf(counts, 0.999)));
+    fields.Add("latency_percentiles_usec_" + command.name,
+               Sprintf("p50=%.3f,p99=%.3f,p99.9=%.3f", PercentileOf(counts, 0.5),
+                       PercentileOf(counts, 0.99), PercentileOf(counts, 0.999)));
   }
 }
 
@@ -313,14 +282,12 @@ void ErrorsSection(Facts& facts, Fields& fields) {
     fields.Add("errorstat_" + code, "count=", count);
 }
 
-void ClusterSection(Facts&, Fields& fields) {
-  fields.Add("cluster_enabled", 0);
-}
+void ClusterSection(Facts&, Fields& fields) { fields.Add("cluster_enabled", 0); }
 
 void KeyspaceSection(Facts& facts, Fields& fields) {
   for (const KeyspaceStatus& each : facts.status.keyspaces) {
-    fields.Add(absl::StrCat("db", each.database), "keys=", each.keys,
-               ",expires=", each.expires, ",avg_ttl=0");
+    fields.Add(absl::StrCat("db", each.database), "keys=", each.keys, ",expires=", each.expires,
+               ",avg_ttl=0");
   }
 }
 
@@ -388,10 +355,8 @@ void Info(State& state, Call& call) {
       continue;
     Fields fields;
     if (section.add) section.add(facts, fields);
-    if (node && (section.flags & kWithNode))
-      fields.AddAll(InfoFields(facts.status, section.name));
-    absl::StrAppend(&text, text.empty() ? "# " : "\r\n# ", section.title,
-                    "\r\n", fields.text());
+    if (node && (section.flags & kWithNode)) fields.AddAll(InfoFields(facts.status, section.name));
+    absl::StrAppend(&text, text.empty() ? "# " : "\r\n# ", section.title, "\r\n", fields.text());
   }
   call.reply.Verbatim(text);
 }

@@ -15,16 +15,14 @@ namespace {
 
 bool IsMaster(const Call& call) {
   return call.service().node()->role().role == NodeRole::kMaster &&
-         call.service().refusal() != Reason::kNotMaster &&
-         !call.service().Following();
+         call.service().refusal() != Reason::kNotMaster && !call.service().Following();
 }
 
 // As in Redis, read replicas count. No Ack waits for them, so only the status
 // knows what they hold.
 int64_t CountHolders(const Node& node, const Receipt& write) {
   const NodeStatus status = node.status();
-  if (write.index != 0 && write.epoch != status.role.epoch)
-    return node.CountReplicas(write);
+  if (write.index != 0 && write.epoch != status.role.epoch) return node.CountReplicas(write);
   return std::ranges::count_if(status.replicas, [&](const ReplicaStatus& each) {
     return each.linked && !each.syncing && each.match_index >= write.index;
   });
@@ -49,11 +47,10 @@ struct SyncedCopies {
         !node.Wait(write, Ack::kMemory, absl::ZeroDuration()).ok())
       return;
     local = status.persistent && status.durable_index >= write.index;
-    replicas =
-        std::ranges::count_if(status.replicas, [&](const ReplicaStatus& each) {
-          return each.linked && !each.syncing &&
-                 each.durable_index >= std::max<uint64_t>(write.index, 1);
-        });
+    replicas = std::ranges::count_if(status.replicas, [&](const ReplicaStatus& each) {
+      return each.linked && !each.syncing &&
+             each.durable_index >= std::max<uint64_t>(write.index, 1);
+    });
   }
   void operator()(Reply& reply) const {
     reply.Array(2);
@@ -72,16 +69,13 @@ class ReplicaWait {
   struct Goal {
     Receipt write;
     Ack ack = Ack::kMemory;
-    WriteReply on_ack;  // empty: the Ack is not enough
-    std::function<WriteReply()>
-        poll;  // returns an empty one until it is reached
+    WriteReply on_ack;                 // empty: the Ack is not enough
+    std::function<WriteReply()> poll;  // returns an empty one until it is reached
     WriteReply on_timeout;
   };
   static void Start(Session& session, Goal goal, absl::Duration timeout) {
-    const auto wait =
-        std::make_shared<ReplicaWait>(session, std::move(goal), timeout);
-    session.CheckWhileDeferred(
-        [wait, &session] { return wait->Check(session.now()); });
+    const auto wait = std::make_shared<ReplicaWait>(session, std::move(goal), timeout);
+    session.CheckWhileDeferred([wait, &session] { return wait->Check(session.now()); });
   }
 
   ReplicaWait(Session& session, Goal goal, absl::Duration timeout)
@@ -91,8 +85,7 @@ class ReplicaWait {
         next_(session.now() + pause_) {
     ack_ = node_.async()
                .Wait(goal.write, goal.ack, absl::InfiniteDuration())
-               .Then([answer = answer_,
-                      on_ack = goal.on_ack](absl::StatusOr<Receipt> reached) {
+               .Then([answer = answer_, on_ack = goal.on_ack](absl::StatusOr<Receipt> reached) {
                  if (reached.ok() && on_ack) answer(on_ack);
                });
   }
@@ -131,8 +124,7 @@ std::optional<FailoverRequest> ParseFailover(Call& call) {
     if (Is(call[i], "timeout") && i + 1 < call.size() && !request.timeout_ms) {
       const auto ms = call.Integer(++i);
       if (!ms) return std::nullopt;
-      if (*ms <= 0)
-        return Refuse(call, "ERR FAILOVER timeout must be greater than 0");
+      if (*ms <= 0) return Refuse(call, "ERR FAILOVER timeout must be greater than 0");
       request.timeout_ms = *ms;
     } else if (Is(call[i], "to") && i + 2 < call.size() && !request.target) {
       i += 2;
@@ -152,22 +144,19 @@ std::optional<FailoverRequest> ParseFailover(Call& call) {
 Endpoint State::AddressOf(const NodeStatus& status, const std::string& name,
                           const std::string& address) const {
   // No master yet. Probes tell by this address that a replica has not been placed.
-  if (name.empty() && status.last_index == 0)
-    return host.config.replicaof().value_or(Endpoint{});
+  if (name.empty() && status.last_index == 0) return host.config.replicaof().value_or(Endpoint{});
   // As in Redis, the master of a chained server is the replica that it follows (ShownStatus).
   if (status.chained && host.replicaof && name == status.role.master)
     return RedisAddressOf({name, address});
   const auto it = std::ranges::find(status.members, name, &MemberStatus::name);
-  return RedisAddressOf(
-      it != status.members.end() ? *it : MemberStatus{name, address});
+  return RedisAddressOf(it != status.members.end() ? *it : MemberStatus{name, address});
 }
 
 void Role(State& state, Call& call) {
   NodeStatus status = call.service().ShownStatus();
   const auto offset = static_cast<int64_t>(status.last_index);
   Reply& reply = call.reply;
-  const auto as_replica = [&](const Endpoint& master, const char* link,
-                              int64_t reached) {
+  const auto as_replica = [&](const Endpoint& master, const char* link, int64_t reached) {
     reply.Array(5);
     reply.Bulk("slave");
     reply.Bulk(master.host);
@@ -176,24 +165,21 @@ void Role(State& state, Call& call) {
     reply.Integer(reached);
   };
   if (const auto following = call.service().Following()) {
-    return as_replica(
-        Endpoint::Parse(following->source).value_or(Endpoint{}),
-        following->linked ? "connected" : "connect",
-        following->linked ? static_cast<int64_t>(following->offset) : -1);
+    return as_replica(Endpoint::Parse(following->source).value_or(Endpoint{}),
+                      following->linked ? "connected" : "connect",
+                      following->linked ? static_cast<int64_t>(following->offset) : -1);
   }
   if (status.role.role != NodeRole::kMaster) {
-    return as_replica(
-        state.AddressOf(status, status.role.master, status.role.master_address),
-        !status.linked   ? "connect"
-        : status.syncing ? "sync"
-        : WaitsForItsVote(status.members, status.server.node_id, status.kind)
-            ? "handshake"
-            : "connected",
-        status.linked ? offset : -1);
+    return as_replica(state.AddressOf(status, status.role.master, status.role.master_address),
+                      !status.linked   ? "connect"
+                      : status.syncing ? "sync"
+                      : WaitsForItsVote(status.members, status.server.node_id, status.kind)
+                          ? "handshake"
+                          : "connected",
+                      status.linked ? offset : -1);
   }
   std::erase_if(status.replicas, [&](const ReplicaStatus& each) {
-    return !each.linked || each.syncing ||
-           WaitsForItsVote(status.members, each.name, each.kind);
+    return !each.linked || each.syncing || WaitsForItsVote(status.members, each.name, each.kind);
   });
   reply.Array(3);
   reply.Bulk("master");
@@ -201,8 +187,7 @@ void Role(State& state, Call& call) {
   reply.Array(status.replicas.size());
   for (const ReplicaStatus& replica : status.replicas) {
     const Endpoint at = state.AddressOf(status, replica.name, replica.address);
-    reply.Bulks(
-        {at.host, absl::StrCat(at.port), absl::StrCat(replica.match_index)});
+    reply.Bulks({at.host, absl::StrCat(at.port), absl::StrCat(replica.match_index)});
   }
 }
 
@@ -214,8 +199,7 @@ void ReplicaOf(State& state, Call& call) {
     return call.reply.Error("ERR Invalid master port");
   }
   if (!state.host.replicaof) {
-    return call.reply.Error(
-        "ERR this node's application decides about its group; see vigil-cli");
+    return call.reply.Error("ERR this node's application decides about its group; see vigil-cli");
   }
   call.session().Offload(call.reply, [&state, master]() -> WriteReply {
     return [done = state.host.replicaof(master)](Reply& reply) {
@@ -232,34 +216,27 @@ void Failover(State& state, Call& call) {
   const std::optional<FailoverRequest> request = ParseFailover(call);
   if (!request) return;
   if (!IsMaster(call))
-    return call.reply.Error(
-        "ERR FAILOVER is not valid when server is a replica.");
+    return call.reply.Error("ERR FAILOVER is not valid when server is a replica.");
   Node* const node = call.service().node();
   const NodeStatus status = node->status();
   if (std::ranges::none_of(status.replicas, &ReplicaStatus::linked))
     return call.reply.Error("ERR FAILOVER requires connected replicas.");
   if (request->force && (!request->timeout_ms || !request->target)) {
     return call.reply.Error(
-        "ERR FAILOVER with force option requires both a timeout and target "
-        "HOST and IP.");
+        "ERR FAILOVER with force option requires both a timeout and target HOST and IP.");
   }
   std::string name;
   for (const ReplicaStatus& each : status.replicas) {
-    if (state.AddressOf(status, each.name, each.address) == request->target)
-      name = each.name;
+    if (state.AddressOf(status, each.name, each.address) == request->target) name = each.name;
   }
   if (request->target && name.empty())
-    return call.reply.Error(
-        "ERR FAILOVER target HOST and PORT is not a replica.");
+    return call.reply.Error("ERR FAILOVER target HOST and PORT is not a replica.");
   // The port waits for it when it closes.
   constexpr int64_t kTimeoutMsMax = 10'000;
   const absl::Duration timeout = absl::Milliseconds(
-      request->timeout_ms ? std::min(request->timeout_ms, kTimeoutMsMax)
-                          : kTimeoutMsMax);
+      request->timeout_ms ? std::min(request->timeout_ms, kTimeoutMsMax) : kTimeoutMsMax);
   call.session().Offload(call.reply, [node, name, timeout]() -> WriteReply {
-    return [done = node->admin().Failover(name, timeout)](Reply& reply) {
-      ReplyWith(done, reply);
-    };
+    return [done = node->admin().Failover(name, timeout)](Reply& reply) { ReplyWith(done, reply); };
   });
 }
 
@@ -267,10 +244,9 @@ void Wait(Call& call) {
   // Not IsMaster, which locks the store.
   if (call.service().node()->role().role != NodeRole::kMaster) {
     return call.reply.Error(
-        "ERR WAIT cannot be used with replica instances. Please also note that "
-        "since Redis 4.0 if a replica is configured to be writable (which is "
-        "not the default) writes to replicas are just local and are not "
-        "propagated.");
+        "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if "
+        "a replica is configured to be writable (which is not the default) writes to replicas are "
+        "just local and are not propagated.");
   }
   const auto wanted = call.Integer(1);
   if (!wanted) return;
@@ -279,9 +255,7 @@ void Wait(Call& call) {
   Session& session = call.session();
   Node& node = *call.service().node();
   const Receipt write = AwaitedWrite(node, session.state().last_write);
-  const auto count = [&node, write](Reply& reply) {
-    reply.Integer(CountHolders(node, write));
-  };
+  const auto count = [&node, write](Reply& reply) { reply.Integer(CountHolders(node, write)); };
   if (*wanted <= 0 || !session.may_wait()) return count(call.reply);
   const int replicas = static_cast<int>(std::min<int64_t>(*wanted, 1000));
   const auto on_ack = [&node, write, replicas](Reply& reply) {
@@ -292,8 +266,7 @@ void Wait(Call& call) {
     if (holders < replicas) return {};
     return [holders](Reply& reply) { reply.Integer(holders); };
   };
-  ReplicaWait::Start(
-      session, {write, Ack::Replicas(replicas), on_ack, poll, count}, *timeout);
+  ReplicaWait::Start(session, {write, Ack::Replicas(replicas), on_ack, poll, count}, *timeout);
 }
 
 // Unlike Redis', it asks the disks to sync, whatever appendfsync is. Only a quorum's Ack asks those
@@ -302,48 +275,38 @@ void WaitAof(Call& call) {
   const auto local = call.Integer(1);
   if (!local) return;
   if (*local != 0 && *local != 1)
-    return call.reply.Error(
-        "ERR value is out of range, value must between 0 and 1");
-  const auto replicas =
-      ParseAtLeast(call, 2, 0, "ERR value is out of range, must be positive");
+    return call.reply.Error("ERR value is out of range, value must between 0 and 1");
+  const auto replicas = ParseAtLeast(call, 2, 0, "ERR value is out of range, must be positive");
   const auto timeout = replicas ? ParseTimeoutMs(call, 3) : std::nullopt;
   if (!timeout) return;
   Node& node = *call.service().node();
   if (node.role().role != NodeRole::kMaster) {
     return call.reply.Error(
-        "ERR WAITAOF cannot be used with replica instances. Please also note "
-        "that writes to "
+        "ERR WAITAOF cannot be used with replica instances. Please also note that writes to "
         "replicas are just local and are not propagated.");
   }
   if (*local == 1 && !call.service().limits().has_disk) {
     return call.reply.Error(
-        "ERR WAITAOF cannot be used when numlocal is set but appendonly is "
-        "disabled.");
+        "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
   }
   Session& session = call.session();
   const Receipt write = AwaitedWrite(node, session.state().last_write);
-  const WriteReply count = [&node, write](Reply& reply) {
-    SyncedCopies(node, write)(reply);
-  };
-  if ((*local == 0 && *replicas == 0) || !session.may_wait())
-    return count(call.reply);
+  const WriteReply count = [&node, write](Reply& reply) { SyncedCopies(node, write)(reply); };
+  if ((*local == 0 && *replicas == 0) || !session.may_wait()) return count(call.reply);
   const auto poll = [&node, write, local, replicas]() -> WriteReply {
     const SyncedCopies copies(node, write);
-    if ((*local == 1 && !copies.local) ||
-        std::cmp_less(copies.replicas, *replicas))
-      return {};
+    if ((*local == 1 && !copies.local) || std::cmp_less(copies.replicas, *replicas)) return {};
     return copies;
   };
   if (*local == 1 && *replicas > 0)
     (void)node.async()
         .Wait(write, Ack::kDisk, session.options().write_timeout)
         .Then([](const auto&) {});
-  ReplicaWait::Start(
-      session,
-      *replicas == 0
-          ? ReplicaWait::Goal{write, Ack::kDisk, count, poll, count}
-          : ReplicaWait::Goal{write, Ack::kQuorumDurable, {}, poll, count},
-      *timeout);
+  ReplicaWait::Start(session,
+                     *replicas == 0
+                         ? ReplicaWait::Goal{write, Ack::kDisk, count, poll, count}
+                         : ReplicaWait::Goal{write, Ack::kQuorumDurable, {}, poll, count},
+                     *timeout);
 }
 
 // REPLCONF SENTINEL id host port: how sentinels find each other. The answer has a
@@ -356,32 +319,28 @@ void ReplConf(State& state, Call& call) {
   const bool obeys = table.Find("slaveof") && table.Find("replicaof");
   if (call.size() == 2 && Is(call[1], "witness"))
     return call.reply.Bulk(obeys ? state.host.witness_secret() : "");
-  if (call.size() == 4 && Is(call[1], "masterauth") &&
-      state.host.offer_password) {
+  if (call.size() == 4 && Is(call[1], "masterauth") && state.host.offer_password) {
     state.host.offer_password(call[2], call[3]);
     return call.reply.Ok();
   }
-  if (const auto server = call.size() == 4 && Is(call[1], "offer")
-                              ? Endpoint::Of(call[2], call[3])
-                              : std::nullopt;
+  if (const auto server =
+          call.size() == 4 && Is(call[1], "offer") ? Endpoint::Of(call[2], call[3]) : std::nullopt;
       server && obeys && state.host.offer_to) {
     state.host.offer_to(*server);
     return call.reply.Ok();
   }
   // What redis-cli --rdb sends before SYNC.
   if (call.size() == 3 && (Is(call[1], "capa") || Is(call[1], "rdb-only"))) {
-    if (Is(call[1], "rdb-only"))
-      call.session().state().rdb_only = call[2] == "1";
+    if (Is(call[1], "rdb-only")) call.session().state().rdb_only = call[2] == "1";
     return call.reply.Ok();
   }
   constexpr size_t kSentinelsMax = 64;
   constexpr absl::Duration kSilenceMax = absl::Seconds(10);
-  const auto address = call.size() == 5 && Is(call[1], "sentinel") &&
-                               call[2].size() == 40 && call[3].size() < 256
-                           ? Endpoint::Of(call[3], call[4])
-                           : std::nullopt;
-  if (!address)
-    return call.reply.Error("ERR Redis' own replication is not supported");
+  const auto address =
+      call.size() == 5 && Is(call[1], "sentinel") && call[2].size() == 40 && call[3].size() < 256
+          ? Endpoint::Of(call[3], call[4])
+          : std::nullopt;
+  if (!address) return call.reply.Error("ERR Redis' own replication is not supported");
   const absl::Time now = call.session().now();
   const MutexLock lock(state.mutex);
   std::erase_if(state.sentinels, [&](const auto& each) {
@@ -389,8 +348,7 @@ void ReplConf(State& state, Call& call) {
   });
   std::string lines;
   for (const auto& [id, last] : state.sentinels) {
-    absl::StrAppend(&lines, Quoted(id), " ", Quoted(last.first.host), " ",
-                    last.first.port, " ",
+    absl::StrAppend(&lines, Quoted(id), " ", Quoted(last.first.host), " ", last.first.port, " ",
                     absl::ToInt64Milliseconds(now - last.second), "\n");
   }
   if (state.sentinels.size() < kSentinelsMax)

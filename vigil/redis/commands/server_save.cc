@@ -16,9 +16,7 @@
 
 namespace vigil::redis {
 
-std::string TemporaryDumpName() {
-  return absl::StrCat("temp-", getpid(), ".rdb");
-}
+std::string TemporaryDumpName() { return absl::StrCat("temp-", getpid(), ".rdb"); }
 
 bool IsDirWritable() { return access(".", W_OK) == 0; }
 
@@ -26,13 +24,11 @@ namespace server {
 namespace {
 
 // Writes a temporary file, and calls `use` with its name or its error. One at a time.
-absl::Status WithSnapshot(
-    State& state, absl::FunctionRef<void()> on_taken,
-    absl::FunctionRef<absl::Status(const absl::StatusOr<std::string>&)> use) {
+absl::Status WithSnapshot(State& state, absl::FunctionRef<void()> on_taken,
+                          absl::FunctionRef<absl::Status(const absl::StatusOr<std::string>&)> use) {
   if (!state.host.write_rdb)
     return absl::UnimplementedError(
-        "this port belongs to an application, and writes no RDB file. Use "
-        "vigil-cli export");
+        "this port belongs to an application, and writes no RDB file. Use vigil-cli export");
   if (state.saves.running.exchange(true))
     return absl::AlreadyExistsError("Background save already in progress");
   const std::string path = TemporaryDumpName();
@@ -44,45 +40,39 @@ absl::Status WithSnapshot(
   return use(written.ok() ? absl::StatusOr<std::string>(path) : written);
 }
 
-absl::Status SaveDump(State& state, Service& service,
-                      absl::FunctionRef<void()> on_taken) {
+absl::Status SaveDump(State& state, Service& service, absl::FunctionRef<void()> on_taken) {
   Node& node = *service.node();
   const uint64_t index = node.status().last_index;
-  return WithSnapshot(
-      state, on_taken, [&](const absl::StatusOr<std::string>& file) {
-        absl::Status saved = file.status();
-        // A restart prefers the node's disk to the file, so that must have the same writes.
-        if (saved.ok() && service.limits().has_disk)
-          saved = node.admin().SyncLog({.cancel = state.host.stopping});
-        if (saved.ok()) saved = state.host.replace_dump(*file);
-        state.saves.failed = !saved.ok();
-        if (saved.ok()) {
-          state.saves.index = index;
-          state.saves.unix_time = absl::ToUnixSeconds(absl::Now());
-          state.saves.uptime_ms =
-              absl::ToInt64Milliseconds(SteadyNow() - state.started);
-          ++state.saves.count;
-          service.Log(LogSeverity::kNotice, "DB saved on disk");
-        } else {
-          service.Log(
-              LogSeverity::kWarning,
-              absl::StrCat("The RDB file was not saved: ", saved.message()));
-        }
-        return saved;
-      });
+  return WithSnapshot(state, on_taken, [&](const absl::StatusOr<std::string>& file) {
+    absl::Status saved = file.status();
+    // A restart prefers the node's disk to the file, so that must have the same writes.
+    if (saved.ok() && service.limits().has_disk)
+      saved = node.admin().SyncLog({.cancel = state.host.stopping});
+    if (saved.ok()) saved = state.host.replace_dump(*file);
+    state.saves.failed = !saved.ok();
+    if (saved.ok()) {
+      state.saves.index = index;
+      state.saves.unix_time = absl::ToUnixSeconds(absl::Now());
+      state.saves.uptime_ms = absl::ToInt64Milliseconds(SteadyNow() - state.started);
+      ++state.saves.count;
+      service.Log(LogSeverity::kNotice, "DB saved on disk");
+    } else {
+      service.Log(LogSeverity::kWarning,
+                  absl::StrCat("The RDB file was not saved: ", saved.message()));
+    }
+    return saved;
+  });
 }
 
 // The number of changes that make a save due by now. nullopt: no number does.
 std::optional<uint64_t> ChangesForSave(State& state, absl::Time now) {
-  const absl::Duration age =
-      now - state.started - absl::Milliseconds(state.saves.uptime_ms.load());
+  const absl::Duration age = now - state.started - absl::Milliseconds(state.saves.uptime_ms.load());
   const MutexLock lock(state.mutex);
   const auto words = SplitAtSpaces(state.save_points);  // seconds changes ...
   std::optional<uint64_t> fewest;
   for (size_t i = 1; i < words.size(); i += 2) {
     if (age >= absl::Seconds(*ParseInteger(words[i - 1])))
-      fewest = std::min<uint64_t>(fewest.value_or(UINT64_MAX),
-                                  *ParseInteger(words[i]));
+      fewest = std::min<uint64_t>(fewest.value_or(UINT64_MAX), *ParseInteger(words[i]));
   }
   return fewest;
 }
@@ -109,8 +99,7 @@ struct ShutdownFlags {
     }
   }
 
-  bool save = false, no_save = false, force = false, now = false,
-       unknown = false;
+  bool save = false, no_save = false, force = false, now = false, unknown = false;
 };
 
 // Writes wait meanwhile, so that the file is complete when the caller's connection closes.
@@ -119,16 +108,13 @@ absl::Status SaveBeforeShutdown(State& state, Service& service) {
     return absl::UnavailableError("this server has no data yet");
   Clients& clients = service.clients();
   const absl::Time now = SteadyNow();
-  const absl::Time end =
-      absl::FromUnixSeconds(absl::ToUnixSeconds(now)) + absl::Hours(24);
-  if (clients.PausedUntil(/*writes=*/true) <= now)
-    clients.Pause(now, end, /*all=*/false);
+  const absl::Time end = absl::FromUnixSeconds(absl::ToUnixSeconds(now)) + absl::Hours(24);
+  if (clients.PausedUntil(/*writes=*/true) <= now) clients.Pause(now, end, /*all=*/false);
   absl::Status saved;
   while (absl::IsAlreadyExists(saved = SaveDump(state, service, [] {})))
     absl::SleepFor(absl::Milliseconds(10));  // until the other save has ended
   // The pause of an operator stays.
-  if (!saved.ok() && clients.PausedUntil(/*writes=*/true) == end)
-    clients.Unpause();
+  if (!saved.ok() && clients.PausedUntil(/*writes=*/true) == end) clients.Unpause();
   return saved;
 }
 
@@ -136,13 +122,11 @@ absl::Status SaveBeforeShutdown(State& state, Service& service) {
 void SendFile(Session& session, std::shared_ptr<std::FILE> file) {
   session.CheckWhileDeferred([&session, file, resume = session.Defer()] {
     constexpr size_t kPartBytes = 256 << 10;
-    if (session.output().size() >= kPartBytes)
-      return session.now() + absl::Milliseconds(10);
+    if (session.output().size() >= kPartBytes) return session.now() + absl::Milliseconds(10);
     std::string part(kPartBytes, '\0');
     part.resize(std::fread(part.data(), 1, part.size(), file.get()));
     session.output().tail().append(part);
-    if (part.empty())
-      resume([&session](Reply&) { session.client().CloseAfterReply(); });
+    if (part.empty()) resume([&session](Reply&) { session.client().CloseAfterReply(); });
     return session.now();
   });
 }
@@ -159,8 +143,7 @@ void Save(State& state, Call& call) {
 void BackgroundSave(State& state, Call& call) {
   if (call.size() > 2 || (call.size() == 2 && !Is(call[1], "schedule")))
     return call.reply.Error(kSyntaxError);
-  std::function<void(WriteReply)> answer = [](const WriteReply&) {
-  };  // only the first counts
+  std::function<void(WriteReply)> answer = [](const WriteReply&) {};  // only the first counts
   if (call.session().may_wait()) {
     answer = call.session().Defer();
   } else if (state.host.write_rdb && !state.saves.running) {
@@ -168,11 +151,10 @@ void BackgroundSave(State& state, Call& call) {
   } else {
     return call.reply.Error("ERR a background save cannot be scheduled now");
   }
-  const absl::Status started = call.service().workers().TryPost(
-      [&state, &service = call.service(), answer] {
+  const absl::Status started =
+      call.service().workers().TryPost([&state, &service = call.service(), answer] {
         const absl::Status saved = SaveDump(state, service, [&] {
-          answer(
-              [](Reply& reply) { reply.Status("Background saving started"); });
+          answer([](Reply& reply) { reply.Status("Background saving started"); });
         });
         answer(std::bind_front(ReplyWith, saved));
       });
@@ -199,23 +181,20 @@ void Shutdown(State& state, Call& call) {
   if (call.size() == 2 && Is(call[1], "abort"))
     return call.reply.Error("ERR No shutdown in progress.");
   const ShutdownFlags flags(call.arguments.subspan(1));
-  if (flags.unknown || (flags.save && flags.no_save))
-    return call.reply.Error(kSyntaxError);
+  if (flags.unknown || (flags.save && flags.no_save)) return call.reply.Error(kSyntaxError);
   if (!state.host.shutdown) {
-    return call.reply.Error(
-        "ERR this port belongs to an application, which ends by itself");
+    return call.reply.Error("ERR this port belongs to an application, which ends by itself");
   }
   Service& service = call.service();
   const bool saves = state.host.write_rdb && !flags.no_save &&
                      (flags.save || (HasSavePoints(state) && IsDirWritable() &&
                                      !AwaitsData(service.ShownStatus())));
   // As in Redis, the answer to a success is the closed connection.
-  const auto end = [&state, flags, saves, answer = call.session().Defer()](
-                       const absl::Status& saved) {
+  const auto end = [&state, flags, saves,
+                    answer = call.session().Defer()](const absl::Status& saved) {
     if (!saved.ok() && !flags.force)
       return answer([saved](Reply& reply) {
-        reply.Error(
-            absl::StrCat("ERR Errors trying to SHUTDOWN: ", saved.message()));
+        reply.Error(absl::StrCat("ERR Errors trying to SHUTDOWN: ", saved.message()));
       });
     {
       const MutexLock lock(state.mutex);
@@ -229,32 +208,26 @@ void Shutdown(State& state, Call& call) {
   if (!started.ok()) end(started);
 }
 
-ExitSave DecideExitSave(State& state, const NodeStatus& status,
-                        const std::string& on_signal) {
+ExitSave DecideExitSave(State& state, const NodeStatus& status, const std::string& on_signal) {
   const ShutdownFlags flags(SplitAtSpaces(on_signal));
-  const bool signal_saves =
-      !flags.no_save && (flags.save || HasSavePoints(state));
+  const bool signal_saves = !flags.no_save && (flags.save || HasSavePoints(state));
   const MutexLock lock(state.mutex);
   if (AwaitsData(status) || !state.shutdown_has_saved.value_or(signal_saves))
     return ExitSave::kUnwanted;
   // The pause of SHUTDOWN holds back neither replication, nor the writes that were under way.
-  return state.shutdown_has_saved && status.last_index == state.saves.index
-             ? ExitSave::kDone
-             : ExitSave::kDue;
+  return state.shutdown_has_saved && status.last_index == state.saves.index ? ExitSave::kDone
+                                                                            : ExitSave::kDue;
 }
 
 int64_t DumpWrittenAt(const ServerHost& host) {
   struct stat file {};
-  return host.replace_dump &&
-                 stat(host.config.Text("dbfilename").c_str(), &file) == 0 &&
+  return host.replace_dump && stat(host.config.Text("dbfilename").c_str(), &file) == 0 &&
                  S_ISREG(file.st_mode)
              ? file.st_mtime
              : 0;
 }
 
-void LastSave(State& state, Call& call) {
-  call.reply.Integer(state.saves.unix_time);
-}
+void LastSave(State& state, Call& call) { call.reply.Integer(state.saves.unix_time); }
 
 void Sync(State& state, Call& call) {
   Session& session = call.session();

@@ -26,8 +26,7 @@ int64_t DumpWrittenAt(const ServerHost& host);
 
 // Thread-safety: thread-safe. Lifetime: that of the table, and so of its service.
 struct State {
-  explicit State(ServerHost given)
-      : host(std::move(given)), config(host.config) {
+  explicit State(ServerHost given) : host(std::move(given)), config(host.config) {
     saves.unix_time = DumpWrittenAt(host);
   }
 
@@ -38,8 +37,7 @@ struct State {
   const ServerHost host;
   const absl::Time started = SteadyNow();
 
-  std::atomic<int64_t> latency_threshold_ms =
-      host.config.Number("latency-monitor-threshold");
+  std::atomic<int64_t> latency_threshold_ms = host.config.Number("latency-monitor-threshold");
 
   // Of RDB files.
   struct {
@@ -59,8 +57,7 @@ struct State {
   Mutex mutex;
   // A copy, for a thread that must not wait for a CONFIG SET.
   std::string save_points ABSL_GUARDED_BY(mutex) = host.config.Text("save");
-  std::optional<bool> shutdown_has_saved
-      ABSL_GUARDED_BY(mutex);  // nullopt: no SHUTDOWN
+  std::optional<bool> shutdown_has_saved ABSL_GUARDED_BY(mutex);  // nullopt: no SHUTDOWN
   absl::Time latency_reset ABSL_GUARDED_BY(mutex) = absl::Now();
   // As of the last INFO.
   struct {
@@ -70,8 +67,7 @@ struct State {
     uint64_t memory_peak = 0;
   } sample ABSL_GUARDED_BY(mutex);
   // The sentinels that have called lately, by id.
-  std::map<std::string, std::pair<Endpoint, absl::Time>> sentinels
-      ABSL_GUARDED_BY(mutex);
+  std::map<std::string, std::pair<Endpoint, absl::Time>> sentinels ABSL_GUARDED_BY(mutex);
 };
 
 // "ERR " and the message, or OK.
@@ -100,8 +96,7 @@ void Save(State& state, Call& call);
 void BackgroundSave(State& state, Call& call);
 void SaveIfDue(State& state, Service& service);
 void Shutdown(State& state, Call& call);
-ExitSave DecideExitSave(State& state, const NodeStatus& status,
-                        const std::string& on_signal);
+ExitSave DecideExitSave(State& state, const NodeStatus& status, const std::string& on_signal);
 void LastSave(State& state, Call& call);
 void Sync(State& state, Call& call);
 

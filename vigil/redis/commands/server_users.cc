@@ -17,45 +17,35 @@ namespace {
 
 // All or nothing; `change` returns what writes the reply. On another thread, because it may
 // read a file, and takes turns with CONFIG SET.
-using UserChange = std::function<absl::StatusOr<WriteReply>(
-    acl::UserMap&, const acl::Dialect&)>;
+using UserChange = std::function<absl::StatusOr<WriteReply>(acl::UserMap&, const acl::Dialect&)>;
 void ChangeUsers(State& state, Call& call, UserChange change) {
-  call.session().Offload(
-      call.reply, [&state, &service = call.service(), change]() -> WriteReply {
-        const MutexLock lock(state.config_mutex);
-        Config config = PresentConfig(state, service);
-        const auto changed =
-            change(config.users,
-                   DialectOf(service.commands(), config.grants_all_channels()));
-        absl::Status status = changed.status();
-        if (status.ok() && state.host.set_access)
-          status = state.host.set_access(config);
-        if (!status.ok()) return std::bind_front(ReplyWith, status);
-        service.SetUsers(config.users);
-        return *changed;
-      });
+  call.session().Offload(call.reply, [&state, &service = call.service(), change]() -> WriteReply {
+    const MutexLock lock(state.config_mutex);
+    Config config = PresentConfig(state, service);
+    const auto changed =
+        change(config.users, DialectOf(service.commands(), config.grants_all_channels()));
+    absl::Status status = changed.status();
+    if (status.ok() && state.host.set_access) status = state.host.set_access(config);
+    if (!status.ok()) return std::bind_front(ReplyWith, status);
+    service.SetUsers(config.users);
+    return *changed;
+  });
 }
 
 void AclSetUser(State& state, Call& call) {
   if (call[2].empty() || acl::HasSpaces(call[2]))
-    return call.reply.Error(
-        "ERR Usernames can't contain spaces or null characters");
+    return call.reply.Error("ERR Usernames can't contain spaces or null characters");
   const std::string name(call[2]);
-  const std::vector<std::string> rules(call.arguments.begin() + 3,
-                                       call.arguments.end());
-  const auto set =
-      [name, rules](acl::UserMap& users,
-                    const acl::Dialect& dialect) -> absl::StatusOr<WriteReply> {
-    acl::User user =
-        users.contains(name) ? *users[name] : acl::User(name, dialect);
+  const std::vector<std::string> rules(call.arguments.begin() + 3, call.arguments.end());
+  const auto set = [name, rules](acl::UserMap& users,
+                                 const acl::Dialect& dialect) -> absl::StatusOr<WriteReply> {
+    acl::User user = users.contains(name) ? *users[name] : acl::User(name, dialect);
     const std::vector<std::string_view> views(rules.begin(), rules.end());
     if (const auto bad = user.Apply(views, dialect)) {
       return absl::InvalidArgumentError(
           bad->why.empty()
-              ? "Unmatched parenthesis in acl selector starting at '" +
-                    bad->rule + "'."
-              : "Error in ACL SETUSER modifier '" + bad->rule +
-                    "': " + bad->why);
+              ? "Unmatched parenthesis in acl selector starting at '" + bad->rule + "'."
+              : "Error in ACL SETUSER modifier '" + bad->rule + "': " + bad->why);
     }
     users[name] = std::make_shared<const acl::User>(std::move(user));
     return WriteReply(&Reply::Ok);
@@ -64,8 +54,7 @@ void AclSetUser(State& state, Call& call) {
 }
 
 void AclDelUser(State& state, Call& call) {
-  const std::vector<std::string> names(call.arguments.begin() + 2,
-                                       call.arguments.end());
+  const std::vector<std::string> names(call.arguments.begin() + 2, call.arguments.end());
   if (std::ranges::count(names, acl::kDefaultUser) != 0)
     return call.reply.Error("ERR The 'default' user cannot be removed");
   ChangeUsers(state, call, [names](acl::UserMap& users, const acl::Dialect&) {
@@ -78,15 +67,13 @@ void AclDelUser(State& state, Call& call) {
 // False: it has replied with the error.
 bool HasAclFile(Call& call) {
   if (!call.session().options().acl_file.empty()) return true;
-  return Reject(
-      call, "ERR This Redis instance is not configured to use an ACL file.");
+  return Reject(call, "ERR This Redis instance is not configured to use an ACL file.");
 }
 
 void AclLoad(State& state, Call& call) {
-  const auto load =
-      [&service = call.service()](
-          acl::UserMap& users,
-          const acl::Dialect& dialect) -> absl::StatusOr<WriteReply> {
+  const auto load = [&service = call.service()](
+                        acl::UserMap& users,
+                        const acl::Dialect& dialect) -> absl::StatusOr<WriteReply> {
     const auto loaded = LoadUsers(*service.options(), dialect);
     if (!loaded.ok()) return loaded.status();
     users = *loaded;
@@ -100,10 +87,8 @@ void AclSave(State& state, Call& call) {
   call.session().Offload(call.reply, [&state, &service = call.service()] {
     const MutexLock lock(state.config_mutex);
     std::string text;
-    for (const auto& [name, user] : service.users().all())
-      text += user->Line() + "\n";
-    return std::bind_front(ReplyWith,
-                           ReplaceFile(service.options()->acl_file, text));
+    for (const auto& [name, user] : service.users().all()) text += user->Line() + "\n";
+    return std::bind_front(ReplyWith, ReplaceFile(service.options()->acl_file, text));
   });
 }
 
@@ -111,8 +96,7 @@ template <auto show>
 void AclList(Call& call) {
   const acl::UserMap users = call.service().users().all();
   call.reply.Array(users.size());
-  for (const auto& [name, user] : users)
-    call.reply.Bulk(std::invoke(show, *user));
+  for (const auto& [name, user] : users) call.reply.Bulk(std::invoke(show, *user));
 }
 
 void AclGetUser(Call& call) {
@@ -139,20 +123,15 @@ void AclGetUser(Call& call) {
   }
 }
 
-void AclWhoAmI(Call& call) {
-  call.reply.Bulk(call.session().client().user().name());
-}
+void AclWhoAmI(Call& call) { call.reply.Bulk(call.session().client().user().name()); }
 
-void AclTooManyArguments(Call& call) {
-  call.reply.Error(SubcommandError("acl", call[1]));
-}
+void AclTooManyArguments(Call& call) { call.reply.Error(SubcommandError("acl", call[1])); }
 
 void AclCat(Call& call) {
   if (call.size() > 3) return AclTooManyArguments(call);
   if (call.size() == 2) return call.reply.Bulks(Arguments(acl::kCategoryNames));
   const acl::Categories category = acl::CategoryNamed(call[2]);
-  if (category == 0)
-    return call.reply.Error(Concat({"ERR Unknown category '", call[2], "'"}));
+  if (category == 0) return call.reply.Error(Concat({"ERR Unknown category '", call[2], "'"}));
   std::vector<std::string_view> names;
   for (const RedisCommand& each : call.service().commands().all()) {
     if (each.categories & category) names.push_back(each.name);
@@ -164,11 +143,10 @@ void AclGenPass(Call& call) {
   if (call.size() > 3) return AclTooManyArguments(call);
   const std::optional<int64_t> bits = call.size() == 3 ? call.Integer(2) : 256;
   if (!bits) return;
-  if (*bits >= 1 && *bits <= 4096)
-    return call.reply.Bulk(acl::NewPassword((*bits + 3) / 4));
+  if (*bits >= 1 && *bits <= 4096) return call.reply.Bulk(acl::NewPassword((*bits + 3) / 4));
   call.reply.Error(
-      "ERR ACL GENPASS argument must be the number of bits for the output "
-      "password, a positive number up to 4096");
+      "ERR ACL GENPASS argument must be the number of bits for the output password, a positive "
+      "number up to 4096");
 }
 
 void AclLog(Call& call) {
@@ -201,17 +179,14 @@ void AclLog(Call& call) {
 
 void AclDryRun(Call& call) {
   const auto user = call.service().users().Find(call[2]).user;
-  if (user == nullptr)
-    return call.reply.Error(Concat({"ERR User '", call[2], "' not found"}));
+  if (user == nullptr) return call.reply.Error(Concat({"ERR User '", call[2], "' not found"}));
   const Arguments words = call.arguments.subspan(3);
   Unresolved why;
-  const RedisCommand* const command =
-      call.service().commands().Resolve(words, why);
+  const RedisCommand* const command = call.service().commands().Resolve(words, why);
   if (command == nullptr) {
-    return call.reply.Error(
-        why.kind == Unresolved::Kind::kUnknown
-            ? Concat({"ERR Command '", words[0], "' not found"})
-            : why.error);
+    return call.reply.Error(why.kind == Unresolved::Kind::kUnknown
+                                ? Concat({"ERR Command '", words[0], "' not found"})
+                                : why.error);
   }
   const auto denial = CheckRights(*user, *command, words);
   if (!denial) return call.reply.Ok();

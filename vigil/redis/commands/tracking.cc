@@ -14,18 +14,15 @@ namespace vigil::redis {
 namespace {
 
 // The prefixes stay in their order. False: it has replied with an error.
-bool ParseTrackingMode(Call& call, TrackingMode& mode,
-                       std::vector<std::string>& prefixes) {
+bool ParseTrackingMode(Call& call, TrackingMode& mode, std::vector<std::string>& prefixes) {
   for (size_t i = 3; i < call.size(); ++i) {
     if (Is(call[i], "redirect") && i + 1 < call.size()) {
       if (mode.redirect != 0)
-        return Reject(
-            call, "ERR A client can only redirect to a single other client");
+        return Reject(call, "ERR A client can only redirect to a single other client");
       const auto id = call.Integer(++i);
       if (!id) return false;
       if (!call.service().clients().Find(*id))
-        return Reject(call,
-                      "ERR The client ID you want redirect to does not exist");
+        return Reject(call, "ERR The client ID you want redirect to does not exist");
       mode.redirect = *id;
     } else if (Is(call[i], "prefix") && i + 1 < call.size()) {
       prefixes.emplace_back(call[++i]);
@@ -45,21 +42,17 @@ bool ParseTrackingMode(Call& call, TrackingMode& mode,
 }
 
 // Redis' error if `mode` cannot follow `former`; else empty.
-std::string TrackingConflict(const TrackingMode& mode,
-                             const TrackingMode* former, bool has_prefixes) {
+std::string TrackingConflict(const TrackingMode& mode, const TrackingMode* former,
+                             bool has_prefixes) {
   constexpr std::string_view kSwitch =
-      " before disabling tracking for this client, and then re-enabling it "
-      "with a different mode.";
-  if (!mode.broadcast && has_prefixes)
-    return "ERR PREFIX option requires BCAST mode to be enabled";
+      " before disabling tracking for this client, and then re-enabling it with a different mode.";
+  if (!mode.broadcast && has_prefixes) return "ERR PREFIX option requires BCAST mode to be enabled";
   if (former && former->broadcast != mode.broadcast)
     return Concat({"ERR You can't switch BCAST mode on/off", kSwitch});
   if (mode.broadcast && (mode.opt_in || mode.opt_out))
     return "ERR OPTIN and OPTOUT are not compatible with BCAST";
-  if (mode.opt_in && mode.opt_out)
-    return "ERR You can't specify both OPTIN mode and OPTOUT mode";
-  if (former &&
-      ((mode.opt_in && former->opt_out) || (mode.opt_out && former->opt_in)))
+  if (mode.opt_in && mode.opt_out) return "ERR You can't specify both OPTIN mode and OPTOUT mode";
+  if (former && ((mode.opt_in && former->opt_out) || (mode.opt_out && former->opt_in)))
     return Concat({"ERR You can't switch OPTIN/OPTOUT mode", kSwitch});
   return {};
 }
@@ -87,12 +80,10 @@ void ClientTracking(Call& call) {
   const auto self = clients.Find(static_cast<int64_t>(session.mailbox().id()));
   call.service().tracking().Start(
       *call.service().node(),
-      {self, mode.redirect != 0 ? clients.Find(mode.redirect) : self,
-       mode.redirect, mode.prefixes,
+      {self, mode.redirect != 0 ? clients.Find(mode.redirect) : self, mode.redirect, mode.prefixes,
        session.options().max_subscriber_output_bytes});
   // Within EXEC the reads that follow have run already, and nobody knows of them.
-  if (!session.may_wait())
-    call.service().tracking().InvalidateAll(session.mailbox().id());
+  if (!session.may_wait()) call.service().tracking().InvalidateAll(session.mailbox().id());
   present = std::move(mode);
   call.reply.Ok();
 }
@@ -102,15 +93,14 @@ void ClientCaching(Call& call) {
   const bool yes = Is(call[2], "yes");
   if (!state.tracking) {
     return call.reply.Error(
-        "ERR CLIENT CACHING can be called only when the client is in tracking "
-        "mode with OPTIN or OPTOUT mode enabled");
+        "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or "
+        "OPTOUT mode enabled");
   }
   if (!yes && !Is(call[2], "no")) return call.reply.Error(kSyntaxError);
   if (!(yes ? state.tracking->opt_in : state.tracking->opt_out)) {
-    return call.reply.Error(
-        Concat({"ERR CLIENT CACHING ", yes ? "YES" : "NO",
-                " is only valid when tracking is enabled in ",
-                yes ? "OPTIN" : "OPTOUT", " mode."}));
+    return call.reply.Error(Concat({"ERR CLIENT CACHING ", yes ? "YES" : "NO",
+                                    " is only valid when tracking is enabled in ",
+                                    yes ? "OPTIN" : "OPTOUT", " mode."}));
   }
   state.tracking->excepted = true;
   call.reply.Ok();
@@ -132,12 +122,11 @@ void ClientTrackingInfo(Call& call) {
       {mode.opt_out, "optout"},
       {mode.opt_out && mode.excepted, "caching-no"},
       {mode.no_loop, "noloop"},
-      {mode.redirect != 0 && !call.service().clients().Find(mode.redirect),
-       "broken_redirect"}};
+      {mode.redirect != 0 && !call.service().clients().Find(mode.redirect), "broken_redirect"}};
   call.reply.Map(3);
   call.reply.Bulk("flags");
-  call.reply.Set(static_cast<size_t>(
-      std::ranges::count_if(known, [](auto& flag) { return flag.first; })));
+  call.reply.Set(
+      static_cast<size_t>(std::ranges::count_if(known, [](auto& flag) { return flag.first; })));
   for (const auto& [holds, name] : known) {
     if (holds) call.reply.Bulk(name);
   }
@@ -151,13 +140,12 @@ void ClientTrackingInfo(Call& call) {
 
 void AddTrackingCommands(CommandTable& table) {
   constexpr uint32_t kFlags = kNoScript | kLoading | kStale;
-  table.Add("connection",
-            {
-                {"client|caching", 3, kFlags, ClientCaching},
-                {"client|getredir", 2, kFlags, ClientGetRedir},
-                {"client|tracking", -3, kFlags, ClientTracking},
-                {"client|trackinginfo", 2, kFlags, ClientTrackingInfo},
-            });
+  table.Add("connection", {
+                              {"client|caching", 3, kFlags, ClientCaching},
+                              {"client|getredir", 2, kFlags, ClientGetRedir},
+                              {"client|tracking", -3, kFlags, ClientTracking},
+                              {"client|trackinginfo", 2, kFlags, ClientTrackingInfo},
+                          });
 }
 
 }  // namespace vigil::redis

@@ -20,8 +20,7 @@ void Exec(Call& call) {
   if (!state.in_multi) return call.reply.Error("ERR EXEC without MULTI");
   if (!state.multi_failed) return call.session().Exec(call.reply);
   state.EndMulti();
-  call.reply.Error(
-      "EXECABORT Transaction discarded because of previous errors.");
+  call.reply.Error("EXECABORT Transaction discarded because of previous errors.");
 }
 
 void Unwatch(Call& call) {
@@ -30,25 +29,21 @@ void Unwatch(Call& call) {
 }
 
 void Discard(Call& call) {
-  if (!call.session().state().in_multi)
-    return call.reply.Error("ERR DISCARD without MULTI");
+  if (!call.session().state().in_multi) return call.reply.Error("ERR DISCARD without MULTI");
   Unwatch(call);
 }
 
 void Watch(Call& call) {
   SessionState& state = call.session().state();
-  if (state.in_multi)
-    return call.reply.Error("ERR WATCH inside MULTI is not allowed");
+  if (state.in_multi) return call.reply.Error("ERR WATCH inside MULTI is not allowed");
   std::vector<KeyName> keys;
   for (const std::string_view key : call.arguments.subspan(1))
     keys.emplace_back(key, KeyOptions{call.database()});
   const auto watch = [&](Transaction& data) {
-    for (const KeyName& key : keys)
-      state.queue.Watch(data.Watch(key.name, {key.database}));
+    for (const KeyName& key : keys) state.queue.Watch(data.Watch(key.name, {key.database}));
     return absl::OkStatus();
   };
-  if (call.Check(
-          call.service().node()->Transact(keys, watch, {.read_only = true})))
+  if (call.Check(call.service().node()->Transact(keys, watch, {.read_only = true})))
     call.reply.Ok();
 }
 
@@ -57,14 +52,13 @@ void Watch(Call& call) {
 void AddTransactionCommands(CommandTable& table) {
   constexpr uint32_t kAll = kNoScript | kLoading | kStale;
   constexpr uint32_t kQuick = kAll | kFast | kAllowBusy;
-  table.Add("transaction",
-            {
-                {"discard", 1, kQuick | kNotQueued, Discard},
-                {"exec", 1, kAll | kNotQueued | kSkipSlowLog, Exec},
-                {"multi", 1, kQuick | kNotQueued, Multi},
-                {"unwatch", 1, kQuick, Unwatch},
-                {"watch", -2, kQuick | kNotQueued, Watch, {1, -1, 1}},
-            });
+  table.Add("transaction", {
+                               {"discard", 1, kQuick | kNotQueued, Discard},
+                               {"exec", 1, kAll | kNotQueued | kSkipSlowLog, Exec},
+                               {"multi", 1, kQuick | kNotQueued, Multi},
+                               {"unwatch", 1, kQuick, Unwatch},
+                               {"watch", -2, kQuick | kNotQueued, Watch, {1, -1, 1}},
+                           });
 }
 
 }  // namespace vigil::redis

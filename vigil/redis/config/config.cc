@@ -12,28 +12,23 @@
 namespace vigil::redis {
 namespace {
 
-absl::Status CheckRenaming(const ConfigLine& line,
-                           const acl::Dialect& dialect) {
+absl::Status CheckRenaming(const ConfigLine& line, const acl::Dialect& dialect) {
   if (line.values.size() != 2) return line.Error("wrong number of arguments");
   const std::string name = absl::AsciiStrToLower(line.values[0]);
-  if (name.find('|') != name.npos ||
-      (dialect.has_command && !dialect.has_command(name)))
+  if (name.find('|') != name.npos || (dialect.has_command && !dialect.has_command(name)))
     return line.Error("there is no command " + name);
   return absl::OkStatus();
 }
 
-absl::Status DeclareUser(const ConfigLine& line, const acl::Dialect& dialect,
-                         acl::UserMap& users) {
+absl::Status DeclareUser(const ConfigLine& line, const acl::Dialect& dialect, acl::UserMap& users) {
   if (line.name != "user" || line.values.empty() || line.values[0].empty() ||
       acl::HasSpaces(line.values[0]))
-    return absl::InvalidArgumentError(
-        line.where +
-        ": should start with user keyword followed by the username");
+    return absl::InvalidArgumentError(line.where +
+                                      ": should start with user keyword followed by the username");
   const auto user = std::make_shared<acl::User>(line.values[0], dialect);
   if (!users.emplace(user->name(), user).second)
     return line.Error("Duplicate user '" + user->name() + "'");
-  const std::vector<std::string_view> rules(line.values.begin() + 1,
-                                            line.values.end());
+  const std::vector<std::string_view> rules(line.values.begin() + 1, line.values.end());
   const auto bad = user->Apply(rules, dialect);
   if (!bad) return absl::OkStatus();
   if (bad->why.empty()) return line.Error("Unmatched parenthesis");
@@ -53,13 +48,11 @@ std::vector<std::string> PresentValuesOf(const ConfigLine& line) {
 
 }  // namespace
 
-absl::StatusOr<acl::UserMap> ReadUsers(const ConfigLines& lines,
-                                       std::string_view requirepass,
+absl::StatusOr<acl::UserMap> ReadUsers(const ConfigLines& lines, std::string_view requirepass,
                                        const acl::Dialect& dialect) {
   acl::UserMap users;
   Faults faults;
-  for (const ConfigLine& line : lines)
-    faults.Check(DeclareUser(line, dialect, users));
+  for (const ConfigLine& line : lines) faults.Check(DeclareUser(line, dialect, users));
   // Redis would ignore requirepass beside a `nopass` that CONFIG REWRITE once left.
   if (!users.contains(acl::kDefaultUser) || users[acl::kDefaultUser]->nopass())
     users = acl::WithDefaultPassword(users, requirepass);
@@ -67,12 +60,10 @@ absl::StatusOr<acl::UserMap> ReadUsers(const ConfigLines& lines,
 }
 
 Config::Config() {
-  for (const Directive& each : AllDirectives())
-    values_[each.name] = each.initial;
+  for (const Directive& each : AllDirectives()) values_[each.name] = each.initial;
 }
 
-absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel,
-                                    acl::Dialect dialect) {
+absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel, acl::Dialect dialect) {
   Config config;
   if (sentinel) {
     config.values_["port"] = "26379";
@@ -84,37 +75,30 @@ absl::StatusOr<Config> Config::Read(const ConfigLines& lines, bool sentinel,
     const Directive* const directive = FindDirective(line.name);
     const std::string save_points = config.Text("save");
     if (line.name == "sentinel") {
-      if (!sentinel)
-        return line.Error("this is a sentinel's file; add --sentinel");
+      if (!sentinel) return line.Error("this is a sentinel's file; add --sentinel");
     } else if (line.name == "user") {
       user_lines.push_back(line);
     } else if (line.name == "rename-command") {
-      if (faults.Check(CheckRenaming(line, dialect)))
-        config.renamings.push_back(line);
+      if (faults.Check(CheckRenaming(line, dialect))) config.renamings.push_back(line);
     } else if (directive == nullptr && IsTuningOfAnotherVersion(line.name)) {
       config.of_other_versions_.insert(line.name);
     } else if (directive == nullptr) {
       faults.Check(line.Error("unknown directive"));
-    } else if (const auto set = config.Set(*directive, PresentValuesOf(line));
-               !set.ok()) {
+    } else if (const auto set = config.Set(*directive, PresentValuesOf(line)); !set.ok()) {
       faults.Check(line.Error(std::string(set.message())));
-    } else if (line.name == "save" && !save_points.empty() &&
-               !config.Text("save").empty()) {
+    } else if (line.name == "save" && !save_points.empty() && !config.Text("save").empty()) {
       config.values_["save"].insert(0, save_points + " ");
     }
   }
   if (!user_lines.empty() && !config.Text("aclfile").empty())
-    faults.Check(
-        user_lines[0].Error("declare users either here or in the aclfile"));
+    faults.Check(user_lines[0].Error("declare users either here or in the aclfile"));
   dialect.all_channels = config.grants_all_channels();
-  const auto declared =
-      ReadUsers(user_lines, config.Text("requirepass"), dialect);
+  const auto declared = ReadUsers(user_lines, config.Text("requirepass"), dialect);
   if (faults.Check(declared.status())) config.users = *declared;
   return faults.Or(std::move(config));
 }
 
-absl::Status Config::Set(const Directive& directive,
-                         const std::vector<std::string>& values) {
+absl::Status Config::Set(const Directive& directive, const std::vector<std::string>& values) {
   const auto parsed = directive.Parse(values, Text(directive.name));
   if (!parsed.ok()) return parsed.status();
   values_[directive.name] = *parsed;
@@ -122,9 +106,7 @@ absl::Status Config::Set(const Directive& directive,
   return absl::OkStatus();
 }
 
-int64_t Config::Number(std::string_view name) const {
-  return ParseInteger(Text(name)).value_or(0);
-}
+int64_t Config::Number(std::string_view name) const { return ParseInteger(Text(name)).value_or(0); }
 
 std::optional<Endpoint> Config::replicaof() const {
   const std::string& text = Text("replicaof");
@@ -142,8 +124,7 @@ const std::string& Config::GroupPassword(bool as_replica) const {
   const std::string& master = Text("masterauth");
   const std::string& own = Text("requirepass");
   if (master.empty()) return own;
-  return own.empty() || as_replica || !Text("masteruser").empty() ? master
-                                                                  : own;
+  return own.empty() || as_replica || !Text("masteruser").empty() ? master : own;
 }
 
 std::vector<std::string> Config::WithoutEffect() const {

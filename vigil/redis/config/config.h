@@ -25,8 +25,7 @@ namespace vigil::redis {
 
 // The users that `lines` declare. The default user gets `requirepass`, unless they declare
 // it without nopass.
-absl::StatusOr<acl::UserMap> ReadUsers(const ConfigLines& lines,
-                                       std::string_view requirepass,
+absl::StatusOr<acl::UserMap> ReadUsers(const ConfigLines& lines, std::string_view requirepass,
                                        const acl::Dialect& dialect);
 
 class Config {
@@ -40,22 +39,17 @@ class Config {
                                      acl::Dialect dialect = {});
 
   // Errors are those of Directive::Parse; nothing was changed.
-  absl::Status Set(const Directive& directive,
-                   const std::vector<std::string>& values);
+  absl::Status Set(const Directive& directive, const std::vector<std::string>& values);
 
   // REQUIRES: `name` is that of a directive, and no alias.
-  const std::string& Text(std::string_view name) const {
-    return values_.at(name);
-  }
+  const std::string& Text(std::string_view name) const { return values_.at(name); }
   int64_t Number(std::string_view name) const;
   bool Flag(std::string_view name) const { return Text(name) == "yes"; }
   std::optional<Endpoint> replicaof() const;
   bool was_set(std::string_view name) const { return set_.contains(name); }
   // `save ""` and `appendonly no`, and no write-ack that needs a disk.
   bool wants_no_disk() const;
-  bool grants_all_channels() const {
-    return Text("acl-pubsub-default") == "allchannels";
-  }
+  bool grants_all_channels() const { return Text("acl-pubsub-default") == "allchannels"; }
 
   // The password that the servers of a group have in common: that of their master.
   const std::string& GroupPassword(bool as_replica) const;

@@ -5,10 +5,8 @@
 namespace vigil::redis {
 
 Endpoint RedisAddressOf(const MemberStatus& member) {
-  if (const auto label = member.labels.find(kRedisLabel);
-      label != member.labels.end()) {
-    if (const auto published = Endpoint::Parse(label->second))
-      return *published;
+  if (const auto label = member.labels.find(kRedisLabel); label != member.labels.end()) {
+    if (const auto published = Endpoint::Parse(label->second)) return *published;
   }
   return Endpoint::Parse(member.address).value_or(Endpoint{member.address, 0});
 }
@@ -17,14 +15,13 @@ bool Votes(MemberKind kind) {
   return kind != MemberKind::kReadReplica && kind != MemberKind::kNewcomer;
 }
 
-bool WaitsForItsVote(const std::vector<MemberStatus>& members,
-                     const std::string& name, MemberKind kind) {
+bool WaitsForItsVote(const std::vector<MemberStatus>& members, const std::string& name,
+                     MemberKind kind) {
   // The entry of its former identity, until the change that replaces it commits.
   return std::ranges::any_of(members, [&](const MemberStatus& each) {
     return each.name == name && each.kind != MemberKind::kReadReplica &&
            (kind == MemberKind::kNewcomer ||
-            (kind == MemberKind::kJoining &&
-             each.kind == MemberKind::kLeaving));
+            (kind == MemberKind::kJoining && each.kind == MemberKind::kLeaving));
   });
 }
 
@@ -36,8 +33,7 @@ OptionChanges TimesOf(const MonitorConfig& monitor) {
   const absl::Duration down_after =
       std::clamp(monitor.down_after, absl::Milliseconds(50), absl::Hours(1));
   return {.down_after = down_after,
-          .failover_timeout =
-              std::clamp(monitor.failover_timeout, down_after, absl::Hours(1))};
+          .failover_timeout = std::clamp(monitor.failover_timeout, down_after, absl::Hours(1))};
 }
 
 }  // namespace vigil::redis

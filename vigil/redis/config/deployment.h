@@ -23,8 +23,8 @@ bool Votes(MemberKind kind);
 
 // Whether the node `name`, whose own kind is `kind`, holds the place of a voter
 // that has lost its disk, and does not count yet. Its link is not to be shown as up.
-bool WaitsForItsVote(const std::vector<MemberStatus>& members,
-                     const std::string& name, MemberKind kind);
+bool WaitsForItsVote(const std::vector<MemberStatus>& members, const std::string& name,
+                     MemberKind kind);
 
 // The group's secret for a password of Redis, which may be too short to be one.
 std::string SecretOf(const std::string& password);

@@ -19,31 +19,24 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr char kOwnLog[] =
-    "Vigil's log has checkpoints of its own; RDB files have one form";
-constexpr char kFailedDisk[] =
-    "a server whose disk has failed always refuses writes";
+constexpr char kOwnLog[] = "Vigil's log has checkpoints of its own; RDB files have one form";
+constexpr char kFailedDisk[] = "a server whose disk has failed always refuses writes";
 constexpr char kEncodings[] = "values do not have Redis' encodings";
 constexpr char kBackground[] =
-    "expiry, rehashing and the freeing of memory pace themselves, in the "
-    "background";
-constexpr char kEviction[] =
-    "eviction has fixed parameters, and evicts only keys, on the master";
+    "expiry, rehashing and the freeing of memory pace themselves, in the background";
+constexpr char kEviction[] = "eviction has fixed parameters, and evicts only keys, on the master";
 constexpr char kOwnProtocol[] = "replication has Vigil's own protocol";
 constexpr char kReplicas[] = "a replica takes no writes of its own";
 constexpr char kSystem[] = "this is left to the system and its supervisor";
 constexpr char kNotHere[] = "Vigil has no such feature";
 constexpr char kTls[] =
-    "TLS has keys without a pass phrase, and OpenSSL's defaults for sessions "
-    "and key exchange";
-constexpr char kNoCluster[] =
-    "there is no Redis Cluster; a proxy can shard keys over groups";
+    "TLS has keys without a pass phrase, and OpenSSL's defaults for sessions and key exchange";
+constexpr char kNoCluster[] = "there is no Redis Cluster; a proxy can shard keys over groups";
 
 // All but the OptionDirectives().
 constexpr Directive kOthers[] = {
     // --- Clients
-    {"acl-pubsub-default", Choice("allchannels, resetchannels"),
-     "resetchannels", kLive},
+    {"acl-pubsub-default", Choice("allchannels, resetchannels"), "resetchannels", kLive},
     {"tls-protocols", kWords, "", kAtStart},
     {"tls-ciphers", kText, "", kAtStart},
     {"tls-ciphersuites", kText, "", kAtStart},
@@ -71,14 +64,12 @@ constexpr Directive kOthers[] = {
     {"supervised", Choice("upstart, systemd, auto, no"), "no", kAtStart},
     {"pidfile", kText, "", kAtStart},
     {"logfile", kText, "", kAtStart},
-    {"loglevel", Choice("debug, verbose, notice, warning, nothing"), "notice",
-     kLive},
+    {"loglevel", Choice("debug, verbose, notice, warning, nothing"), "notice", kLive},
     {"syslog-enabled", kFlag, "no", kAtStart},
     {"syslog-ident", kText, "redis", kAtStart},
     {"syslog-facility",
-     Choice("user, local0, local1, local2, local3, local4, local5, local6, "
-            "local7"),
-     "local0", kAtStart},
+     Choice("user, local0, local1, local2, local3, local4, local5, local6, local7"), "local0",
+     kAtStart},
     {"latency-monitor-threshold", Number(0), "0", kLive},
     // --- Vigil's own
     {"group-secret", kText, "", kAtStart},
@@ -150,8 +141,7 @@ constexpr Directive kOthers[] = {
     {"oom-score-adj-values", kWords, "0 200 800", kNone, kSystem},
     {"disable-thp", kFlag, "yes", kNone, kSystem},
     {"set-proc-title", kFlag, "yes", kNone, kSystem},
-    {"proc-title-template", kWords, "{title} {listen-addr} {server-mode}",
-     kNone, kSystem},
+    {"proc-title-template", kWords, "{title} {listen-addr} {server-mode}", kNone, kSystem},
     {"crash-log-enabled", kFlag, "yes", kNone, kSystem},
     {"crash-memcheck-enabled", kFlag, "yes", kNone, kSystem},
     {"always-show-logo", kFlag, "no", kNone, kNotHere},
@@ -161,8 +151,7 @@ constexpr Directive kOthers[] = {
     {"enable-protected-configs", kText, "no", kNone, kNotHere},
     {"io-threads-do-reads", kFlag, "no", kNone, kNotHere},
     {"latency-tracking", kFlag, "yes", kNone, kNotHere},
-    {"latency-tracking-info-percentiles", kWords, "50 99 99.9", kNone,
-     kNotHere},
+    {"latency-tracking-info-percentiles", kWords, "50 99 99.9", kNone, kNotHere},
     {"tracking-table-max-keys", kBytes, "1000000", kNone, kNotHere},
     {"tls-dh-params-file", kWords, "", kNone, kTls},
     {"tls-session-cache-size", kBytes, "20480", kNone, kTls},
@@ -225,23 +214,18 @@ constexpr std::pair<std::string_view, std::string_view> kAliases[] = {
 
 // A name may have one *. None of them restricts a client.
 constexpr std::string_view kTuningOfOtherVersions =
-    "*-cpulist active-defrag-cycle-us aof-load-* array-* availability-zone "
-    "cluster-* commandlog-* debug-context dual-channel-replication-enabled "
-    "enable-debug-assert events-per-io-thread extended-redis-compatibility "
-    "gopher-enabled hash-seed hide-user-data-from-log io-threads-always-active "
-    "key-load-delay key-memory-histograms lazyexpire-nested-arbitrary-keys "
-    "list-max-ziplist-* loading-process-events-interval-bytes locale-collate "
-    "log-format log-timestamp-format lookahead lua-enable-*-api "
-    "lua-replicate-commands max-new-*-per-cycle min-io-threads-* "
-    "min-string-size-* mptcp "
-    "prefetch-batch-max-size rdb-key-save-delay rdb-version-check rdma-* "
-    "repl-mptcp repl-rdb-channel replica-full-sync-buffer-limit "
-    "slot-migration-* slowlog-entry-max-* stream-idmp-* "
-    "use-exit-on-panic vset-* watchdog-period";
+    "*-cpulist active-defrag-cycle-us aof-load-* array-* availability-zone cluster-* commandlog-* "
+    "debug-context dual-channel-replication-enabled enable-debug-assert events-per-io-thread "
+    "extended-redis-compatibility gopher-enabled hash-seed hide-user-data-from-log "
+    "io-threads-always-active key-load-delay key-memory-histograms "
+    "lazyexpire-nested-arbitrary-keys list-max-ziplist-* loading-process-events-interval-bytes "
+    "locale-collate log-format log-timestamp-format lookahead lua-enable-*-api "
+    "lua-replicate-commands max-new-*-per-cycle min-io-threads-* min-string-size-* mptcp "
+    "prefetch-batch-max-size rdb-key-save-delay rdb-version-check rdma-* repl-mptcp "
+    "repl-rdb-channel replica-full-sync-buffer-limit slot-migration-* slowlog-entry-max-* "
+    "stream-idmp-* use-exit-on-panic vset-* watchdog-period";
 
-absl::Status Invalid(const std::string& what) {
-  return absl::InvalidArgumentError(what);
-}
+absl::Status Invalid(const std::string& what) { return absl::InvalidArgumentError(what); }
 
 // "870mb". Without the b, the units are powers of ten.
 std::optional<int64_t> ParseBytes(const std::string& text) {
@@ -253,46 +237,40 @@ std::optional<int64_t> ParseBytes(const std::string& text) {
   const auto [rest, error] = std::from_chars(text.data(), end, number);
   if (error != std::errc() || number < 0) return std::nullopt;
   for (const auto& [unit, factor] : kUnits) {
-    if (Is({rest, end}, unit) && number <= INT64_MAX / factor)
-      return number * factor;
+    if (Is({rest, end}, unit) && number <= INT64_MAX / factor) return number * factor;
   }
   return std::nullopt;
 }
 
-absl::StatusOr<std::string> ParseOne(const Type& type,
-                                     const std::string& text) {
+absl::StatusOr<std::string> ParseOne(const Type& type, const std::string& text) {
   if (type.kind == Type::kChoice) {
     const Words choices = absl::StrSplit(type.choices, ", ");
     std::string lower = absl::AsciiStrToLower(text);
     if (std::ranges::count(choices, lower) != 0) return lower;
-    return Invalid(
-        choices == Words{"yes", "no"}
-            ? "argument must be 'yes' or 'no'"
-            : absl::StrCat("argument(s) must be one of the following: ",
-                           type.choices));
+    return Invalid(choices == Words{"yes", "no"}
+                       ? "argument must be 'yes' or 'no'"
+                       : absl::StrCat("argument(s) must be one of the following: ", type.choices));
   }
   if (type.kind == Type::kNumber) {
     const auto number = ParseInteger(text);
     if (!number) return Invalid("argument couldn't be parsed into an integer");
     if (*number >= type.min && *number <= type.max) return text;
-    return Invalid(absl::StrCat("argument must be between ", type.min, " and ",
-                                type.max, " inclusive"));
+    return Invalid(
+        absl::StrCat("argument must be between ", type.min, " and ", type.max, " inclusive"));
   }
   if (type.kind == Type::kBytes) {
     if (const auto bytes = ParseBytes(text)) return absl::StrCat(*bytes);
     return Invalid("argument must be a memory value");
   }
   if (type.kind == Type::kOctal &&
-      (text.empty() || text.size() > 4 ||
-       text.find_first_not_of("01234567") != std::string::npos))
+      (text.empty() || text.size() > 4 || text.find_first_not_of("01234567") != std::string::npos))
     return Invalid("argument couldn't be parsed as an octal number");
   return text;
 }
 
 // Four words for each class of clients: its name, the hard limit, the soft one, and
 // its seconds.
-absl::StatusOr<std::string> ParseBufferLimits(const Words& words,
-                                              const std::string& present) {
+absl::StatusOr<std::string> ParseBufferLimits(const Words& words, const std::string& present) {
   if (words.empty() || words.size() % 4 != 0)
     return Invalid("Wrong number of arguments in buffer limit configuration.");
   Words all = absl::StrSplit(present, ' ');
@@ -302,14 +280,12 @@ absl::StatusOr<std::string> ParseBufferLimits(const Words& words,
            !(Is(words[i], "replica") && all[place] == "slave"))
       place += 4;
     if (place == all.size())
-      return Invalid(
-          "Invalid client class specified in buffer limit configuration.");
+      return Invalid("Invalid client class specified in buffer limit configuration.");
     for (size_t k = 1; k < 4; ++k) {
       const auto number = ParseBytes(words[i + k]);
       if (!number)
         return Invalid(
-            "Error in hard, soft or soft_seconds setting in buffer limit "
-            "configuration.");
+            "Error in hard, soft or soft_seconds setting in buffer limit configuration.");
       all[place + k] = absl::StrCat(*number);
     }
   }
@@ -319,8 +295,7 @@ absl::StatusOr<std::string> ParseBufferLimits(const Words& words,
 absl::StatusOr<std::string> ParseOwnSyntax(std::string_view name, Words words,
                                            const std::string& present) {
   if (words.size() == 1) words = SplitWords(words[0]).value_or(Words{});
-  if (name == "client-output-buffer-limit")
-    return ParseBufferLimits(words, present);
+  if (name == "client-output-buffer-limit") return ParseBufferLimits(words, present);
   const auto is_count = [](const std::string& word) {
     return ParseInteger(word).value_or(-1) >= 0;
   };
@@ -335,14 +310,12 @@ absl::StatusOr<std::string> ParseOwnSyntax(std::string_view name, Words words,
       return Endpoint::Parse(word) && std::ranges::count(words, word) == 1;
     };
     if (words.size() > 7 || !std::ranges::all_of(words, is_valid))
-      return Invalid(
-          "argument must be up to 7 different addresses, each as HOST:PORT");
+      return Invalid("argument must be up to 7 different addresses, each as HOST:PORT");
   }
   if (name == "replicaof") {
     if (words.size() != 2) return Invalid("wrong number of arguments");
     if (Is(words[0], "no") && Is(words[1], "one")) return "";
-    if (!Endpoint::Of(words[0], words[1]))
-      return Invalid("Invalid master port");
+    if (!Endpoint::Of(words[0], words[1])) return Invalid("Invalid master port");
   }
   return absl::StrJoin(words, " ");
 }
@@ -350,10 +323,9 @@ absl::StatusOr<std::string> ParseOwnSyntax(std::string_view name, Words words,
 }  // namespace
 }  // namespace directives
 
-absl::StatusOr<std::string> Directive::Parse(
-    const std::vector<std::string>& values, const std::string& present) const {
-  absl::StatusOr<std::string> parsed =
-      directives::Invalid("wrong number of arguments");
+absl::StatusOr<std::string> Directive::Parse(const std::vector<std::string>& values,
+                                             const std::string& present) const {
+  absl::StatusOr<std::string> parsed = directives::Invalid("wrong number of arguments");
   if (type.kind == directives::Type::kOwnSyntax) {
     parsed = directives::ParseOwnSyntax(name, values, present);
   } else if (values.size() == 1) {
@@ -384,14 +356,13 @@ std::span<const Directive> AllDirectives() {
 }
 
 bool IsTuningOfAnotherVersion(std::string_view name) {
-  return std::ranges::any_of(
-      SplitAtSpaces(directives::kTuningOfOtherVersions),
-      [&](std::string_view pattern) {
-        const size_t star = pattern.find('*');
-        if (star == pattern.npos) return name == pattern;
-        return name.starts_with(pattern.substr(0, star)) &&
-               name.ends_with(pattern.substr(star + 1));
-      });
+  return std::ranges::any_of(SplitAtSpaces(directives::kTuningOfOtherVersions),
+                             [&](std::string_view pattern) {
+                               const size_t star = pattern.find('*');
+                               if (star == pattern.npos) return name == pattern;
+                               return name.starts_with(pattern.substr(0, star)) &&
+                                      name.ends_with(pattern.substr(star + 1));
+                             });
 }
 
 const Directive* FindDirective(std::string_view name) {

@@ -15,8 +15,7 @@ struct Endpoint {
   int port = 0;
 
   // nullopt: the host is empty, or the port is not one.
-  static std::optional<Endpoint> Of(std::string_view host,
-                                    std::string_view port) {
+  static std::optional<Endpoint> Of(std::string_view host, std::string_view port) {
     const int64_t number = ParseInteger(port).value_or(0);
     if (host.empty() || number < 1 || number > 65535) return std::nullopt;
     return Endpoint{std::string(host), static_cast<int>(number)};
@@ -27,8 +26,7 @@ struct Endpoint {
     const size_t colon = text.rfind(':');
     if (colon == std::string_view::npos) return std::nullopt;
     std::string_view name = text.substr(0, colon);
-    if (name.starts_with('[') && name.ends_with(']'))
-      name = name.substr(1, name.size() - 2);
+    if (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
     return Of(name, text.substr(colon + 1));
   }
 
@@ -40,8 +38,7 @@ struct Endpoint {
 
   // And no IP address.
   bool has_host_name() const {
-    return host.find(':') == host.npos &&
-           host.find_first_not_of("0123456789.") != host.npos;
+    return host.find(':') == host.npos && host.find_first_not_of("0123456789.") != host.npos;
   }
 
   friend bool operator==(const Endpoint&, const Endpoint&) = default;

@@ -14,8 +14,8 @@ namespace {
 constexpr int kIncludeDepthMax = 16;
 
 // False: there is a circle.
-bool Include(const ConfigLines& lines, const ReadFiles& read, int depth,
-             ConfigLines& all, Faults& faults) {
+bool Include(const ConfigLines& lines, const ReadFiles& read, int depth, ConfigLines& all,
+             Faults& faults) {
   for (const ConfigLine& line : lines) {
     if (line.name != "include") {
       all.push_back(line);
@@ -27,8 +27,7 @@ bool Include(const ConfigLines& lines, const ReadFiles& read, int depth,
       faults.Check(line.Error(std::string(files.status().message())));
     } else {
       for (const ConfigFile& file : *files) {
-        if (!Include(SplitLines(file, faults), read, depth + 1, all, faults))
-          return false;
+        if (!Include(SplitLines(file, faults), read, depth + 1, all, faults)) return false;
       }
     }
   }
@@ -38,13 +37,11 @@ bool Include(const ConfigLines& lines, const ReadFiles& read, int depth,
 }  // namespace
 
 absl::Status ConfigLine::Error(std::string_view what) const {
-  return absl::InvalidArgumentError(
-      absl::StrCat(where, ": ", name, ": ", std::string(what)));
+  return absl::InvalidArgumentError(absl::StrCat(where, ": ", name, ": ", std::string(what)));
 }
 
 bool Faults::Check(const absl::Status& status) {
-  if (!status.ok())
-    absl::StrAppend(&lines_, lines_.empty() ? "" : "\n", status.message());
+  if (!status.ok()) absl::StrAppend(&lines_, lines_.empty() ? "" : "\n", status.message());
   return status.ok();
 }
 
@@ -66,8 +63,7 @@ ConfigLines SplitLines(const ConfigFile& file, Faults& faults) {
     if (text.starts_with('#')) continue;
     std::string where = absl::StrCat(file.path, ", line ", number);
     const auto words = SplitWords(text);
-    if (!words)
-      faults.Check(absl::InvalidArgumentError(where + ": unbalanced quotes"));
+    if (!words) faults.Check(absl::InvalidArgumentError(where + ": unbalanced quotes"));
     if (!words || words->empty()) continue;
     lines.push_back({std::move(where),
                      absl::AsciiStrToLower(words->front()),
@@ -91,15 +87,13 @@ ConfigLines SplitAclFile(const ConfigFile& file) {
   return lines;
 }
 
-ConfigLines ExpandIncludes(const ConfigLines& lines, const ReadFiles& read,
-                           Faults& faults) {
+ConfigLines ExpandIncludes(const ConfigLines& lines, const ReadFiles& read, Faults& faults) {
   ConfigLines all;
   Include(lines, read, 0, all, faults);
   return all;
 }
 
-absl::StatusOr<CommandLine> ParseCommandLine(
-    const std::vector<std::string>& arguments) {
+absl::StatusOr<CommandLine> ParseCommandLine(const std::vector<std::string>& arguments) {
   CommandLine command;
   ConfigLines lines;
   for (const std::string& argument : arguments) {
@@ -115,8 +109,8 @@ absl::StatusOr<CommandLine> ParseCommandLine(
     } else if (command.file.empty()) {
       command.file = argument;
     } else {
-      return absl::InvalidArgumentError(
-          "'" + argument + "' follows the file, but does not begin with --");
+      return absl::InvalidArgumentError("'" + argument +
+                                        "' follows the file, but does not begin with --");
     }
   }
   for (ConfigLine& line : lines) {

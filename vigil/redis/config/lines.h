@@ -45,8 +45,7 @@ struct ConfigFile {
   std::string text;
 };
 // Returns the files that a path names; with wildcards there may be any number.
-using ReadFiles = std::function<absl::StatusOr<std::vector<ConfigFile>>(
-    const std::string& path)>;
+using ReadFiles = std::function<absl::StatusOr<std::vector<ConfigFile>>(const std::string& path)>;
 
 // Without comments and empty lines.
 absl::StatusOr<ConfigLines> SplitLines(const ConfigFile& file);
@@ -56,8 +55,7 @@ ConfigLines SplitLines(const ConfigFile& file, Faults& faults);
 ConfigLines SplitAclFile(const ConfigFile& file);
 
 // Replaces each `include` by the lines of its files.
-ConfigLines ExpandIncludes(const ConfigLines& lines, const ReadFiles& read,
-                           Faults& faults);
+ConfigLines ExpandIncludes(const ConfigLines& lines, const ReadFiles& read, Faults& faults);
 
 // [FILE] [--sentinel] [--directive value ...] ...
 struct CommandLine {
@@ -65,8 +63,7 @@ struct CommandLine {
   bool sentinel = false;
   ConfigLines lines;  // they follow those of the file
 };
-absl::StatusOr<CommandLine> ParseCommandLine(
-    const std::vector<std::string>& arguments);
+absl::StatusOr<CommandLine> ParseCommandLine(const std::vector<std::string>& arguments);
 
 }  // namespace vigil::redis
 

@@ -43,8 +43,7 @@ void Load(const Type& type, const std::string& text, T& time) {
 template <std::derived_from<absl::Duration> T>
 void Store(const Type& type, const T& time, std::string& text) {
   const bool infinite = time == absl::InfiniteDuration();
-  text =
-      std::to_string(infinite ? -1 : absl::Ceil(time, type.unit) / type.unit);
+  text = std::to_string(infinite ? -1 : absl::Ceil(time, type.unit) / type.unit);
 }
 
 // A mode of 0 leaves the default.
@@ -56,26 +55,19 @@ void Load(const Type& type, const std::string& text, int& number) {
   }
 }
 void Store(const Type& type, int number, std::string& text) {
-  text = type.kind == Type::kOctal ? Sprintf("%o", number)
-                                   : option_text::Format(number);
+  text = type.kind == Type::kOctal ? Sprintf("%o", number) : option_text::Format(number);
 }
 
 void Load(const Type&, const std::string& text, Words& words) {
   words = absl::StrSplit(text, ' ', absl::SkipEmpty());
 }
-void Store(const Type&, const Words& words, std::string& text) {
-  text = absl::StrJoin(words, " ");
-}
+void Store(const Type&, const Words& words, std::string& text) { text = absl::StrJoin(words, " "); }
 
 void Load(const Type&, const std::string& text, Fsync& fsync) {
-  fsync = text == "no"       ? Fsync::kNever
-          : text == "always" ? Fsync::kAlways
-                             : Fsync::kEverySecond;
+  fsync = text == "no" ? Fsync::kNever : text == "always" ? Fsync::kAlways : Fsync::kEverySecond;
 }
 void Store(const Type&, Fsync fsync, std::string& text) {
-  text = fsync == Fsync::kNever    ? "no"
-         : fsync == Fsync::kAlways ? "always"
-                                   : "everysec";
+  text = fsync == Fsync::kNever ? "no" : fsync == Fsync::kAlways ? "always" : "everysec";
 }
 
 // No value is 0, as for a port.
@@ -85,8 +77,7 @@ void Load(const Type& type, const std::string& text, std::optional<T>& option) {
   if (text != "0") Load(type, text, option.emplace());
 }
 template <typename T>
-void Store(const Type& type, const std::optional<T>& option,
-           std::string& text) {
+void Store(const Type& type, const std::optional<T>& option, std::string& text) {
   Store(type, option.value_or(T{}), text);
 }
 
@@ -102,24 +93,20 @@ void ForEachLimit(Words& words, auto& port, auto visit) {
 }
 void Load(const Type&, const std::string& text, RedisServerOptions& port) {
   Words words = absl::StrSplit(text, ' ');
-  ForEachLimit(words, port, [](const Type& type, auto& word, auto& limit) {
-    Load(type, word, limit);
-  });
+  ForEachLimit(words, port,
+               [](const Type& type, auto& word, auto& limit) { Load(type, word, limit); });
 }
 void Store(const Type&, const RedisServerOptions& port, std::string& text) {
   Words words = absl::StrSplit(text, ' ');
-  ForEachLimit(words, port, [](const Type& type, auto& word, auto& limit) {
-    Store(type, limit, word);
-  });
+  ForEachLimit(words, port,
+               [](const Type& type, auto& word, auto& limit) { Store(type, limit, word); });
   text = absl::StrJoin(words, " ");
 }
 
 // Calls each(directive, option) for the options of the port.
 void ForEachOfPort(RedisServerOptions& o, auto each) {
   // Gives the braces below their type.
-  const auto visit = [&](const Directive& directive, auto& option) {
-    each(directive, option);
-  };
+  const auto visit = [&](const Directive& directive, auto& option) { each(directive, option); };
   // clang-format off
   visit({"bind", kWords, "* -::*", kAtStart}, o.bind);
   visit({"port", kPort, "6379", kAtStart}, o.port);
@@ -171,8 +158,7 @@ void ForEachOfPort(RedisServerOptions& o, auto each) {
 void ForEachOfNode(Options& options, OptionChanges& changes, auto each) {
   ForEachOption(options, changes, [&](const auto& row) {
     const auto& [name, type, initial] = row.directive;
-    if (!name.empty())
-      each(Directive{name, type, initial, row.change ? kLive : kAtStart}, row);
+    if (!name.empty()) each(Directive{name, type, initial, row.change ? kLive : kAtStart}, row);
   });
 }
 
@@ -201,28 +187,26 @@ RedisServerOptions Config::PortOptions() const {
 Options Config::NodeOptions() const {
   Options options;
   OptionChanges unused;
-  directives::ForEachOfNode(
-      options, unused, [&](const Directive& each, auto& row) {
-        directives::Load(each.type, Text(each.name), row.member);
-      });
+  directives::ForEachOfNode(options, unused, [&](const Directive& each, auto& row) {
+    directives::Load(each.type, Text(each.name), row.member);
+  });
   options.priority = std::min(options.priority, kPriorityMax);
   if (Number("min-replicas-max-lag") == 0) {  // Redis' other way to turn it off
     options.min_replicas_to_write = 0;
     options.min_replicas_max_lag = Options().min_replicas_max_lag;
   }
   // Half of it is for the replicas, and half for the disk.
-  options.close_timeout = 2 * absl::Seconds(std::clamp<int64_t>(
-                                  Number("shutdown-timeout"), 1, 1800));
+  options.close_timeout =
+      2 * absl::Seconds(std::clamp<int64_t>(Number("shutdown-timeout"), 1, 1800));
   return options;
 }
 
 void Config::Adopt(Options node, RedisServerOptions port) {
   node.eviction = node.eviction_policy();
   OptionChanges unused;
-  directives::ForEachOfNode(
-      node, unused, [&](const Directive& each, auto& row) {
-        directives::Store(each.type, row.member, values_.at(each.name));
-      });
+  directives::ForEachOfNode(node, unused, [&](const Directive& each, auto& row) {
+    directives::Store(each.type, row.member, values_.at(each.name));
+  });
   directives::ForEachOfPort(port, [&](const Directive& each, auto& option) {
     directives::Store(each.type, option, values_.at(each.name));
   });
@@ -231,20 +215,17 @@ void Config::Adopt(Options node, RedisServerOptions port) {
 
 void Config::ApplyChanges(RedisServerOptions& port) const {
   directives::ForEachOfPort(port, [&](const Directive& each, auto& option) {
-    if (was_set(each.name))
-      directives::Load(each.type, Text(each.name), option);
+    if (was_set(each.name)) directives::Load(each.type, Text(each.name), option);
   });
 }
 
 OptionChanges Config::NodeChanges() const {
   Options unused;
   OptionChanges changes;
-  directives::ForEachOfNode(
-      unused, changes, [&](const Directive& each, auto& row) {
-        if (row.change && was_set(each.name))
-          directives::Load(each.type, Text(each.name),
-                           row.change->emplace(row.Placeholder()));
-      });
+  directives::ForEachOfNode(unused, changes, [&](const Directive& each, auto& row) {
+    if (row.change && was_set(each.name))
+      directives::Load(each.type, Text(each.name), row.change->emplace(row.Placeholder()));
+  });
   if (changes.priority > kPriorityMax) changes.priority = kPriorityMax;
   return changes;
 }

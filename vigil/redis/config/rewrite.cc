@@ -32,17 +32,14 @@ std::string LineOf(Words words) {
 // In one spelling. A monitor's name comes before its option, so that the lines of a
 // monitor have a prefix in common: {"monitor", NAME, OPTION, ...}.
 Words KeyOf(absl::string_view line) {
-  Words words = SplitWords(std::string(absl::StripAsciiWhitespace(line)))
-                    .value_or(Words{});
+  Words words = SplitWords(std::string(absl::StripAsciiWhitespace(line))).value_or(Words{});
   if (words.empty()) return {""};
   absl::AsciiStrToLower(&words[0]);
-  if (const Directive* const known = FindDirective(words[0]))
-    words[0] = known->name;
+  if (const Directive* const known = FindDirective(words[0])) words[0] = known->name;
   if (words[0] != "sentinel" || words.size() < 3) return words;
   absl::AsciiStrToLower(&words[1]);
   if (words.size() == 3) return words;
-  const std::string option =
-      Is(words[1], "known-slave") ? "known-replica" : words[1];
+  const std::string option = Is(words[1], "known-slave") ? "known-replica" : words[1];
   words[0] = "monitor";
   words[1] = std::exchange(words[2], option);
   return words;
@@ -67,8 +64,7 @@ bool Put(std::string& text, const Words& key, const Words& words = {}) {
       absl::StrAppend(&kept, line, "\n");
     }
   }
-  if (!words.empty())
-    kept.insert(std::min(place, kept.size()), LineOf(words) + end);
+  if (!words.empty()) kept.insert(std::min(place, kept.size()), LineOf(words) + end);
   text = std::move(kept);
   return found;
 }
@@ -80,15 +76,13 @@ template <typename T>
 absl::StatusOr<T> ReadBack(const ConfigSource& source, auto... more) {
   Faults faults;
   ConfigLines lines = SplitLines(source.file, faults);
-  lines.insert(lines.end(), source.command_line.begin(),
-               source.command_line.end());
+  lines.insert(lines.end(), source.command_line.begin(), source.command_line.end());
   auto config = T::Read(ExpandIncludes(lines, source.read, faults), more...);
   return faults.status().ok() ? config : faults.status();
 }
 
 // The new lines, by name, of the users that differ. No words: the user is gone.
-std::map<std::string, Words> ChangedUsers(const acl::UserMap& from,
-                                          const acl::UserMap& to) {
+std::map<std::string, Words> ChangedUsers(const acl::UserMap& from, const acl::UserMap& to) {
   std::map<std::string, Words> changed;
   for (const auto& [name, user] : from) {
     if (!to.contains(name)) changed[name] = {};
@@ -117,24 +111,20 @@ std::set<Words> KnownOf(const MonitorConfig& monitor) {
   std::set<Words> keys;
   for (const Endpoint& at : monitor.servers) {
     if (at != monitor.servers[0])
-      keys.insert({"monitor", monitor.name, "known-replica", at.host,
-                   absl::StrCat(at.port)});
+      keys.insert({"monitor", monitor.name, "known-replica", at.host, absl::StrCat(at.port)});
   }
   for (const auto& [id, at] : monitor.sentinels)
-    keys.insert({"monitor", monitor.name, "known-sentinel", at.host,
-                 absl::StrCat(at.port), id});
+    keys.insert({"monitor", monitor.name, "known-sentinel", at.host, absl::StrCat(at.port), id});
   return keys;
 }
 
 // Redis refuses a file with a host name unless it has this line.
 void AllowHost(std::string& text, const std::string& host) {
   if (Endpoint{host}.has_host_name())
-    Put(text, {"sentinel", "resolve-hostnames"},
-        {"sentinel", "resolve-hostnames", "yes"});
+    Put(text, {"sentinel", "resolve-hostnames"}, {"sentinel", "resolve-hostnames", "yes"});
 }
 
-void PutKnown(std::string& text, const std::set<Words>& old,
-              const std::set<Words>& now) {
+void PutKnown(std::string& text, const std::set<Words>& old, const std::set<Words>& now) {
   for (const Words& key : old) {
     if (!now.contains(key)) Put(text, key);
   }
@@ -147,8 +137,7 @@ void PutKnown(std::string& text, const std::set<Words>& old,
   }
 }
 
-void PutOptions(std::string& text, const MonitorConfig& old,
-                const MonitorConfig& now) {
+void PutOptions(std::string& text, const MonitorConfig& old, const MonitorConfig& now) {
   for (const auto& [option, value] : OptionsOf(now)) {
     if (value == OptionsOf(old).at(option)) continue;
     Put(text, {"monitor", now.name, option},
@@ -157,8 +146,7 @@ void PutOptions(std::string& text, const MonitorConfig& old,
 }
 
 // `old` has no servers if the monitor is new.
-void PutMonitor(std::string& text, const MonitorConfig& old,
-                const MonitorConfig& now) {
+void PutMonitor(std::string& text, const MonitorConfig& old, const MonitorConfig& now) {
   const std::string& name = now.name;
   const Endpoint& master = now.servers[0];
   const std::string port = absl::StrCat(master.port);
@@ -166,8 +154,7 @@ void PutMonitor(std::string& text, const MonitorConfig& old,
   if (moved || old.quorum != now.quorum) {
     Put(text, {"monitor", name, "quorum"});
     Put(text, {"monitor", name, "monitor"},
-        {"sentinel", "monitor", name, master.host, port,
-         absl::StrCat(now.quorum)});
+        {"sentinel", "monitor", name, master.host, port, absl::StrCat(now.quorum)});
   }
   if (moved) AllowHost(text, master.host);
   PutKnown(text, KnownOf(old), KnownOf(now));
@@ -177,12 +164,9 @@ void PutMonitor(std::string& text, const MonitorConfig& old,
 }  // namespace
 }  // namespace rewrite
 
-absl::StatusOr<std::string> RewriteConfig(const Config& present,
-                                          ConfigSource source) {
+absl::StatusOr<std::string> RewriteConfig(const Config& present, ConfigSource source) {
   std::string& text = source.file.text;
-  const auto read_back = [&] {
-    return rewrite::ReadBack<Config>(source, source.sentinel);
-  };
+  const auto read_back = [&] { return rewrite::ReadBack<Config>(source, source.sentinel); };
   auto next = read_back();
   if (!next.ok()) return next.status();
   for (const std::string& name : present.set_by_command) {
@@ -191,26 +175,23 @@ absl::StatusOr<std::string> RewriteConfig(const Config& present,
   }
   if (next = read_back(); !next.ok()) return next.status();
   if (!next->Text("aclfile").empty()) return text;
-  for (const auto& [name, line] :
-       rewrite::ChangedUsers(next->users, present.users))
+  for (const auto& [name, line] : rewrite::ChangedUsers(next->users, present.users))
     rewrite::Put(text, {"user", name}, line);
   if (next = read_back(); !next.ok()) return next.status();
   if (next->Text("requirepass") == present.Text("requirepass") &&
       rewrite::ChangedUsers(next->users, present.users).empty())
     return text;
   return absl::InvalidArgumentError(
-      "requirepass, an included file or the command line would give the next "
-      "start other users or passwords");
+      "requirepass, an included file or the command line would give the next start other users or "
+      "passwords");
 }
 
-absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
-                                            ConfigSource source) {
+absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present, ConfigSource source) {
   std::string& text = source.file.text;
   const auto before = rewrite::ReadBack<SentinelConfig>(source);
   if (!before.ok()) return before.status();
   for (const MonitorConfig& old : before->monitors) {
-    const auto now =
-        std::ranges::find(present.monitors, old.name, &MonitorConfig::name);
+    const auto now = std::ranges::find(present.monitors, old.name, &MonitorConfig::name);
     if (!rewrite::Has(text, {"monitor", old.name, "monitor"})) {
       if (now != present.monitors.end()) rewrite::PutOptions(text, old, *now);
     } else if (now != present.monitors.end()) {
@@ -230,13 +211,12 @@ absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present,
   return text;
 }
 
-absl::StatusOr<std::string> RewriteGlobals(
-    const SentinelConfig& present, const std::vector<std::string>& options,
-    ConfigSource source) {
+absl::StatusOr<std::string> RewriteGlobals(const SentinelConfig& present,
+                                           const std::vector<std::string>& options,
+                                           ConfigSource source) {
   const auto values = present.Globals();
   for (const std::string& option : options) {
-    rewrite::Put(source.file.text, {"sentinel", option},
-                 {"sentinel", option, values.at(option)});
+    rewrite::Put(source.file.text, {"sentinel", option}, {"sentinel", option, values.at(option)});
   }
   const auto next = rewrite::ReadBack<SentinelConfig>(source);
   if (!next.ok()) return next.status();
@@ -248,8 +228,7 @@ absl::StatusOr<std::string> RewriteGlobals(
 }
 
 absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
-                                              const std::string& name,
-                                              bool is_new,
+                                              const std::string& name, bool is_new,
                                               const ConfigSource& source) {
   const auto next = rewrite::ReadBack<SentinelConfig>(source);
   if (!next.ok()) return next.status();
@@ -264,13 +243,11 @@ absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
     return all;
   };
   if (settings(*next) == settings(present)) return source.file.text;
-  return absl::InvalidArgumentError(
-      "an included file or the command line says otherwise");
+  return absl::InvalidArgumentError("an included file or the command line says otherwise");
 }
 
 absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
-                                        const KnownServers& known,
-                                        ConfigSource source) {
+                                        const KnownServers& known, ConfigSource source) {
   rewrite::Words line, note;
   if (master) line = {"replicaof", master->host, absl::StrCat(master->port)};
   if (!known.voters.empty()) {
@@ -281,14 +258,12 @@ absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
   rewrite::Put(source.file.text, {"replicaof"}, line);
   rewrite::Put(source.file.text, {rewrite::kVotersNote}, note);
   rewrite::Put(source.file.text, {rewrite::kMasterNote},
-               known.last_master.empty()
-                   ? rewrite::Words{}
-                   : rewrite::Words{rewrite::kMasterNote, known.last_master});
+               known.last_master.empty() ? rewrite::Words{}
+                                         : rewrite::Words{rewrite::kMasterNote, known.last_master});
   const auto next = rewrite::ReadBack<Config>(source, /*sentinel=*/false);
   if (!next.ok()) return next.status();
   if (next->replicaof() == master) return source.file.text;
-  return absl::InvalidArgumentError(
-      "an included file or the command line has another replicaof");
+  return absl::InvalidArgumentError("an included file or the command line has another replicaof");
 }
 
 KnownServers NotedServers(const std::string& text) {

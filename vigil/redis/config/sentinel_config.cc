@@ -16,11 +16,10 @@ struct InertSentinelDirective {
 };
 constexpr char kEpochs[] = "the servers vote, and keep the epochs";
 constexpr char kRestart[] = "a restart always ends an epoch";
-constexpr char kThroughServers[] =
-    "sentinels find each other through the servers";
+constexpr char kThroughServers[] = "sentinels find each other through the servers";
 constexpr char kNoCalls[] =
-    "it is for logging in to other sentinels, and these agree through the "
-    "servers; requirepass and user guard this port";
+    "it is for logging in to other sentinels, and these agree through the servers; requirepass and "
+    "user guard this port";
 constexpr InertSentinelDirective kInertSentinelDirectives[] = {
     {"announce-hostnames", 1, "hosts are announced as they are spelt"},
     {"config-epoch", 2, kEpochs},
@@ -61,20 +60,17 @@ absl::Status SetGlobal(const std::string& option, const std::string& value,
 }
 
 // `words` follow `sentinel`. kNotFound: they are no directive.
-absl::Status TakeSentinelLine(const std::string& option,
-                              const std::vector<std::string>& words,
+absl::Status TakeSentinelLine(const std::string& option, const std::vector<std::string>& words,
                               SentinelConfig& config) {
   for (const auto& [name, values, why] : kInertSentinelDirectives) {
     if (option != name || words.size() != values + 1) continue;
     const std::string note = absl::StrCat("sentinel ", option, ": ", why);
-    if (std::ranges::count(config.without_effect, note) == 0)
-      config.without_effect.push_back(note);
+    if (std::ranges::count(config.without_effect, note) == 0) config.without_effect.push_back(note);
     return absl::OkStatus();
   }
   if (words.size() < 2) return absl::NotFoundError("");
   if (words.size() == 2) return SetGlobal(option, words[1], config);
-  const auto monitor =
-      std::ranges::find(config.monitors, words[1], &MonitorConfig::name);
+  const auto monitor = std::ranges::find(config.monitors, words[1], &MonitorConfig::name);
   if (option == "monitor" && words.size() == 5) {
     if (monitor != config.monitors.end())
       return absl::InvalidArgumentError("Duplicate master name.");
@@ -86,24 +82,20 @@ absl::Status TakeSentinelLine(const std::string& option,
     return absl::InvalidArgumentError("no `sentinel monitor` has this name");
   if (words.size() == 3) return monitor->Set(option, words[2]);
   if (option == "known-sentinel" && words.size() == 5) {
-    if (const auto at = Endpoint::Of(words[2], words[3]))
-      monitor->sentinels[words[4]] = *at;
+    if (const auto at = Endpoint::Of(words[2], words[3])) monitor->sentinels[words[4]] = *at;
     return absl::OkStatus();
   }
-  if (words.size() > 4 ||
-      (option != "known-replica" && option != "known-slave"))
+  if (words.size() > 4 || (option != "known-replica" && option != "known-slave"))
     return absl::NotFoundError("");
   const auto replica = Endpoint::Of(words[2], words[3]);
   if (!replica) return Allowed("a host and a port");
-  if (std::ranges::count(monitor->servers, *replica) == 0)
-    monitor->servers.push_back(*replica);
+  if (std::ranges::count(monitor->servers, *replica) == 0) monitor->servers.push_back(*replica);
   return absl::OkStatus();
 }
 
 }  // namespace
 
-absl::StatusOr<MonitorConfig> MonitorConfig::Of(const std::string& name,
-                                                const std::string& host,
+absl::StatusOr<MonitorConfig> MonitorConfig::Of(const std::string& name, const std::string& host,
                                                 const std::string& port,
                                                 const std::string& quorum) {
   const auto plain = [](unsigned char c) { return c > ' ' && c != '/'; };
@@ -117,8 +109,7 @@ absl::StatusOr<MonitorConfig> MonitorConfig::Of(const std::string& name,
   return config;
 }
 
-absl::Status MonitorConfig::Set(const std::string& option,
-                                const std::string& value) {
+absl::Status MonitorConfig::Set(const std::string& option, const std::string& value) {
   const int64_t number = ParseInteger(value).value_or(0);
   if (option == "quorum") {
     if (number < 1 || number > INT32_MAX) return Allowed("1 or more");
@@ -154,15 +145,13 @@ std::map<std::string, std::string> SentinelConfig::Globals() const {
           {"sentinel-user", ""}};
 }
 
-absl::Status SentinelConfig::Set(const std::string& option,
-                                 const std::string& value) {
+absl::Status SentinelConfig::Set(const std::string& option, const std::string& value) {
   const auto in_force = Globals();
   if (!in_force.contains(option)) return absl::NotFoundError("");
   for (const InertSentinelDirective& inert : kInertSentinelDirectives) {
     if (inert.name != option) continue;
-    return Is(value, in_force.at(option))
-               ? absl::OkStatus()
-               : absl::InvalidArgumentError(inert.why);
+    return Is(value, in_force.at(option)) ? absl::OkStatus()
+                                          : absl::InvalidArgumentError(inert.why);
   }
   return SetGlobal(option, value, *this);
 }
@@ -173,16 +162,14 @@ absl::StatusOr<SentinelConfig> SentinelConfig::Read(const ConfigLines& lines) {
   for (const bool monitors : {true, false}) {
     for (const ConfigLine& line : lines) {
       if (line.name != "sentinel") continue;
-      const std::string option =
-          line.values.empty() ? "" : absl::AsciiStrToLower(line.values[0]);
+      const std::string option = line.values.empty() ? "" : absl::AsciiStrToLower(line.values[0]);
       if ((option == "monitor") != monitors) continue;
       const absl::Status taken = TakeSentinelLine(option, line.values, config);
       if (taken.ok()) continue;
-      faults.Check(line.Error(
-          absl::StrCat(option, ": ",
-                       absl::IsNotFound(taken)
-                           ? "unknown directive, or wrong number of arguments"
-                           : taken.message())));
+      faults.Check(line.Error(absl::StrCat(option, ": ",
+                                           absl::IsNotFound(taken)
+                                               ? "unknown directive, or wrong number of arguments"
+                                               : taken.message())));
     }
   }
   return faults.Or(config);

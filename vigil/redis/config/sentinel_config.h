@@ -26,14 +26,11 @@ struct MonitorConfig {
   std::string auth_pass = {};
   std::string notification_script = {};
   std::string client_reconfig_script = {};
-  std::map<std::string, Endpoint> sentinels =
-      {};  // each `known-sentinel`, by its id
+  std::map<std::string, Endpoint> sentinels = {};  // each `known-sentinel`, by its id
 
   // The arguments of `monitor`. Errors are in the words of SENTINEL MONITOR.
-  static absl::StatusOr<MonitorConfig> Of(const std::string& name,
-                                          const std::string& host,
-                                          const std::string& port,
-                                          const std::string& quorum);
+  static absl::StatusOr<MonitorConfig> Of(const std::string& name, const std::string& host,
+                                          const std::string& port, const std::string& quorum);
 
   // An option of SENTINEL SET, in lower case.
   //   kNotFound         there is no such option

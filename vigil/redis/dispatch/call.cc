@@ -51,23 +51,19 @@ std::string WrongArityError(std::string_view command) {
   return Concat({"ERR wrong number of arguments for '", command, "' command"});
 }
 
-std::string SubcommandError(std::string_view command,
-                            std::string_view subcommand) {
-  return Concat({"ERR unknown subcommand or wrong number of arguments for '",
-                 subcommand, "'. Try ",
+std::string SubcommandError(std::string_view command, std::string_view subcommand) {
+  return Concat({"ERR unknown subcommand or wrong number of arguments for '", subcommand, "'. Try ",
                  absl::AsciiStrToUpper(std::string(command)), " HELP."});
 }
 
 void Call::Run() {
-  if (command.has(kDenyOom) && context_.data != nullptr &&
-      OverMemoryLimit(data()))
+  if (command.has(kDenyOom) && context_.data != nullptr && OverMemoryLimit(data()))
     return Abort(std::string(kOutOfMemoryError));
   RunAdmitted();
 }
 
 void Call::RunAdmitted() {
-  if (context_.no_touch && command.is_data())
-    SetReadsTouch(data(), command.name == "touch");
+  if (context_.no_touch && command.is_data()) SetReadsTouch(data(), command.name == "touch");
   if (command.has(kWrite) && Wants(EventClass::kNew) && command.is_data()) {
     absent_.clear();
     command.ForEachKey(arguments, [&](std::string_view key) {
@@ -80,8 +76,7 @@ void Call::RunAdmitted() {
 }
 
 bool Call::Wants(EventClass type) const {
-  return service().wants_events() &&
-         WantsEvents(service().options()->notify_keyspace_events, type);
+  return service().wants_events() && WantsEvents(service().options()->notify_keyspace_events, type);
 }
 
 std::optional<int64_t> Call::Integer(size_t i, std::string_view error) {
@@ -93,12 +88,10 @@ std::optional<int64_t> Call::Integer(size_t i, std::string_view error) {
 std::optional<int> Call::Database(size_t i) {
   const std::optional<int64_t> number = Integer(i);
   if (!number) return std::nullopt;
-  if (*number >= 0 && *number < service().limits().databases)
-    return static_cast<int>(*number);
+  if (*number >= 0 && *number < service().limits().databases) return static_cast<int>(*number);
   reply.Error(*number == static_cast<int32_t>(*number)
                   ? "ERR DB index is out of range"
-                  : "ERR value is out of range, value must between -2147483648 "
-                    "and 2147483647");
+                  : "ERR value is out of range, value must between -2147483648 and 2147483647");
   return std::nullopt;
 }
 
@@ -116,10 +109,8 @@ std::optional<KeyInfo> Call::Inspect(std::string_view key) {
 
 void Call::OnLookup(std::string_view key, bool hit) {
   if (!command.has(kReadOnly)) return;
-  if (context_.tracker != 0)
-    service().tracking().Remember(context_.tracker, key);
-  service().statistics().Add(hit ? Counter::kKeyspaceHits
-                                 : Counter::kKeyspaceMisses);
+  if (context_.tracker != 0) service().tracking().Remember(context_.tracker, key);
+  service().statistics().Add(hit ? Counter::kKeyspaceHits : Counter::kKeyspaceMisses);
   if (hit || !Wants(EventClass::kMiss)) return;
   // A read has no record in the log.
   ForEachMessage(EncodeEvent(EventClass::kMiss, "keymiss", database(), key),
@@ -129,24 +120,20 @@ void Call::OnLookup(std::string_view key, bool hit) {
                  });
 }
 
-void Call::Notify(EventClass type, std::string_view event, std::string_view key,
-                  int database) {
-  if (type == EventClass::kNew ? !Wants(type) : !service().wants_events())
-    return;
+void Call::Notify(EventClass type, std::string_view event, std::string_view key, int database) {
+  if (type == EventClass::kNew ? !Wants(type) : !service().wants_events()) return;
   if ((IsOfDataType(type) || event == "expire") && absent_.erase(key) != 0)
     Notify(EventClass::kNew, "new", key, database);
   // It fails only if the record is full. The write then stands without its event.
   Publish(kEventChannel, EncodeEvent(type, event, database, key)).IgnoreError();
 }
 
-absl::Status Call::PublishLocally(std::string_view channel,
-                                  std::string_view message) {
+absl::Status Call::PublishLocally(std::string_view channel, std::string_view message) {
   // As much as the log would take of one transaction.
   size_t& bytes = context_.effects.local_message_bytes;
   bytes += 2 * sizeof(std::string) + channel.size() + message.size();
   if (bytes > 2 * service().limits().max_value_bytes + (128 << 10))
-    return absl::InvalidArgumentError(
-        "the messages of one transaction are too large");
+    return absl::InvalidArgumentError("the messages of one transaction are too large");
   context_.effects.local_messages.emplace_back(channel, message);
   return absl::OkStatus();
 }
@@ -157,41 +144,34 @@ absl::Status Call::Publish(std::string_view channel, std::string_view message) {
   return data().Publish(channel, message).status();
 }
 
-bool Call::MayRun(const RedisCommand& other, Arguments words,
-                  bool reads_any_key) const {
-  return !context_.user ||
-         !CheckRights(*context_.user, other, words, reads_any_key);
+bool Call::MayRun(const RedisCommand& other, Arguments words, bool reads_any_key) const {
+  return !context_.user || !CheckRights(*context_.user, other, words, reads_any_key);
 }
 
 void Call::Deny(const acl::Denial& denial, Reply& out) {
   constexpr size_t kLoggedMax = 16;  // a script can be refused without end
   auto& denials = context_.effects.denials;
   if (denials.size() < kLoggedMax)
-    denials.emplace_back(denial.reason,
-                         denial.object.substr(0, LoggedDenial::kNameBytesMax));
+    denials.emplace_back(denial.reason, denial.object.substr(0, LoggedDenial::kNameBytesMax));
   out.Error("ERR ACL failure in script: " + DenialText(denial, *context_.user));
 }
 
 bool Call::AbortToShowNode() {
-  if (context_.shown || context_.forwarded || !context_.effects.repeatable)
-    return false;
+  if (context_.shown || context_.forwarded || !context_.effects.repeatable) return false;
   Abort(std::string(kNodeNotShownError));
   context_.effects.needs_shown = true;
   return true;
 }
 
 void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
-  if (nested.has(kNoScript) ||
-      !(nested.is_data() || nested.has(kPure | kShowsNode)))
+  if (nested.has(kNoScript) || !(nested.is_data() || nested.has(kPure | kShowsNode)))
     return out.Error("ERR This Redis command is not allowed from script");
   if (context_.user) {
-    if (const auto denial = CheckRights(*context_.user, nested, words))
-      return Deny(*denial, out);
+    if (const auto denial = CheckRights(*context_.user, nested, words)) return Deny(*denial, out);
   }
   if (command.has(kReadOnly) && nested.has(kWrite | kMayWrite))
     return out.Error(kReadOnlyScriptError);
-  if (nested.has(kWrite) && !context_.refusal.ok())
-    return out.Error(ErrorOf(context_.refusal));
+  if (nested.has(kWrite) && !context_.refusal.ok()) return out.Error(ErrorOf(context_.refusal));
   if (nested.has(kShowsNode) && context_.shown == nullptr) {
     AbortToShowNode();
     return out.Error(kNodeNotShownError);
@@ -199,8 +179,7 @@ void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
   const size_t begin = out.size();
   Stopwatch stopwatch;
   Call(context_, nested, words, out).RunAdmitted();
-  service().statistics().AddCall(nested, stopwatch.Lap(),
-                                 out.Since(begin).starts_with('-'));
+  service().statistics().AddCall(nested, stopwatch.Lap(), out.Since(begin).starts_with('-'));
   // More would disconnect the monitors anyway.
   constexpr size_t kMonitorBytesMax = 64 << 20;
   std::string& lines = context_.effects.monitor_lines;

@@ -52,30 +52,27 @@ inline constexpr std::string_view kReadOnlyScriptError =
 inline constexpr std::string_view kOutOfMemoryError =
     "OOM command not allowed when used memory > 'maxmemory'.";
 inline constexpr std::string_view kMasterDownError =
-    "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set "
-    "to 'no'.";
+    "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
 // The reply to INFO where Call::AbortToShowNode cannot help.
 inline constexpr std::string_view kNodeNotShownError =
-    "ERR INFO cannot be called in a script that a replica has forwarded, after "
-    "another function in MULTI, or by a function that does not spell out its "
-    "name";
+    "ERR INFO cannot be called in a script that a replica has forwarded, after another function in "
+    "MULTI, or by a function that does not spell out its name";
 
 // Redis' error for a status of the node: "READONLY You can't write ...".
 std::string ErrorOf(const absl::Status& status);
 // For a read that was not as fresh as CLIENT FRESHNESS asks for.
 std::string StaleError(const absl::Status& status);
 std::string WrongArityError(std::string_view command);
-std::string SubcommandError(std::string_view command,
-                            std::string_view subcommand);
+std::string SubcommandError(std::string_view command, std::string_view subcommand);
 
 // What the commands of one transaction share.
 struct Context {
   Service& service;
   Session* session = nullptr;  // null within a transaction
   int database = 0;
-  uint64_t tracker = 0;  // the client that caches what is read; 0: none
+  uint64_t tracker = 0;                        // the client that caches what is read; 0: none
   std::shared_ptr<const acl::User> user = {};  // null: one with all rights
-  uint64_t no_loop = 0;  // the client that is not told of these writes; 0: none
+  uint64_t no_loop = 0;   // the client that is not told of these writes; 0: none
   bool no_touch = false;  // CLIENT NO-TOUCH
   Transaction* data = nullptr;
   // Not OK: why this transaction is read-only although its commands may write.
@@ -86,13 +83,11 @@ struct Context {
 
   // What a run of the transaction leaves to be done once it has counted.
   struct Effects {
-    std::string abort_error;  // not empty: it is undone
-    bool needs_shown =
-        false;  // that is why: it runs again, with Context::shown
+    std::string abort_error;   // not empty: it is undone
+    bool needs_shown = false;  // that is why: it runs again, with Context::shown
     bool published = false;
     bool popped = false;
-    bool repeatable =
-        true;  // no function has run, whose variables cannot be undone
+    bool repeatable = true;  // no function has run, whose variables cannot be undone
     std::vector<std::pair<std::string, std::string>> local_messages;
     size_t local_message_bytes = 0;
     std::string monitor_lines;
@@ -101,24 +96,19 @@ struct Context {
     struct Block {
       absl::Duration timeout;
       std::vector<std::string> again;
-      static auto Members(auto& self) {
-        return std::tie(self.timeout, self.again);
-      }
+      static auto Members(auto& self) { return std::tie(self.timeout, self.again); }
     };
     std::optional<Block> block;
 
     // Of a command that is neither a script nor blocking.
-    bool empty() const {
-      return abort_error.empty() && !published && local_messages.empty();
-    }
+    bool empty() const { return abort_error.empty() && !published && local_messages.empty(); }
   };
   Effects effects = {};
 };
 
 class Call {
  public:
-  Call(Context& context, const RedisCommand& called, Arguments words,
-       Reply& out)
+  Call(Context& context, const RedisCommand& called, Arguments words, Reply& out)
       : command(called), arguments(words), reply(out), context_(context) {}
 
   const RedisCommand& command;
@@ -151,8 +141,7 @@ class Call {
 
   // --- These reply with the error if they return nullopt or false.
 
-  std::optional<int64_t> Integer(size_t i,
-                                 std::string_view error = kNotAnIntegerError);
+  std::optional<int64_t> Integer(size_t i, std::string_view error = kNotAnIntegerError);
   // The number of a database that exists.
   std::optional<int> Database(size_t i);
   bool Check(const absl::Status& status) {
@@ -192,8 +181,7 @@ class Call {
   void Notify(EventClass type, std::string_view event, std::string_view key) {
     Notify(type, event, key, database());
   }
-  void Notify(EventClass type, std::string_view event, std::string_view key,
-              int database);
+  void Notify(EventClass type, std::string_view event, std::string_view key, int database);
   // To the subscribers of all nodes; where writes are refused, of this one.
   absl::Status Publish(std::string_view channel, std::string_view message);
 
@@ -205,8 +193,7 @@ class Call {
   }
 
   // As CheckRights, for the client's user.
-  bool MayRun(const RedisCommand& other, Arguments words,
-              bool reads_any_key = false) const;
+  bool MayRun(const RedisCommand& other, Arguments words, bool reads_any_key = false) const;
 
   // Runs a command of a script in this transaction, and writes its reply, perhaps
   // an error, to `out`. Refuses what is kNoScript, or neither a data command nor
@@ -220,8 +207,7 @@ class Call {
   void Deny(const acl::Denial& denial, Reply& out);
   void OnLookup(std::string_view key, bool hit);
   bool Wants(EventClass type) const;
-  absl::Status PublishLocally(std::string_view channel,
-                              std::string_view message);
+  absl::Status PublishLocally(std::string_view channel, std::string_view message);
 
   Context& context_;
   std::set<std::string_view> absent_;  // of its keys, if `new` is wanted

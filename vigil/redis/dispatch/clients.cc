@@ -19,8 +19,7 @@ std::string HostOfClient(const Mailbox& mailbox) {
 
 std::shared_ptr<Mailbox> Clients::Add(Peer peer, std::optional<uint64_t> id) {
   const MutexLock lock(mutex_);
-  auto mailbox =
-      std::make_shared<Mailbox>(id ? *id : ++last_id_, std::move(peer));
+  auto mailbox = std::make_shared<Mailbox>(id ? *id : ++last_id_, std::move(peer));
   by_id_[mailbox->id()] = mailbox;
   return mailbox;
 }
@@ -74,12 +73,10 @@ bool Clients::EvictStranger(size_t spared) {
   size_t count = 0;
   for (const auto& [host, ids] : strangers_) count += ids.size();
   if (count <= spared) return false;
-  const auto host =
-      std::ranges::min_element(strangers_, [](const auto& a, const auto& b) {
-        if (a.second.size() != b.second.size())
-          return a.second.size() > b.second.size();
-        return *a.second.begin() < *b.second.begin();
-      });
+  const auto host = std::ranges::min_element(strangers_, [](const auto& a, const auto& b) {
+    if (a.second.size() != b.second.size()) return a.second.size() > b.second.size();
+    return *a.second.begin() < *b.second.begin();
+  });
   const uint64_t oldest = *host->second.begin();
   evicted_.insert(oldest);
   host->second.erase(oldest);
@@ -141,24 +138,21 @@ std::string ClientLine(const Mailbox& client, absl::Time now) {
       "multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s "
       "user=%s redir=-1 resp=%d lib-name=%s lib-ver=%s\n",
       client.id(), peer.address, peer.local_address, peer.descriptor, info.name,
-      absl::ToInt64Seconds(now - info.connected_at),
-      absl::ToInt64Seconds(now - info.active_at), flags.empty() ? "N" : flags,
-      info.database, info.channels, info.patterns, info.shard_channels,
+      absl::ToInt64Seconds(now - info.connected_at), absl::ToInt64Seconds(now - info.active_at),
+      flags.empty() ? "N" : flags, info.database, info.channels, info.patterns, info.shard_channels,
       info.queued, info.watched, info.input_bytes, info.output_bytes,
-      info.input_bytes + info.output_bytes,
-      info.last_command ? info.last_command->name : "NULL", info.user,
-      info.protocol, library.name, library.version);
+      info.input_bytes + info.output_bytes, info.last_command ? info.last_command->name : "NULL",
+      info.user, info.protocol, library.name, library.version);
 }
 
-std::string MonitorLine(int database, std::string_view source,
-                        const RedisCommand& command, Arguments arguments) {
+std::string MonitorLine(int database, std::string_view source, const RedisCommand& command,
+                        Arguments arguments) {
   const int64_t now = absl::ToUnixMicros(absl::Now());
-  std::string line = Sprintf("+%d.%06d [%d %s]", now / 1'000'000,
-                             now % 1'000'000, database, std::string(source));
+  std::string line =
+      Sprintf("+%d.%06d [%d %s]", now / 1'000'000, now % 1'000'000, database, std::string(source));
   for (size_t i = 0; i < arguments.size(); ++i) {
     line += ' ';
-    line +=
-        Quoted(i > 0 && command.has(kSensitive) ? "(redacted)" : arguments[i]);
+    line += Quoted(i > 0 && command.has(kSensitive) ? "(redacted)" : arguments[i]);
   }
   return line + "\r\n";
 }

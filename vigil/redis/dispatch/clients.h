@@ -24,8 +24,7 @@
 
 namespace vigil::redis {
 
-inline constexpr std::string_view kMaxClientsError =
-    "ERR max number of clients reached";
+inline constexpr std::string_view kMaxClientsError = "ERR max number of clients reached";
 
 class Clients {
  public:
@@ -62,8 +61,7 @@ class Clients {
   void Unpause();
   // The end of the pause for such a command; in the past if there is none.
   absl::Time PausedUntil(bool writes) const {
-    return absl::FromUnixMillis(writes || pause_all_ ? pause_end_ms_.load()
-                                                     : 0);
+    return absl::FromUnixMillis(writes || pause_all_ ? pause_end_ms_.load() : 0);
   }
   // Cheap while there is no pause, so that each command can ask.
   bool IsPaused(bool writes, absl::Time now) const {
@@ -88,8 +86,8 @@ class Clients {
 std::string ClientLine(const Mailbox& client, absl::Time now);
 
 // What MONITOR shows of a command, encoded. `source` is an address, or "lua".
-std::string MonitorLine(int database, std::string_view source,
-                        const RedisCommand& command, Arguments arguments);
+std::string MonitorLine(int database, std::string_view source, const RedisCommand& command,
+                        Arguments arguments);
 
 }  // namespace vigil::redis
 

@@ -21,9 +21,7 @@ std::string_view Shortened(std::string_view word, size_t size) {
   return word.substr(0, std::min(size, word.find('\0')));
 }
 
-std::string Upper(std::string_view word) {
-  return absl::AsciiStrToUpper(std::string(word));
-}
+std::string Upper(std::string_view word) { return absl::AsciiStrToUpper(std::string(word)); }
 
 acl::Categories CategoriesOfRow(const RedisCommand& command) {
   const std::pair<std::string_view, bool> implied[] = {
@@ -36,8 +34,7 @@ acl::Categories CategoriesOfRow(const RedisCommand& command) {
       {"blocking", command.has(kBlocking)},
       {"dangerous", command.has(kAdmin | kDangerous)}};
   acl::Categories all = 0;
-  for (const auto& [name, holds] : implied)
-    all |= holds ? acl::CategoryNamed(name) : 0;
+  for (const auto& [name, holds] : implied) all |= holds ? acl::CategoryNamed(name) : 0;
   for (const std::string_view name : SplitAtSpaces(command.category))
     all |= acl::CategoryNamed(name);
   return all;
@@ -45,16 +42,14 @@ acl::Categories CategoriesOfRow(const RedisCommand& command) {
 
 void Help(const RedisCommand& container, Reply& reply) {
   reply.Array(container.subcommands.size() + 1);
-  reply.Status(Upper(container.name) +
-               " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
+  reply.Status(Upper(container.name) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
   for (const RedisCommand* each : container.subcommands)
     reply.Status(Upper(each->name.substr(container.name.size() + 1)));
 }
 
 }  // namespace
 
-void CommandTable::Add(std::string_view category,
-                       std::initializer_list<RedisCommand> commands) {
+void CommandTable::Add(std::string_view category, std::initializer_list<RedisCommand> commands) {
   for (const RedisCommand& command : commands) {
     const size_t bar = command.name.find('|');
     if (bar == std::string::npos) {
@@ -66,9 +61,8 @@ void CommandTable::Add(std::string_view category,
     RedisCommand* const container = by_name_[name];
     if (container->subcommands.empty()) {
       container->subcommands.push_back(
-          &Put(category,
-               {name + "|help", 2, kPure | kLoading | kStale,
-                [container](Call& call) { Help(*container, call.reply); }}));
+          &Put(category, {name + "|help", 2, kPure | kLoading | kStale,
+                          [container](Call& call) { Help(*container, call.reply); }}));
     }
     const bool is_new = !by_name_.contains(command.name);
     const RedisCommand& added = Put(category, command);
@@ -76,8 +70,7 @@ void CommandTable::Add(std::string_view category,
   }
 }
 
-RedisCommand& CommandTable::Put(std::string_view category,
-                                RedisCommand command) {
+RedisCommand& CommandTable::Put(std::string_view category, RedisCommand command) {
   if (command.has(kWrite | kReadOnly | kMayWrite) && !command.has(kRecipe))
     command.flags |= kIsData;
   command.category = category;
@@ -102,14 +95,11 @@ void CommandTable::AddMissing(std::string_view names, std::string_view why) {
 
 absl::Status CommandTable::Rename(const ConfigLines& renamings) {
   for (const ConfigLine& line : renamings) {
-    const std::string& from =
-        renamed_.emplace_back(absl::AsciiStrToLower(line.values[0]));
-    const std::string& to =
-        renamed_.emplace_back(absl::AsciiStrToLower(line.values[1]));
+    const std::string& from = renamed_.emplace_back(absl::AsciiStrToLower(line.values[0]));
+    const std::string& to = renamed_.emplace_back(absl::AsciiStrToLower(line.values[1]));
     const auto old = by_name_.extract(from);
     if (!old || to.empty()) continue;
-    if (to.size() > kCommandNameBytesMax ||
-        !by_name_.emplace(to, old.mapped()).second)
+    if (to.size() > kCommandNameBytesMax || !by_name_.emplace(to, old.mapped()).second)
       return line.Error("the new name is taken, or too long");
   }
   return absl::OkStatus();
@@ -125,23 +115,20 @@ const RedisCommand* CommandTable::Find(std::string_view name) const {
   return found == by_name_.end() ? nullptr : found->second;
 }
 
-const RedisCommand* CommandTable::Resolve(Arguments arguments,
-                                          Unresolved& why) const {
+const RedisCommand* CommandTable::Resolve(Arguments arguments, Unresolved& why) const {
   using Kind = Unresolved::Kind;
   const RedisCommand* command = Find(arguments[0]);
   if (command == nullptr || command->is_subcommand()) {
-    why = refusal_.empty()
-              ? Unresolved{Kind::kUnknown, UnknownCommand(arguments)}
-              : Unresolved{Kind::kRefused, std::string(refusal_)};
+    why = refusal_.empty() ? Unresolved{Kind::kUnknown, UnknownCommand(arguments)}
+                           : Unresolved{Kind::kRefused, std::string(refusal_)};
     return nullptr;
   }
   if (!command->subcommands.empty() && arguments.size() > 1) {
     const std::string_view name = arguments[1].substr(0, kQuotedBytesMax);
     command = Find(Concat({command->name, "|", name}));
     if (command == nullptr) {
-      why = {Kind::kUnknown,
-             Concat({"ERR unknown subcommand '", Shortened(name, name.size()),
-                     "'. Try ", Upper(arguments[0]), " HELP."})};
+      why = {Kind::kUnknown, Concat({"ERR unknown subcommand '", Shortened(name, name.size()),
+                                     "'. Try ", Upper(arguments[0]), " HELP."})};
       return nullptr;
     }
   }
@@ -153,14 +140,12 @@ const RedisCommand* CommandTable::Resolve(Arguments arguments,
 std::string CommandTable::UnknownCommand(Arguments arguments) const {
   const std::string name(Shortened(arguments[0], kQuotedBytesMax));
   const std::string unknown = "ERR unknown command '" + name + "'";
-  if (const auto missing = missing_.find(absl::AsciiStrToLower(name));
-      missing != missing_.end())
+  if (const auto missing = missing_.find(absl::AsciiStrToLower(name)); missing != missing_.end())
     return Concat({unknown, ": ", missing->second});
   std::string quoted;
   for (const std::string_view word : arguments.subspan(1)) {
     if (quoted.size() >= kQuotedBytesMax) break;
-    quoted +=
-        Concat({"'", Shortened(word, kQuotedBytesMax - quoted.size()), "' "});
+    quoted += Concat({"'", Shortened(word, kQuotedBytesMax - quoted.size()), "' "});
   }
   return unknown + ", with args beginning with: " + quoted;
 }

@@ -115,11 +115,7 @@ struct RedisCommand {
 
 // Why some words call no command.
 struct Unresolved {
-  enum class Kind {
-    kUnknown,
-    kWrongArity,
-    kRefused
-  };  // the last: see RefuseAll
+  enum class Kind { kUnknown, kWrongArity, kRefused };  // the last: see RefuseAll
 
   Kind kind = Kind::kUnknown;
   std::string error = {};  // Redis' reply
@@ -136,16 +132,13 @@ class CommandTable {
   // between them (SORT has "set sortedset list"), or empty; a literal.
   // A command replaces an earlier one of its name. The first
   // subcommand also adds its container, and a HELP that lists the subcommands.
-  void Add(std::string_view category,
-           std::initializer_list<RedisCommand> commands);
+  void Add(std::string_view category, std::initializer_list<RedisCommand> commands);
   // Commands of Redis that are not here. Their error ends with `why`. `names` are
   // separated by spaces. Both are literals.
   void AddMissing(std::string_view names, std::string_view why);
   // For a table that stays empty: the reply to every command; a literal.
   void RefuseAll(std::string_view error) { refusal_ = error; }
-  bool IsMissing(std::string_view name) const {
-    return missing_.contains(name);
-  }
+  bool IsMissing(std::string_view name) const { return missing_.contains(name); }
 
   // Obeys Config::renamings, once the table is filled. Find and Resolve then know a command
   // only by its new name, if that is not empty. Rights go by the old one.

@@ -29,8 +29,7 @@ struct ForwardedJob {
   int database = 0;
   bool resp3 = false;
   size_t reply_bytes_max = 0;
-  std::vector<std::tuple<std::string, int, uint64_t>> watched =
-      {};  // key, database, version
+  std::vector<std::tuple<std::string, int, uint64_t>> watched = {};  // key, database, version
   std::vector<std::vector<std::string>> commands = {};
   // For the commands of scripts, which the replica cannot check.
   std::string rights = {};  // empty: all
@@ -38,16 +37,15 @@ struct ForwardedJob {
   std::string user = {};  // for the text of a refusal
 
   static auto Members(auto& self) {
-    return std::tie(self.database, self.resp3, self.reply_bytes_max,
-                    self.watched, self.commands, self.rights, self.renamed,
-                    self.user);
+    return std::tie(self.database, self.resp3, self.reply_bytes_max, self.watched, self.commands,
+                    self.rights, self.renamed, self.user);
   }
 };
 
 auto AnswerMembers(OwnedRun& job) {
   Context::Effects& effects = job.context.effects;
-  return std::tie(job.queue.results(), effects.published,
-                  effects.local_messages, effects.block, effects.denials);
+  return std::tie(job.queue.results(), effects.published, effects.local_messages, effects.block,
+                  effects.denials);
 }
 
 // About as much as the result of a procedure may have.
@@ -72,21 +70,19 @@ std::optional<ReadPoint> AddWatched(OwnedRun& job, ForwardedJob& request) {
   const auto add = [&](Transaction& data) {
     for (const WatchedKey& each : watched) {
       const KeyName key = each.key();
-      request.watched.emplace_back(
-          key.name, key.database,
-          data.Changed(each) ? kNoSuchVersion : VersionIn(data, key));
+      request.watched.emplace_back(key.name, key.database,
+                                   data.Changed(each) ? kNoSuchVersion : VersionIn(data, key));
     }
     return absl::OkStatus();
   };
-  if (!point.ok() ||
-      !node.Transact(job.MakePlan().keys, add, {.read_only = true}).ok())
+  if (!point.ok() || !node.Transact(job.MakePlan().keys, add, {.read_only = true}).ok())
     return std::nullopt;
   return *point;
 }
 
 // Returns false if the command needs the state of this port.
-bool AddCommand(Context& context, const RedisCommand& command,
-                Arguments arguments, ForwardedJob& request) {
+bool AddCommand(Context& context, const RedisCommand& command, Arguments arguments,
+                ForwardedJob& request) {
   if (command.has(kPubSub) || (command.has(kPure) && command.has(kNoScript)))
     return false;  // PUBLISH counts its subscribers; PUBSUB, SCRIPT
   // Its reads must be remembered here.
@@ -103,17 +99,14 @@ bool AddCommand(Context& context, const RedisCommand& command,
 bool MayTakeElements(const RedisCommand& command) {
   return command.category == "scripting" || command.has(kBlocking) ||
          command.name.ends_with("getdel") || command.name == "lmove" ||
-         command.name.ends_with("claim") ||
-         command.name.find("pop") != std::string::npos;
+         command.name.ends_with("claim") || command.name.find("pop") != std::string::npos;
 }
 
 }  // namespace
 
-std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack,
-                                      absl::Duration timeout,
+std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack, absl::Duration timeout,
                                       Async::Done<CallResult> done) {
-  ForwardedJob request{job.context.database, job.protocol == 3,
-                       job.reply_bytes_max};
+  ForwardedJob request{job.context.database, job.protocol == 3, job.reply_bytes_max};
   if (job.context.user) {
     request.rights = job.context.user->Rights();
     request.user = job.context.user->name();
@@ -122,8 +115,7 @@ std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack,
   bool pops = false;
   for (const CommandQueue::Entry& entry : job.queue.entries()) {
     if (!entry.runs_within()) continue;
-    if (!AddCommand(job.context, *entry.command, entry.arguments, request))
-      return std::nullopt;
+    if (!AddCommand(job.context, *entry.command, entry.arguments, request)) return std::nullopt;
     pops |= MayTakeElements(*entry.command);
   }
   const std::optional<ReadPoint> read_at = AddWatched(job, request);
@@ -133,27 +125,21 @@ std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack,
   const Service& service = job.context.service;
   const Plan plan = job.MakePlan();
   const TransactOptions scope = OptionsFor(plan, service);
-  const CallOptions options{.all_keys = scope.all_keys,
-                            .ack = ack,
-                            .timeout = timeout,
-                            .busy_after = scope.busy_after};
+  const CallOptions options{
+      .all_keys = scope.all_keys, .ack = ack, .timeout = timeout, .busy_after = scope.busy_after};
   const AsyncOperation call =
-      CallAt(service.node()->async(), *read_at, kForwardingProcedure, plan.keys,
-             bytes, options)
+      CallAt(service.node()->async(), *read_at, kForwardingProcedure, plan.keys, bytes, options)
           .Then(std::move(done));
   if (!call.accepted()) return std::nullopt;
   return pops ? call : AsyncOperation();
 }
 
-std::optional<RunResult> TakeAnswer(OwnedRun& job,
-                                    const absl::StatusOr<CallResult>& called) {
+std::optional<RunResult> TakeAnswer(OwnedRun& job, const absl::StatusOr<CallResult>& called) {
   const absl::Status& status = called.status();
   const Reason reason = ReasonOf(status);
   // Update does not send the replies, so it may still have room.
-  if (absl::IsUnimplemented(status) || reason == Reason::kTooLarge)
-    return std::nullopt;
-  if (status.code() == kUndoneCode)
-    return RunResult{std::string(status.message())};
+  if (absl::IsUnimplemented(status) || reason == Reason::kTooLarge) return std::nullopt;
+  if (status.code() == kUndoneCode) return RunResult{std::string(status.message())};
   job.context.effects = {};
   job.queue.results() = {.watched_key_changed = absl::IsAborted(status)};
   if (job.queue.watched_key_changed()) return RunResult{};
@@ -162,21 +148,19 @@ std::optional<RunResult> TakeAnswer(OwnedRun& job,
   auto members = AnswerMembers(job);
   internal::TupleReader(popped ? *popped : called->value).Read(members);
   if (!job.queue.HasAllResults())
-    return RunResult::Failed(absl::DeadlineExceededError(
-        "the master's answer is malformed: the outcome is unknown"));
+    return RunResult::Failed(
+        absl::DeadlineExceededError("the master's answer is malformed: the outcome is unknown"));
   if (popped) return RunResult::PoppedBefore(status, job.MakePlan());
-  return RunResult{{},
-                   {.receipt = called->receipt, .changed = called->changed}};
+  return RunResult{{}, {.receipt = called->receipt, .changed = called->changed}};
 }
 
 Subscription ServeReplicas(Service& service) {
   if (service.node() == nullptr) return {};
   return Hooks(*service.node())
-      .RegisterProcedure(
-          kForwardingProcedure,
-          [&service](Transaction& data, auto, std::string_view request) {
-            return RunForwarded(service, data, request);
-          })
+      .RegisterProcedure(kForwardingProcedure,
+                         [&service](Transaction& data, auto, std::string_view request) {
+                           return RunForwarded(service, data, request);
+                         })
       .value_or(Subscription());
 }
 
@@ -184,8 +168,7 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
                                          std::string_view request) {
   internal::TupleReader in(request);
   auto sent = in.Read<ForwardedJob>();
-  if (!in.read_all())
-    return absl::UnimplementedError("the master does not know all arguments");
+  if (!in.read_all()) return absl::UnimplementedError("the master does not know all arguments");
   if (sent.database < 0 || sent.database >= service.limits().databases)
     return absl::InvalidArgumentError("DB index is out of range");
   if (sent.renamed != service.commands().renamed())
@@ -194,13 +177,10 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
     if (VersionIn(data, {key, {database}}) != version)
       return absl::AbortedError("a watched key has changed");
   }
-  OwnedRun job{.context = {.service = service,
-                           .database = sent.database,
-                           .data = &data,
-                           .forwarded = true},
-               .protocol = sent.resp3 ? 3 : 2,
-               .reply_bytes_max =
-                   std::min(sent.reply_bytes_max, ResultBytesMax(service))};
+  OwnedRun job{
+      .context = {.service = service, .database = sent.database, .data = &data, .forwarded = true},
+      .protocol = sent.resp3 ? 3 : 2,
+      .reply_bytes_max = std::min(sent.reply_bytes_max, ResultBytesMax(service))};
   if (!sent.rights.empty()) {
     const auto user = std::make_shared<acl::User>(sent.user);
     if (user->Apply(SplitAtSpaces(sent.rights)))
@@ -211,8 +191,7 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
     const std::vector<std::string_view> arguments(words.begin(), words.end());
     Unresolved ignored;
     const RedisCommand* const command =
-        words.empty() ? nullptr
-                      : service.commands().Resolve(arguments, ignored);
+        words.empty() ? nullptr : service.commands().Resolve(arguments, ignored);
     if (command == nullptr || !RunsWithin(*command))
       return absl::UnimplementedError("the master has no such command");
     job.queue.Add(*command, arguments);
@@ -220,8 +199,7 @@ absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
   job.Run(CommandQueue::Values::kCopied);
   if (job.queue.results().replies.size() > ResultBytesMax(service))
     return absl::UnimplementedError("the replies are too large to be sent");
-  if (const std::string& error = job.context.effects.abort_error;
-      !error.empty())
+  if (const std::string& error = job.context.effects.abort_error; !error.empty())
     return absl::Status(kUndoneCode, error);
   std::string answer;
   internal::TupleWriter(answer).Add(AnswerMembers(job));

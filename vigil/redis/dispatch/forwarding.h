@@ -24,12 +24,10 @@ namespace vigil::redis {
 
 // Returns what to cancel if the client leaves: a pop that still waits for a master must not take
 // an element for nobody. nullopt: nothing was sent, and `done` is not called.
-std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack,
-                                      absl::Duration timeout,
+std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack, absl::Duration timeout,
                                       Async::Done<CallResult> done);
 // Leaves `job` as if it had run here. nullopt: the master could not run it, and applied nothing.
-std::optional<RunResult> TakeAnswer(OwnedRun& job,
-                                    const absl::StatusOr<CallResult>& called);
+std::optional<RunResult> TakeAnswer(OwnedRun& job, const absl::StatusOr<CallResult>& called);
 
 // --- On the master.
 

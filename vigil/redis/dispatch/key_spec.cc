@@ -37,8 +37,7 @@ KeySpec::Found KeySpec::Find(Arguments arguments) const {
   for (int i = from; i + 1 < size; i += 1 + OperandsOf(at(i))) {
     const std::string_view option = at(i), operand = at(i + 1);
     if (search == Search::kStreams) {
-      if (Is(option, "streams"))
-        return {.keys = {i + 1, i + (size - i - 1) / 2, 1}};
+      if (Is(option, "streams")) return {.keys = {i + 1, i + (size - i - 1) / 2, 1}};
     } else if (search == Search::kCopy) {
       if (Is(option, "db")) found.database = ParseInteger(operand);
     } else if (Is(option, "store") || Is(option, "storedist")) {

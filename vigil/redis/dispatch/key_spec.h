@@ -66,12 +66,8 @@ struct KeySpec {
     spec.counted_step = 2;
     return spec;
   }
-  static constexpr KeySpec StoreCounted() {
-    return {{1, 1, 1}, Search::kCounted, 2};
-  }
-  static constexpr KeySpec Streams() {
-    return {KeyRange{}, Search::kStreams, 1};
-  }
+  static constexpr KeySpec StoreCounted() { return {{1, 1, 1}, Search::kCounted, 2}; }
+  static constexpr KeySpec Streams() { return {KeyRange{}, Search::kStreams, 1}; }
   static constexpr KeySpec StoreOption(int options_at) {
     return {{1, 1, 1}, Search::kStore, options_at};
   }
@@ -81,8 +77,7 @@ struct KeySpec {
 
   // Redis' `movablekeys`: there may be keys besides the fixed ones.
   bool movable() const {
-    return search != Search::kNone && search != Search::kCopy &&
-           search != Search::kMove;
+    return search != Search::kNone && search != Search::kCopy && search != Search::kMove;
   }
   Found Find(Arguments arguments) const;
 

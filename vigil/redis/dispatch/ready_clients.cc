@@ -22,8 +22,7 @@ void ReadyClients::ServeAll() {
   const MutexLock turn(turn_mutex_);
   // One that is served makes others ready: the next in its queue, and those who wait for what
   // it has moved. Other newcomers do not count, or a busy application could keep us here.
-  for (size_t left = size(); left > 0;)
-    left = Pop().Serve() ? size() : left - 1;
+  for (size_t left = size(); left > 0;) left = Pop().Serve() ? size() : left - 1;
   const MutexLock lock(mutex_);
   any_ = !ready_.empty();
 }

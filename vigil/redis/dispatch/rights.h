@@ -14,10 +14,8 @@ namespace vigil::redis {
 
 // nullopt: `user` may. The denial refers to `command` and `arguments`.
 // `reads_any_key`: also keys that the arguments do not name.
-std::optional<acl::Denial> CheckRights(const acl::User& user,
-                                       const RedisCommand& command,
-                                       Arguments arguments,
-                                       bool reads_any_key = false);
+std::optional<acl::Denial> CheckRights(const acl::User& user, const RedisCommand& command,
+                                       Arguments arguments, bool reads_any_key = false);
 
 // Redis' words for a denial.
 struct DenialWords {
@@ -26,8 +24,7 @@ struct DenialWords {
 };
 const DenialWords& WordsFor(acl::Denial::Reason reason);
 // Only with `names_object` does it tell the key or channel.
-std::string DenialText(const acl::Denial& denial, const acl::User& user,
-                       bool names_object = false);
+std::string DenialText(const acl::Denial& denial, const acl::User& user, bool names_object = false);
 
 // Rules may name the commands of `table`, and those of Redis and Valkey that Vigil lacks.
 // `table` outlives the result.

@@ -36,15 +36,12 @@ class TransactionBody {
 
   RunResult Failure(const absl::Status& status, const Plan& plan) const {
     if (context_.effects.popped && context_.effects.abort_error.empty()) {
-      if (RunResult kept = RunResult::PoppedBefore(status, plan);
-          kept.error.empty())
-        return kept;
+      if (RunResult kept = RunResult::PoppedBefore(status, plan); kept.error.empty()) return kept;
     }
     Context::Effects undone = std::exchange(context_.effects, {});
     context_.database = database_;
     if (undone.abort_error.empty()) return RunResult::Failed(status);
-    return {.error = std::move(undone.abort_error),
-            .needs_shown = undone.needs_shown};
+    return {.error = std::move(undone.abort_error), .needs_shown = undone.needs_shown};
   }
 
  private:
@@ -60,20 +57,17 @@ class TransactionBody {
 bool MayRunAsRead(Reason refusal, Ack ack, Context& context) {
   // A stale server shows a script none of its data.
   if (refusal == Reason::kExternalReplica || context.stale) return true;
-  if (refusal == Reason::kNotMaster)
-    return !IsQuorum(ack) || !context.service.IsStale(SteadyNow());
-  return !IsQuorum(ack) &&
-         (refusal == Reason::kNoReplicas || refusal == Reason::kNoQuorum);
+  if (refusal == Reason::kNotMaster) return !IsQuorum(ack) || !context.service.IsStale(SteadyNow());
+  return !IsQuorum(ack) && (refusal == Reason::kNoReplicas || refusal == Reason::kNoQuorum);
 }
 
 // Returns `failure`, unless the transaction was undone for want of Context::shown. Few
 // scripts call INFO, and the status costs too much to ask for it before each.
 template <typename Run>
-[[gnu::noinline]] auto AgainIfNodeNotShown(RunResult failure, Context& context,
-                                           Run run) -> decltype(run()) {
+[[gnu::noinline]] auto AgainIfNodeNotShown(RunResult failure, Context& context, Run run)
+    -> decltype(run()) {
   if (!failure.needs_shown) return failure;
-  const ShownNode shown{context.service.ShownStatus(),
-                        context.service.Following()};
+  const ShownNode shown{context.service.ShownStatus(), context.service.Following()};
   const absl::Cleanup forget = [&] { context.shown = nullptr; };
   context.shown = &shown;
   context.refusal = absl::OkStatus();
@@ -96,26 +90,23 @@ TransactOptions OptionsFor(const Plan& plan, const Service& service) {
   // A script that its time limit ends is no reason for a failover. To end it, and
   // to free its memory, takes a moment.
   options.busy_after = std::max<absl::Duration>(
-      options.busy_after,
-      service.options()->script_time_limit + absl::Seconds(1));
+      options.busy_after, service.options()->script_time_limit + absl::Seconds(1));
   return options;
 }
 
 RunResult RunResult::Failed(const absl::Status& status) {
-  return {ErrorOf(status),
-          {},
-          absl::IsDeadlineExceeded(status) || absl::IsCancelled(status) ||
-              absl::IsInternal(status)};
+  return {
+      ErrorOf(status),
+      {},
+      absl::IsDeadlineExceeded(status) || absl::IsCancelled(status) || absl::IsInternal(status)};
 }
 
-RunResult RunResult::PoppedBefore(const absl::Status& status,
-                                  const Plan& plan) {
+RunResult RunResult::PoppedBefore(const absl::Status& status, const Plan& plan) {
   const std::optional<Receipt> receipt = ReceiptOf(status);
   const bool alone = plan.has_one_write();
   // Without a word from the master, the pop may be only a replica's proposal.
   const bool delivers = receipt || (alone && UnconfirmedResultOf(status));
-  if (RunResult failed = Failed(status); !failed.outcome_unknown || !delivers)
-    return failed;
+  if (RunResult failed = Failed(status); !failed.outcome_unknown || !delivers) return failed;
   return {.applied = {.receipt = receipt.value_or(Receipt{}),
                       .changed = receipt.has_value(),
                       .pending = !alone,
@@ -127,27 +118,22 @@ Plan OwnedRun::MakePlan() const {
   return queue.MakePlan(context.database, *context.service.node());
 }
 
-void Plan::Add(const RedisCommand& command, Arguments arguments, int database,
-               Node& node) {
+void Plan::Add(const RedisCommand& command, Arguments arguments, int database, Node& node) {
   if (!command.is_data()) return;
   flags |= command.flags;
   writes += command.has(kWrite);
   if (command.has(kAllKeys | kPubSub)) return;
-  const auto add = [&](std::string_view key) {
-    keys.emplace_back(key, KeyOptions{database});
-  };
+  const auto add = [&](std::string_view key) { keys.emplace_back(key, KeyOptions{database}); };
   command.keys.fixed.ForEach(arguments, add);
   if (command.keys.search == KeySpec::Search::kNone) return;
   const KeySpec::Found found = command.keys.Find(arguments);
   found.keys.ForEach(arguments, add);
   if (found.all_keys) flags |= kAllKeys;
-  if (found.database && *found.database >= 0 &&
-      *found.database < Hooks(node).limits().databases)
+  if (found.database && *found.database >= 0 && *found.database < Hooks(node).limits().databases)
     keys.push_back({keys.back().name, {static_cast<int>(*found.database)}});
 }
 
-std::optional<RunResult> RunNow(Context& context, const Plan& plan,
-                                const RunMode& mode,
+std::optional<RunResult> RunNow(Context& context, const Plan& plan, const RunMode& mode,
                                 absl::FunctionRef<void()> body) {
   Node& node = *context.service.node();
   const Tracking::TransactionScope scope(context.no_loop);
@@ -156,24 +142,20 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
   options.read_only = (plan.flags & (kWrite | kMayWrite)) == 0;
   if (!options.read_only) options.ack = mode.ack;
   if (options.all_keys)
-    context.stale = !context.service.options()->serve_stale_data &&
-                    context.service.IsStale(SteadyNow());
+    context.stale =
+        !context.service.options()->serve_stale_data && context.service.IsStale(SteadyNow());
   const int database = context.database;
-  const Reason standby =
-      options.read_only ? Reason::kNone : context.service.refusal();
+  const Reason standby = options.read_only ? Reason::kNone : context.service.refusal();
   absl::StatusOr<CommitResult> result =
       standby == Reason::kNone
-          ? Hooks(node).TransactInLoop(plan.keys, run, options,
-                                       mode.manual_flush)
-          : engine::WithReason(standby, absl::FailedPreconditionError(
-                                            "the server takes no writes"));
-  if (result.ok())
-    return RunResult{.applied = *result, .one_write = plan.has_one_write()};
+          ? Hooks(node).TransactInLoop(plan.keys, run, options, mode.manual_flush)
+          : engine::WithReason(standby,
+                               absl::FailedPreconditionError("the server takes no writes"));
+  if (result.ok()) return RunResult{.applied = *result, .one_write = plan.has_one_write()};
 
   const Reason reason = ReasonOf(result.status());
   if (reason == Reason::kBackPressure ||
-      (reason == Reason::kNotMaster && mode.forward &&
-       standby == Reason::kNone)) {
+      (reason == Reason::kNotMaster && mode.forward && standby == Reason::kNone)) {
     context.database = database;
     return std::nullopt;
   }
@@ -189,8 +171,8 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan,
                              [&] { return RunNow(context, plan, mode, body); });
 }
 
-RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
-                     absl::Duration timeout, absl::FunctionRef<void()> body) {
+RunResult RunWaiting(Context& context, const Plan& plan, Ack ack, absl::Duration timeout,
+                     absl::FunctionRef<void()> body) {
   context.effects = {};   // of an attempt that could not wait
   context.stale = false;  // what counts is the master's data
   const Tracking::TransactionScope scope(context.no_loop);
@@ -198,19 +180,16 @@ RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
   TransactOptions options = OptionsFor(plan, context.service);
   options.ack = ack;
   options.timeout = timeout;
-  const absl::StatusOr<Receipt> receipt =
-      context.service.node()->Update(plan.keys, run, options);
+  const absl::StatusOr<Receipt> receipt = context.service.node()->Update(plan.keys, run, options);
   if (!receipt.ok()) {
-    return AgainIfNodeNotShown(
-        run.Failure(receipt.status(), plan), context,
-        [&] { return RunWaiting(context, plan, ack, timeout, body); });
+    return AgainIfNodeNotShown(run.Failure(receipt.status(), plan), context,
+                               [&] { return RunWaiting(context, plan, ack, timeout, body); });
   }
   return {{}, {.receipt = *receipt, .changed = true}};
 }
 
-RunResult RunFresh(Context& context, const Plan& plan,
-                   const Freshness& freshness, absl::Duration timeout,
-                   absl::FunctionRef<void()> body) {
+RunResult RunFresh(Context& context, const Plan& plan, const Freshness& freshness,
+                   absl::Duration timeout, absl::FunctionRef<void()> body) {
   RunResult result;
   const auto read = [&, database = context.database] {
     context.database = database;
@@ -238,8 +217,7 @@ void CommandQueue::Add(const RedisCommand& command, Arguments arguments) {
   } else if (command.has(kRecipe)) {
     entry.queue_key = Concat({internal::kQueuePrefix, arguments[1]});
   }
-  memory_bytes_ +=
-      sizeof entry + size + arguments.size_bytes() + entry.queue_key.size();
+  memory_bytes_ += sizeof entry + size + arguments.size_bytes() + entry.queue_key.size();
   flags_ |= command.flags;
   entries_.push_back(std::move(entry));
 }
@@ -272,17 +250,16 @@ Plan CommandQueue::MakePlan(int database, Node& node) const {
   return plan;
 }
 
-void CommandQueue::RunWithin(Context& context, int protocol,
-                             size_t reply_bytes_max, Values values) {
+void CommandQueue::RunWithin(Context& context, int protocol, size_t reply_bytes_max,
+                             Values values) {
   results_ = {.first_database = context.database};
-  results_.watched_key_changed = std::any_of(
-      watched_.begin(), watched_.end(),
-      [&](const WatchedKey& key) { return context.data->Changed(key); });
+  results_.watched_key_changed =
+      std::any_of(watched_.begin(), watched_.end(),
+                  [&](const WatchedKey& key) { return context.data->Changed(key); });
   if (watched_key_changed()) return;
   // A lone command is applied, and its client is disconnected, as in Redis. If it were undone,
   // one large element would fail the pop of each waiter.
-  const size_t disconnects_above =
-      entries_.size() == 1 ? reply_bytes_max : SIZE_MAX;
+  const size_t disconnects_above = entries_.size() == 1 ? reply_bytes_max : SIZE_MAX;
   reply_bytes_max = std::min(reply_bytes_max, ReplyBytesMax(context.service));
   Reply reply(results_.replies, protocol, reply_bytes_max);
   for (const Entry& entry : entries_) {
@@ -292,12 +269,10 @@ void CommandQueue::RunWithin(Context& context, int protocol,
     Stopwatch stopwatch;
     Call call(context, *entry.command, entry.arguments, reply);
     call.Run();
-    results_.commands.emplace_back(context.database, stopwatch.Lap(),
-                                   reply.size() - begin);
+    results_.commands.emplace_back(context.database, stopwatch.Lap(), reply.size() - begin);
     if (reply.size() > reply_bytes_max && reply.size() <= disconnects_above) {
-      call.Abort(absl::StrCat(
-          "ERR the replies of the transaction take more than ", reply_bytes_max,
-          " bytes (maxmemory, client-output-buffer-limit); split it"));
+      call.Abort(absl::StrCat("ERR the replies of the transaction take more than ", reply_bytes_max,
+                              " bytes (maxmemory, client-output-buffer-limit); split it"));
     }
     if (!context.effects.abort_error.empty()) return;
   }
@@ -305,8 +280,7 @@ void CommandQueue::RunWithin(Context& context, int protocol,
 
 bool CommandQueue::HasAllResults() const {
   return std::ssize(results_.commands) ==
-         std::ranges::count_if(
-             entries_, [](const Entry& entry) { return entry.runs_within(); });
+         std::ranges::count_if(entries_, [](const Entry& entry) { return entry.runs_within(); });
 }
 
 void CommandQueue::Finish(Context& context, Reply& reply, Done done) {
@@ -331,8 +305,7 @@ void CommandQueue::Finish(Context& context, Reply& reply, Done done) {
       call.Run();
       nanoseconds = stopwatch.Lap();
     }
-    done(*entry.command, entry.arguments, context.database, nanoseconds,
-         reply.Since(begin));
+    done(*entry.command, entry.arguments, context.database, nanoseconds, reply.Since(begin));
   }
 }
 

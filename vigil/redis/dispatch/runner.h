@@ -32,8 +32,7 @@ struct Plan {
   size_t writes = 0;   // commands that are kWrite
 
   // Few commands need to ask `node` for its number of databases.
-  void Add(const RedisCommand& command, Arguments arguments, int database,
-           Node& node);
+  void Add(const RedisCommand& command, Arguments arguments, int database, Node& node);
   void Clear() {
     keys.clear();
     flags = 0;
@@ -56,8 +55,7 @@ struct RunResult {
 
 // Whether it runs within the transaction of an EXEC, and not after it.
 inline bool RunsWithin(const RedisCommand& command) {
-  return command.has(kIsData | kPure) ||
-         (command.has(kRecipe) && !command.has(kNoMulti));
+  return command.has(kIsData | kPure) || (command.has(kRecipe) && !command.has(kNoMulti));
 }
 TransactOptions OptionsFor(const Plan& plan, const Service& service);
 
@@ -69,15 +67,13 @@ struct RunMode {
 
 // `body` runs the commands, perhaps more than once; it begins by taking back its
 // replies. RunNow never waits, and returns nullopt if only RunWaiting can do it.
-std::optional<RunResult> RunNow(Context& context, const Plan& plan,
-                                const RunMode& mode,
+std::optional<RunResult> RunNow(Context& context, const Plan& plan, const RunMode& mode,
                                 absl::FunctionRef<void()> body);
-RunResult RunWaiting(Context& context, const Plan& plan, Ack ack,
-                     absl::Duration timeout, absl::FunctionRef<void()> body);
+RunResult RunWaiting(Context& context, const Plan& plan, Ack ack, absl::Duration timeout,
+                     absl::FunctionRef<void()> body);
 // For commands that write nothing. It waits until this node's data are so fresh.
-RunResult RunFresh(Context& context, const Plan& plan,
-                   const Freshness& freshness, absl::Duration timeout,
-                   absl::FunctionRef<void()> body);
+RunResult RunFresh(Context& context, const Plan& plan, const Freshness& freshness,
+                   absl::Duration timeout, absl::FunctionRef<void()> body);
 
 // Commands that outlast the input: those between MULTI and EXEC, or one that waits.
 // Thread-safety: thread-compatible.
@@ -87,7 +83,7 @@ class CommandQueue {
     const RedisCommand* command;
     std::string_view bytes = {};                   // in the queue's arena
     std::vector<std::string_view> arguments = {};  // in `bytes`
-    std::string refusal = {};  // not empty: its reply, and it does not run
+    std::string refusal = {};                      // not empty: its reply, and it does not run
     // A kRecipe has one of these two.
     std::string queue_key = {};  // in the protected database
     std::optional<CacheKey> cache_key = {};
@@ -123,16 +119,14 @@ class CommandQueue {
   // The body of the transaction: runs the commands that can run within it, unless
   // a watched key has changed. It is undone if their replies take more than
   // `reply_bytes_max`, or more than the node's max_memory.
-  void RunWithin(Context& context, int protocol, size_t reply_bytes_max,
-                 Values values);
+  void RunWithin(Context& context, int protocol, size_t reply_bytes_max, Values values);
   bool watched_key_changed() const { return results_.watched_key_changed; }
   Results& results() { return results_; }
   bool HasAllResults() const;
   // Afterwards: runs the other commands, and writes the replies of all in order.
   // Tells `done` of each command, with its database, its time and its reply.
-  using Done =
-      absl::FunctionRef<void(const RedisCommand&, Arguments, int database,
-                             int64_t nanoseconds, std::string_view)>;
+  using Done = absl::FunctionRef<void(const RedisCommand&, Arguments, int database,
+                                      int64_t nanoseconds, std::string_view)>;
   void Finish(Context& context, Reply& reply, Done done);
 
  private:

@@ -11,45 +11,39 @@ namespace vigil {
 
 absl::Status RedisServerOptions::Validate() const {
   absl::Status status;
-  const auto require = [&status](bool holds, const char* name,
-                                 const auto& value, const char* range) {
+  const auto require = [&status](bool holds, const char* name, const auto& value,
+                                 const char* range) {
     if (holds) return;
-    status.Update(absl::InvalidArgumentError(
-        absl::StrCat(name, " is ", value, ", but must be ", range)));
+    status.Update(
+        absl::InvalidArgumentError(absl::StrCat(name, " is ", value, ", but must be ", range)));
   };
-  for (const auto& [name, number] : {std::pair("port", port.value_or(0)),
-                                     {"tls_port", tls_port.value_or(0)}})
+  for (const auto& [name, number] :
+       {std::pair("port", port.value_or(0)), {"tls_port", tls_port.value_or(0)}})
     require(number >= 0 && number <= 65535, name, number, "0 to 65535");
-  require(!bind.empty() || (!port && !tls_port), "bind", "empty",
-          "given with a port");
+  require(!bind.empty() || (!port && !tls_port), "bind", "empty", "given with a port");
   require((unix_socket_permissions & ~0777) == 0, "unix_socket_permissions",
           unix_socket_permissions, "0 to 0777");
-  require(acl_file.empty() || users.empty(), "acl_file", acl_file,
-          "empty if there are users");
-  require(!tls.optional, "tls.optional", "true",
-          "false: `port` is without TLS");
+  require(acl_file.empty() || users.empty(), "acl_file", acl_file, "empty if there are users");
+  require(!tls.optional, "tls.optional", "true", "false: `port` is without TLS");
   require(ack != Ack::kDefault, "ack", "kDefault", "another Ack");
   require(threads >= 0 && threads <= 128, "threads", threads, "0 to 128");
-  for (const auto& [name, time] : {std::pair("auth_timeout", auth_timeout),
-                                   {"write_timeout", write_timeout}}) {
+  for (const auto& [name, time] :
+       {std::pair("auth_timeout", auth_timeout), {"write_timeout", write_timeout}}) {
     require(time >= absl::Milliseconds(1) && time <= absl::Hours(1), name,
             absl::FormatDuration(time), "1 ms to 1 h");
   }
-  require(redis::AreEventLetters(notify_keyspace_events),
-          "notify_keyspace_events", notify_keyspace_events,
-          "letters of Ag$lshzxeKEtmdn");
+  require(redis::AreEventLetters(notify_keyspace_events), "notify_keyspace_events",
+          notify_keyspace_events, "letters of Ag$lshzxeKEtmdn");
   require(max_clients >= 1, "max_clients", max_clients, "at least 1");
-  require(idle_timeout >= absl::ZeroDuration(), "idle_timeout",
-          absl::FormatDuration(idle_timeout), "0 or more");
-  require(
-      tcp_keepalive >= absl::ZeroDuration() && tcp_keepalive <= absl::Hours(9),
-      "tcp_keepalive", absl::FormatDuration(tcp_keepalive), "0 to 9 h");
-  for (const auto& [name, bytes] : {std::pair("max_bulk_bytes", max_bulk_bytes),
-                                    {"max_input_bytes", max_input_bytes}})
-    require(bytes >= 1024, name, bytes, "at least 1 KiB");
+  require(idle_timeout >= absl::ZeroDuration(), "idle_timeout", absl::FormatDuration(idle_timeout),
+          "0 or more");
+  require(tcp_keepalive >= absl::ZeroDuration() && tcp_keepalive <= absl::Hours(9), "tcp_keepalive",
+          absl::FormatDuration(tcp_keepalive), "0 to 9 h");
   for (const auto& [name, bytes] :
-       {std::pair("max_output_bytes", max_output_bytes),
-        {"max_subscriber_output_bytes", max_subscriber_output_bytes}})
+       {std::pair("max_bulk_bytes", max_bulk_bytes), {"max_input_bytes", max_input_bytes}})
+    require(bytes >= 1024, name, bytes, "at least 1 KiB");
+  for (const auto& [name, bytes] : {std::pair("max_output_bytes", max_output_bytes),
+                                    {"max_subscriber_output_bytes", max_subscriber_output_bytes}})
     require(bytes == 0 || bytes >= 1024, name, bytes, "0, or at least 1 KiB");
   return status;
 }
@@ -58,8 +52,7 @@ namespace redis {
 
 Service::Service(Node* node, const RedisServerOptions& options)
     : node_(node),
-      has_disk_(node != nullptr &&
-                !node->admin().GetOptions().data_dir.empty()),
+      has_disk_(node != nullptr && !node->admin().GetOptions().data_dir.empty()),
       options_(std::make_shared<RedisServerOptions>(options)),
       wants_events_(WantsEvents(options.notify_keyspace_events)),
       users_(acl::WithDefaultPassword({}, options.password)),
@@ -78,8 +71,7 @@ std::shared_ptr<const RedisServerOptions> Service::options() const {
   return options_;
 }
 
-absl::Status Service::ChangeOptions(
-    absl::FunctionRef<void(RedisServerOptions&)> change) {
+absl::Status Service::ChangeOptions(absl::FunctionRef<void(RedisServerOptions&)> change) {
   const MutexLock change_lock(change_mutex_);
   const std::shared_ptr<const RedisServerOptions> before = options();
   const auto after = std::make_shared<RedisServerOptions>(*before);
@@ -129,10 +121,9 @@ NodeStatus Service::ShownStatus() const {
     status.linked = false;
   }
   // A chained server still names the replica that it follows while its link is down.
-  status.chained |= !status.linked && status.kind == MemberKind::kNewcomer &&
-                    !standby_.master.empty();
-  if (status.role.master.empty() ||
-      (status.chained && !standby_.master.empty()))
+  status.chained |=
+      !status.linked && status.kind == MemberKind::kNewcomer && !standby_.master.empty();
+  if (status.role.master.empty() || (status.chained && !standby_.master.empty()))
     status.role.master_address = standby_.master;
   return status;
 }
@@ -166,8 +157,7 @@ bool Service::IsStale(absl::Time now) {
 }
 
 absl::Status Service::CheckAck(Ack ack) const {
-  if (has_disk_ ||
-      (ack.level() != Ack::kDisk && ack.level() != Ack::kQuorumDurable))
+  if (has_disk_ || (ack.level() != Ack::kDisk && ack.level() != Ack::kQuorumDurable))
     return absl::OkStatus();
   return absl::InvalidArgumentError("the ack " + option_text::Format(ack) +
                                     " needs a node with a data_dir");

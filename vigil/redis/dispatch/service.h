@@ -77,8 +77,7 @@ class Service {
   std::shared_ptr<const RedisServerOptions> options() const;
   // Calls `change` on a copy, under a lock. If the copy is valid, it holds for each
   // session from its next command on. Where the port listens does not change.
-  absl::Status ChangeOptions(
-      absl::FunctionRef<void(RedisServerOptions&)> change);
+  absl::Status ChangeOptions(absl::FunctionRef<void(RedisServerOptions&)> change);
   // Rises with each change.
   uint64_t options_version() const { return options_version_; }
   bool wants_events() const { return wants_events_; }
@@ -131,8 +130,7 @@ class Service {
 
   Mutex change_mutex_;  // one change of options at a time
   mutable Mutex options_mutex_;
-  std::shared_ptr<const RedisServerOptions> options_
-      ABSL_GUARDED_BY(options_mutex_);
+  std::shared_ptr<const RedisServerOptions> options_ ABSL_GUARDED_BY(options_mutex_);
   Standby standby_ ABSL_GUARDED_BY(options_mutex_);
   std::atomic<Reason> refusal_ = Reason::kNone;
   std::atomic<uint64_t> options_version_ = 0;

@@ -16,14 +16,12 @@ constexpr size_t kErrorCodeBytesMax = 32;
 }  // namespace
 
 // Redis keeps 32 arguments of 128 bytes in its slow log.
-std::vector<std::string> Abridged(const RedisCommand& command,
-                                  Arguments arguments) {
+std::vector<std::string> Abridged(const RedisCommand& command, Arguments arguments) {
   constexpr size_t kCountMax = 32, kBytesMax = 128;
   std::vector<std::string> words;
   for (const std::string_view word : arguments) {
     if (words.size() == kCountMax - 1 && arguments.size() > kCountMax) {
-      words.push_back(absl::StrCat("... (", arguments.size() - words.size(),
-                                   " more arguments)"));
+      words.push_back(absl::StrCat("... (", arguments.size() - words.size(), " more arguments)"));
       break;
     }
     const size_t names = command.is_subcommand() ? 2 : 1;
@@ -33,8 +31,7 @@ std::vector<std::string> Abridged(const RedisCommand& command,
     }
     words.emplace_back(word.substr(0, kBytesMax));
     if (word.size() > kBytesMax)
-      absl::StrAppend(&words.back(), "... (", word.size() - kBytesMax,
-                      " more bytes)");
+      absl::StrAppend(&words.back(), "... (", word.size() - kBytesMax, " more bytes)");
   }
   return words;
 }
@@ -45,8 +42,7 @@ std::vector<std::string> Abridged(const RedisCommand& command,
   return by_slot_[slot];
 }
 
-inline void Statistics::Count(
-    std::initializer_list<std::pair<size_t, uint64_t>> amounts) {
+inline void Statistics::Count(std::initializer_list<std::pair<size_t, uint64_t>> amounts) {
   constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
   const auto slot = static_cast<size_t>(OwnThreadSlot());
   Row* const known = by_slot_[slot];
@@ -71,14 +67,12 @@ uint64_t Statistics::Sum(size_t cell) const {
   Count({{static_cast<size_t>(counter), amount}});
 }
 
-[[gnu::flatten]] void Statistics::AddCall(const RedisCommand& command,
-                                          int64_t nanoseconds, bool failed) {
+[[gnu::flatten]] void Statistics::AddCall(const RedisCommand& command, int64_t nanoseconds,
+                                          bool failed) {
   if (command.number >= kCommandsMax) return;
   const auto took = static_cast<uint64_t>(nanoseconds);
-  const size_t bucket =
-      std::min<size_t>(std::bit_width(took >> 10), CommandCounts::kBuckets - 1);
-  Count({{CellOf(command, kFirstBucket) + bucket, 1},
-         {CellOf(command, kNanoseconds), took}});
+  const size_t bucket = std::min<size_t>(std::bit_width(took >> 10), CommandCounts::kBuckets - 1);
+  Count({{CellOf(command, kFirstBucket) + bucket, 1}, {CellOf(command, kNanoseconds), took}});
   if (failed) Count({{CellOf(command, kFailed), 1}});
 }
 
@@ -89,11 +83,9 @@ void Statistics::AddRejection(const RedisCommand& command) {
 void Statistics::AddError(std::string_view reply) {
   Add(Counter::kErrorReplies);
   const size_t end = reply.substr(0, kErrorCodeBytesMax).find_first_of(" \r");
-  const std::string code(
-      end == std::string_view::npos ? "ERR" : reply.substr(1, end - 1));
+  const std::string code(end == std::string_view::npos ? "ERR" : reply.substr(1, end - 1));
   const MutexLock lock(mutex_);
-  if (errors_.size() < kErrorCodesMax || errors_.contains(code))
-    ++errors_[code];
+  if (errors_.size() < kErrorCodesMax || errors_.contains(code)) ++errors_[code];
 }
 
 uint64_t Statistics::Get(Counter counter) const {

@@ -76,8 +76,7 @@ struct SlowCommand {
 };
 
 // For SlowCommand::arguments.
-std::vector<std::string> Abridged(const RedisCommand& command,
-                                  Arguments arguments);
+std::vector<std::string> Abridged(const RedisCommand& command, Arguments arguments);
 
 class Statistics {
  public:
@@ -107,8 +106,7 @@ class Statistics {
     kFirstBucket,
     kFields = kFirstBucket + CommandCounts::kBuckets
   };
-  static constexpr size_t kCounters =
-      static_cast<size_t>(Counter::kOutputLimitDisconnections) + 1;
+  static constexpr size_t kCounters = static_cast<size_t>(Counter::kOutputLimitDisconnections) + 1;
   static constexpr size_t kCells = kCounters + kCommandsMax * kFields;
   static size_t CellOf(const RedisCommand& command, Field field) {
     return kCounters + command.number * kFields + field;

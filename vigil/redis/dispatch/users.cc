@@ -11,13 +11,11 @@ namespace vigil::redis {
 absl::StatusOr<acl::UserMap> LoadUsers(const RedisServerOptions& options,
                                        const acl::Dialect& dialect) {
   ConfigFile file{"users", ""};
-  for (const std::string& user : options.users)
-    file.text += "user " + user + "\n";
+  for (const std::string& user : options.users) file.text += "user " + user + "\n";
   if (!options.acl_file.empty()) {
     const std::optional<std::string> text = ReadWholeFile(options.acl_file);
     if (!text)
-      return absl::InvalidArgumentError("the ACL file " + options.acl_file +
-                                        " cannot be read");
+      return absl::InvalidArgumentError("the ACL file " + options.acl_file + " cannot be read");
     file = {options.acl_file, *text};
   }
   return ReadUsers(SplitAclFile(file), options.password, dialect);
@@ -31,8 +29,7 @@ acl::UserMap Users::all() const {
 void Users::Replace(acl::UserMap users) {
   const MutexLock lock(mutex_);
   const uint64_t version = ++version_;
-  std::erase_if(created_,
-                [&](const auto& each) { return !users.contains(each.first); });
+  std::erase_if(created_, [&](const auto& each) { return !users.contains(each.first); });
   for (const auto& [name, user] : users) created_.try_emplace(name, version);
   users_.swap(users);
 }
@@ -52,8 +49,7 @@ Login Users::Anonymous() const {
 bool Users::Renew(Login& login) const {
   const MutexLock lock(mutex_);
   const auto created = created_.find(login.user->name());
-  if (created == created_.end() || created->second > login.version)
-    return false;
+  if (created == created_.end() || created->second > login.version) return false;
   login.user = users_.at(created->first);
   login.version = version_;
   return true;
@@ -69,8 +65,7 @@ void Users::AddDenial(LoggedDenial entry, size_t length_max) {
   const auto end = log_.begin() + std::min(kRecentCount, log_.size());
   const auto alike = std::find_if(log_.begin(), end, [&](const auto& old) {
     return old.reason == entry.reason && old.context == entry.context &&
-           old.object == entry.object && old.user == entry.user &&
-           entry.at - old.at <= kRecentTime;
+           old.object == entry.object && old.user == entry.user && entry.at - old.at <= kRecentTime;
   });
   entry.id = alike != end ? alike->id : next_denial_id_++;
   entry.first_at = alike != end ? alike->first_at : entry.at;

@@ -31,9 +31,7 @@ struct Login {
   bool authenticated = false;
 
   // One that has not authenticated is the default user.
-  bool needs_auth() const {
-    return !authenticated && !(user->on() && user->nopass());
-  }
+  bool needs_auth() const { return !authenticated && !(user->on() && user->nopass()); }
 };
 
 // An entry of ACL LOG.
@@ -41,7 +39,7 @@ struct LoggedDenial {
   // A longer object or user is cut.
   static constexpr size_t kNameBytesMax = 1024;
 
-  std::string_view reason;  // a literal: "command", "key", "channel", "auth"
+  std::string_view reason;        // a literal: "command", "key", "channel", "auth"
   std::string_view context = {};  // a literal: "toplevel", "multi", "lua"
   std::string object;
   std::string user;

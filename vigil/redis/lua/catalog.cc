@@ -15,15 +15,12 @@ namespace {
 // Not the version, which can come twice: within a transaction, or after a failover.
 std::string ChecksumOfLibraries(Transaction& data) {
   const auto [name, database] = rdb::kLibrariesKey;
-  const std::string_view value =
-      data.Find(name, {database}).value_or(ValueView{}).data;
-  return std::string(
-      value.substr(value.size() - std::min(value.size(), sizeof(uint64_t))));
+  const std::string_view value = data.Find(name, {database}).value_or(ValueView{}).data;
+  return std::string(value.substr(value.size() - std::min(value.size(), sizeof(uint64_t))));
 }
 
 absl::Status NameIsTaken(const lua::Function& function) {
-  return absl::AlreadyExistsError("ERR Function " + function.name +
-                                  " already exists");
+  return absl::AlreadyExistsError("ERR Function " + function.name + " already exists");
 }
 
 }  // namespace
@@ -38,8 +35,7 @@ absl::Status Catalog::Refresh(Transaction& data, TransactionHost& host) {
   return status;
 }
 
-absl::Status Catalog::Assume(const rdb::Libraries& kept,
-                             const rdb::Libraries& added,
+absl::Status Catalog::Assume(const rdb::Libraries& kept, const rdb::Libraries& added,
                              TransactionHost& host) {
   Loaded libraries;
   std::unordered_map<std::string, Entry, SeededHash> functions;
@@ -47,17 +43,15 @@ absl::Status Catalog::Assume(const rdb::Libraries& kept,
     auto& library = libraries[name];
     absl::Status status;
     if (const auto known = libraries_.find(name);
-        known != libraries_.end() && known->second->source == source &&
-        !added.contains(name)) {
+        known != libraries_.end() && known->second->source == source && !added.contains(name)) {
       library = known->second;
     } else {
       status = Load(name, source, host, library);
     }
     for (const lua::Function& function : library->functions) {
-      const auto entry = functions.try_emplace(
-          absl::AsciiStrToLower(function.name), Entry{&*library, &function});
-      if (entry.first->second.library != &*library)
-        status.Update(NameIsTaken(function));
+      const auto entry =
+          functions.try_emplace(absl::AsciiStrToLower(function.name), Entry{&*library, &function});
+      if (entry.first->second.library != &*library) status.Update(NameIsTaken(function));
     }
     return status;
   };
@@ -66,8 +60,7 @@ absl::Status Catalog::Assume(const rdb::Libraries& kept,
     if (absl::IsAborted(status)) return status;  // it may run the next time
     if (status.ok()) continue;
     host.Log(lua::Host::LogLevel::kWarning,
-             absl::StrCat("The library of functions ", name,
-                          " does not load: ", status.message()));
+             absl::StrCat("The library of functions ", name, " does not load: ", status.message()));
   }
   for (const auto& [name, source] : added) {
     if (absl::Status s = add(name, source); !s.ok()) return s;
@@ -78,8 +71,8 @@ absl::Status Catalog::Assume(const rdb::Libraries& kept,
   return absl::OkStatus();
 }
 
-absl::Status Catalog::Append(Transaction& data, const std::string& name,
-                             std::string_view source, TransactionHost& host) {
+absl::Status Catalog::Append(Transaction& data, const std::string& name, std::string_view source,
+                             TransactionHost& host) {
   std::shared_ptr<const lua::Library> library;
   if (absl::Status s = Load(name, source, host, library); !s.ok()) return s;
   std::unordered_map<std::string, Entry, SeededHash> functions;
@@ -88,8 +81,7 @@ absl::Status Catalog::Append(Transaction& data, const std::string& name,
     if (functions_.contains(lower)) return NameIsTaken(function);
     functions.try_emplace(lower, Entry{&*library, &function});
   }
-  if (absl::Status s = rdb::AppendLibrary(data, source); !s.ok())
-    return {s.code(), ErrorOf(s)};
+  if (absl::Status s = rdb::AppendLibrary(data, source); !s.ok()) return {s.code(), ErrorOf(s)};
   checksum_.reset();  // in case that memory runs out in between
   libraries_[name] = std::move(library);
   functions_.merge(functions);
@@ -97,22 +89,18 @@ absl::Status Catalog::Append(Transaction& data, const std::string& name,
   return absl::OkStatus();
 }
 
-absl::Status Catalog::Load(const std::string& name, std::string_view source,
-                           TransactionHost& host,
+absl::Status Catalog::Load(const std::string& name, std::string_view source, TransactionHost& host,
                            std::shared_ptr<const lua::Library>& library) {
   const std::string text = absl::AsciiStrToLower(std::string(source));
-  lua::Library loaded{
-      absl::StrCat("library ", ++loads_), std::string(source),
-      absl::StrContains(text, "'info'") || absl::StrContains(text, "\"info\"")};
-  const absl::Status status =
-      interpreter_.Load(name, loaded, host.limits(), host);
+  lua::Library loaded{absl::StrCat("library ", ++loads_), std::string(source),
+                      absl::StrContains(text, "'info'") || absl::StrContains(text, "\"info\"")};
+  const absl::Status status = interpreter_.Load(name, loaded, host.limits(), host);
   library = std::make_shared<const lua::Library>(std::move(loaded));
   return status;
 }
 
 const Catalog::Entry* Catalog::Find(std::string_view function) const {
-  const auto found =
-      functions_.find(absl::AsciiStrToLower(std::string(function)));
+  const auto found = functions_.find(absl::AsciiStrToLower(std::string(function)));
   return found == functions_.end() ? nullptr : &found->second;
 }
 

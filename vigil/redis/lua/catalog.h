@@ -41,8 +41,8 @@ class Catalog {
   // Adds a library to the store and to the catalog, without a look at the others. Fails, with
   // no effect, unless it runs and its functions have new names.
   // REQUIRES: Refresh came last, and has found no library of this name.
-  absl::Status Append(Transaction& data, const std::string& name,
-                      std::string_view source, TransactionHost& host);
+  absl::Status Append(Transaction& data, const std::string& name, std::string_view source,
+                      TransactionHost& host);
 
   const Loaded& libraries() const { return libraries_; }
   // By its name in any case; null if there is none.
@@ -51,15 +51,13 @@ class Catalog {
 
  private:
   // Sets `library`, also if it fails: then without functions.
-  absl::Status Load(const std::string& name, std::string_view source,
-                    TransactionHost& host,
+  absl::Status Load(const std::string& name, std::string_view source, TransactionHost& host,
                     std::shared_ptr<const lua::Library>& library);
 
   lua::Interpreter& interpreter_;
   Loaded libraries_;
-  std::unordered_map<std::string, Entry, SeededHash>
-      functions_;                        // in lower case
-  std::optional<std::string> checksum_;  // of the store's value
+  std::unordered_map<std::string, Entry, SeededHash> functions_;  // in lower case
+  std::optional<std::string> checksum_;                           // of the store's value
   uint64_t loads_ = 0;
 };
 

@@ -27,8 +27,7 @@ using lua::ScriptCache;
 
 constexpr size_t kScriptCacheBytes = 64 << 20;
 constexpr size_t kShaDigits = 40;
-constexpr std::string_view kNoScriptError =
-    "NOSCRIPT No matching script. Please use EVAL.";
+constexpr std::string_view kNoScriptError = "NOSCRIPT No matching script. Please use EVAL.";
 
 // Thread-safe. One interpreter is enough, since a script locks all keys.
 class Scripting {
@@ -50,8 +49,7 @@ class Scripting {
 
   // Each port has its own cache, so the master gets the source.
   bool MakePortable(Call& call, std::vector<std::string>& words) {
-    if (!call.command.name.starts_with("evalsha"))
-      return KeyCountOf(call) && FindOrCompile(call);
+    if (!call.command.name.starts_with("evalsha")) return KeyCountOf(call) && FindOrCompile(call);
     const auto script = FindBySha(call[1]);
     if (script == nullptr) return false;
     words[0] = call.command.has(kReadOnly) ? "eval_ro" : "eval";
@@ -84,10 +82,8 @@ class Scripting {
   }
 
   void Flush(Call& call) {
-    if (call.size() > 3 ||
-        (call.size() == 3 && !Is(call[2], "sync") && !Is(call[2], "async"))) {
-      return call.reply.Error(
-          "ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+    if (call.size() > 3 || (call.size() == 3 && !Is(call[2], "sync") && !Is(call[2], "async"))) {
+      return call.reply.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
     }
     cache_.Clear();
     call.reply.Ok();
@@ -165,20 +161,18 @@ void AddScriptCommands(CommandTable& table) {
   constexpr KeySpec kKeys = KeySpec::Counted(2);
   // In EXEC these keep their order with EVALSHA. Running again does no harm.
   constexpr uint32_t kCache = kNoScript | kPure;
-  table.Add("scripting",
-            {{"eval", -3, kRunsScript | kMayWrite, run(&Scripting::Eval), kKeys,
-              portable, only_reads},
-             {"eval_ro", -3, kRunsScript | kReadOnly, run(&Scripting::Eval),
-              kKeys, portable},
-             {"evalsha", -3, kRunsScript | kMayWrite, run(&Scripting::EvalSha),
-              kKeys, portable, only_reads},
-             {"evalsha_ro", -3, kRunsScript | kReadOnly,
-              run(&Scripting::EvalSha), kKeys, portable},
-             {"script|debug", 3, kNoScript, run(&Scripting::Debug)},
-             {"script|exists", -3, kCache, run(&Scripting::Exists)},
-             {"script|flush", -2, kCache, run(&Scripting::Flush)},
-             {"script|kill", 2, kNoScript | kAllowBusy, run(&Scripting::Kill)},
-             {"script|load", 3, kCache | kStale, run(&Scripting::Load)}});
+  table.Add(
+      "scripting",
+      {{"eval", -3, kRunsScript | kMayWrite, run(&Scripting::Eval), kKeys, portable, only_reads},
+       {"eval_ro", -3, kRunsScript | kReadOnly, run(&Scripting::Eval), kKeys, portable},
+       {"evalsha", -3, kRunsScript | kMayWrite, run(&Scripting::EvalSha), kKeys, portable,
+        only_reads},
+       {"evalsha_ro", -3, kRunsScript | kReadOnly, run(&Scripting::EvalSha), kKeys, portable},
+       {"script|debug", 3, kNoScript, run(&Scripting::Debug)},
+       {"script|exists", -3, kCache, run(&Scripting::Exists)},
+       {"script|flush", -2, kCache, run(&Scripting::Flush)},
+       {"script|kill", 2, kNoScript | kAllowBusy, run(&Scripting::Kill)},
+       {"script|load", 3, kCache | kStale, run(&Scripting::Load)}});
 }
 
 }  // namespace vigil::redis

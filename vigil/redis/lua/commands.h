@@ -21,12 +21,11 @@ void AddScriptCommands(CommandTable& table);
 void AddFunctionCommands(CommandTable& table);
 
 // Whether libraries may be added to those that are kept. If not, it has replied.
-using CheckLibraries = std::function<bool(Call&, const rdb::Libraries& kept,
-                                          const rdb::Libraries& added)>;
+using CheckLibraries =
+    std::function<bool(Call&, const rdb::Libraries& kept, const rdb::Libraries& added)>;
 // FUNCTION LOAD at a cost that does not grow with the other libraries. It replies, unless it
 // returns false, as it does for a name that is taken. Then nothing was done.
-using LoadNewLibrary = std::function<bool(Call&, const std::string& name,
-                                          std::string_view source)>;
+using LoadNewLibrary = std::function<bool(Call&, const std::string& name, std::string_view source)>;
 // The part of AddFunctionCommands that needs no Lua. Both functions may be null.
 void AddLibraryCommands(CommandTable& table, const CheckLibraries& check,
                         const LoadNewLibrary& load_new = nullptr);

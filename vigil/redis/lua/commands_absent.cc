@@ -6,8 +6,7 @@
 namespace vigil::redis {
 namespace {
 
-constexpr std::string_view kNoLua =
-    "this Vigil was built with VIGIL_BUILD_LUA=OFF";
+constexpr std::string_view kNoLua = "this Vigil was built with VIGIL_BUILD_LUA=OFF";
 
 }  // namespace
 

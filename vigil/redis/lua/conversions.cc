@@ -16,9 +16,7 @@ namespace {
 constexpr int kMaxReplyDepth = 1000;
 constexpr int kSlotsPerLevel = 6;
 
-std::string_view UpToZero(std::string_view text) {
-  return text.substr(0, text.find('\0'));
-}
+std::string_view UpToZero(std::string_view text) { return text.substr(0, text.find('\0')); }
 
 // Removes `size` bytes and the CR LF behind them.
 std::string_view TakeBytes(std::string_view& input, size_t size) {
@@ -29,8 +27,7 @@ std::string_view TakeBytes(std::string_view& input, size_t size) {
 
 void PushNext(lua_State* L, std::string_view& input);
 
-void PushAggregate(lua_State* L, char type, int64_t size,
-                   std::string_view& input) {
+void PushAggregate(lua_State* L, char type, int64_t size, std::string_view& input) {
   lua_newtable(L);
   for (int64_t i = 1; i <= size; ++i) {
     if (type == '*') {
@@ -112,8 +109,7 @@ class ValueWriter {
     } else if (lua_type(L_, value) == LUA_TNUMBER) {
       // Out of range it is what Redis' cast gives on x86-64.
       const double number = lua_tonumber(L_, value);
-      reply_.Integer(std::fabs(number) < 0x1p63 ? static_cast<int64_t>(number)
-                                                : INT64_MIN);
+      reply_.Integer(std::fabs(number) < 0x1p63 ? static_cast<int64_t>(number) : INT64_MIN);
     } else if (lua_isboolean(L_, value) && script_protocol_ == 3) {
       reply_.Bool(lua_toboolean(L_, value));
     } else if (lua_isboolean(L_, value) && lua_toboolean(L_, value)) {

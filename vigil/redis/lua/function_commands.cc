@@ -24,8 +24,8 @@ bool Succeeds(Call& call, const absl::Status& status) {
   return status.ok() || Reject(call, std::string(status.message()));
 }
 
-void WriteLibrary(const std::string& name, const lua::Library& library,
-                  bool with_code, Reply& reply) {
+void WriteLibrary(const std::string& name, const lua::Library& library, bool with_code,
+                  Reply& reply) {
   reply.Map(with_code ? 4 : 3);
   reply.Field("library_name", name);
   reply.Field("engine", "LUA");
@@ -67,8 +67,7 @@ struct FunctionStats {
       reply.Field("name", name);
       reply.Bulk("command");
       reply.Bulks(running->arguments);
-      reply.Field("duration_ms",
-                  absl::ToInt64Milliseconds(SteadyNow() - began));
+      reply.Field("duration_ms", absl::ToInt64Milliseconds(SteadyNow() - began));
     }
     reply.Bulk("engines");
     reply.Map(1);
@@ -83,8 +82,7 @@ struct FunctionStats {
 // libraries their local variables.
 class Functions {
  public:
-  bool Check(Call& call, const rdb::Libraries& kept,
-             const rdb::Libraries& added) {
+  bool Check(Call& call, const rdb::Libraries& kept, const rdb::Libraries& added) {
     TransactionHost host(call);
     const MutexLock lock(mutex_);
     return Succeeds(call, catalog_.Assume(kept, added, host));
@@ -93,11 +91,9 @@ class Functions {
   bool LoadNew(Call& call, const std::string& name, std::string_view source) {
     TransactionHost host(call);
     const MutexLock lock(mutex_);
-    if (!catalog_.Refresh(call.data(), host).ok() ||
-        catalog_.libraries().contains(name))
+    if (!catalog_.Refresh(call.data(), host).ok() || catalog_.libraries().contains(name))
       return false;
-    if (Succeeds(call, catalog_.Append(call.data(), name, source, host)))
-      call.reply.Bulk(name);
+    if (Succeeds(call, catalog_.Append(call.data(), name, source, host))) call.reply.Bulk(name);
     return true;
   }
 
@@ -111,20 +107,18 @@ class Functions {
     if (!keys) return;
     // Before it runs: a second run would find the library's variables changed.
     const auto is_info = [](std::string_view word) { return Is(word, "info"); };
-    if ((found->library->names_info ||
-         std::ranges::any_of(call.arguments, is_info)) &&
+    if ((found->library->names_info || std::ranges::any_of(call.arguments, is_info)) &&
         call.AbortToShowNode())
       return;
     call.ForbidRepeat();
     const lua::Function& function = *found->function;
-    Show({catalog_.libraries().size(), catalog_.function_count(), &call,
-          function.name, SteadyNow()});
+    Show({catalog_.libraries().size(), catalog_.function_count(), &call, function.name,
+          SteadyNow()});
     const absl::Cleanup end = [this] { Show({}); };
     // The analysis cannot tell that the lambda runs under the lock.
-    const auto run = [&](lua::Words names,
-                         lua::Words rest) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-      return interpreter_.Run(*found->library, function.name, names, rest,
-                              host.limits(), host, call.reply);
+    const auto run = [&](lua::Words names, lua::Words rest) ABSL_NO_THREAD_SAFETY_ANALYSIS {
+      return interpreter_.Run(*found->library, function.name, names, rest, host.limits(), host,
+                              call.reply);
     };
     host.Run(function.flags, *keys, run);
   }
@@ -148,12 +142,11 @@ class Functions {
     if (!Succeeds(call, catalog_.Refresh(call.data(), host))) return;
     Catalog::Loaded listed = catalog_.libraries();
     std::erase_if(listed, [&](const auto& each) {
-      return pattern && !engine::Glob(*pattern, each.first.size())
-                             .Matches(absl::AsciiStrToLower(each.first));
+      return pattern &&
+             !engine::Glob(*pattern, each.first.size()).Matches(absl::AsciiStrToLower(each.first));
     });
     call.reply.Array(listed.size());
-    for (const auto& [name, library] : listed)
-      WriteLibrary(name, *library, with_code, call.reply);
+    for (const auto& [name, library] : listed) WriteLibrary(name, *library, with_code, call.reply);
   }
 
   // No data command, because it must not wait for the function that it shows.
@@ -172,8 +165,7 @@ class Functions {
   bool OnlyReads(Call& call) {
     uint32_t flags = 0;
     Consult(call, [&](const Catalog& catalog) {
-      if (const Catalog::Entry* const found = catalog.Find(call[1]))
-        flags = found->function->flags;
+      if (const Catalog::Entry* const found = catalog.Find(call[1])) flags = found->function->flags;
     });
     return (flags & lua::kNoWrites) != 0;
   }
@@ -195,8 +187,8 @@ class Functions {
       if (refreshed.ok()) look(catalog_);
       return absl::OkStatus();
     };
-    const auto read = call.service().node()->Transact(
-        {rdb::kLibrariesKey}, body, {.read_only = true, .ack = Ack::kMemory});
+    const auto read = call.service().node()->Transact({rdb::kLibrariesKey}, body,
+                                                      {.read_only = true, .ack = Ack::kMemory});
     return call.Check(read) && Succeeds(call, refreshed);
   }
 
@@ -224,16 +216,13 @@ void AddFunctionCommands(CommandTable& table) {
   AddLibraryCommands(table, std::bind_front(&Functions::Check, functions),
                      std::bind_front(&Functions::LoadNew, functions));
   constexpr KeySpec kKeys = KeySpec::Counted(2);
-  table.Add(
-      "scripting",
-      {{"fcall", -3, kRunsScript | kMayWrite, run(&Functions::FCall), kKeys,
-        /*make_portable=*/nullptr,
-        std::bind_front(&Functions::OnlyReads, functions)},
-       {"fcall_ro", -3, kRunsScript | kReadOnly, run(&Functions::FCall), kKeys},
-       {"function|kill", 2, kNoScript | kAllowBusy, run(&Functions::Kill)},
-       {"function|list", -2, kNoScript | kReadOnly | kAllKeys,
-        run(&Functions::List)},
-       {"function|stats", 2, kNoScript | kAllowBusy, run(&Functions::Stats)}});
+  table.Add("scripting",
+            {{"fcall", -3, kRunsScript | kMayWrite, run(&Functions::FCall), kKeys,
+              /*make_portable=*/nullptr, std::bind_front(&Functions::OnlyReads, functions)},
+             {"fcall_ro", -3, kRunsScript | kReadOnly, run(&Functions::FCall), kKeys},
+             {"function|kill", 2, kNoScript | kAllowBusy, run(&Functions::Kill)},
+             {"function|list", -2, kNoScript | kReadOnly | kAllKeys, run(&Functions::List)},
+             {"function|stats", 2, kNoScript | kAllowBusy, run(&Functions::Stats)}});
 }
 
 }  // namespace vigil::redis

@@ -17,8 +17,8 @@ absl::Status PushScript(lua_State* L, const Script& script) {
   if (lua_isfunction(L, -1)) return absl::OkStatus();
   lua_pop(L, 1);
   if (!Compile(L, script.body, "@user_script")) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "ERR Error compiling script (new function): ", lua_tostring(L, -1)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("ERR Error compiling script (new function): ", lua_tostring(L, -1)));
   }
   lua_pushvalue(L, -1);
   lua_setfield(L, LUA_REGISTRYINDEX, script.sha.c_str());
@@ -37,20 +37,18 @@ void PushWords(lua_State* L, Words words) {
 // The text of the error at index 1.
 std::string MessageOfError(lua_State* L) {
   if (lua_istable(L, 1)) {
-    const bool has_text = PushField(L, 1, "err", LUA_TSTRING) ||
-                          PushField(L, 1, "err", LUA_TNUMBER);
+    const bool has_text =
+        PushField(L, 1, "err", LUA_TSTRING) || PushField(L, 1, "err", LUA_TNUMBER);
     return has_text ? lua_tostring(L, -1) : "ERR unknown error";
   }
   if (lua_isboolean(L, 1)) {
     return lua_toboolean(L, 1) ? "ERR true" : "ERR false";
   }
-  return absl::StrCat(
-      "ERR ", lua_isstring(L, 1) ? lua_tostring(L, 1) : luaL_typename(L, 1));
+  return absl::StrCat("ERR ", lua_isstring(L, 1) ? lua_tostring(L, 1) : luaL_typename(L, 1));
 }
 
 // Pushes the table of its callbacks. REQUIRES: the stack is empty.
-absl::Status PushLibrary(lua_State* L, const Library& library,
-                         std::vector<Function>& registered) {
+absl::Status PushLibrary(lua_State* L, const Library& library, std::vector<Function>& registered) {
   lua_getfield(L, LUA_REGISTRYINDEX, library.id.c_str());
   if (lua_istable(L, -1)) return absl::OkStatus();
   lua_pop(L, 1);
@@ -61,11 +59,9 @@ absl::Status PushLibrary(lua_State* L, const Library& library,
         absl::StrCat("ERR Error compiling function: ", lua_tostring(L, -1)));
   }
   if (!RunLibrary(L, registered)) {
-    return absl::InvalidArgumentError("ERR Error registering functions: " +
-                                      MessageOfError(L));
+    return absl::InvalidArgumentError("ERR Error registering functions: " + MessageOfError(L));
   }
-  if (registered.empty())
-    return absl::InvalidArgumentError("ERR No functions registered");
+  if (registered.empty()) return absl::InvalidArgumentError("ERR No functions registered");
   lua_pushvalue(L, -1);
   lua_setfield(L, LUA_REGISTRYINDEX, library.id.c_str());
   return absl::OkStatus();
@@ -81,46 +77,41 @@ int DescribeError(lua_State* L) {
   for (int level = 1; level <= 4 && lua_getstack(L, level, &frame); ++level) {
     lua_getinfo(L, "Sl", &frame);
     if (frame.currentline <= 0) continue;
-    absl::StrAppend(&text, " script: ", lua_tostring(L, lua_upvalueindex(1)),
-                    ", on ", frame.source, ":", frame.currentline, ".");
+    absl::StrAppend(&text, " script: ", lua_tostring(L, lua_upvalueindex(1)), ", on ", frame.source,
+                    ":", frame.currentline, ".");
     break;
   }
   Push(L, text);
   return 1;
 }
 
-absl::Status OverrunError(Overrun overrun, const std::string& name,
-                          const Limits& limits) {
+absl::Status OverrunError(Overrun overrun, const std::string& name, const Limits& limits) {
   std::string what;
   switch (overrun) {
     case Overrun::kKilled:
       what = "killed by user with SCRIPT KILL...";
       break;
     case Overrun::kTime:
-      what = absl::StrCat("exceeded its time limit of ",
-                          absl::ToInt64Milliseconds(limits.time),
+      what = absl::StrCat("exceeded its time limit of ", absl::ToInt64Milliseconds(limits.time),
                           " ms (lua-time-limit).");
       break;
     case Overrun::kNone:  // malloc has failed
     case Overrun::kMemory:
-      what = absl::StrCat("exceeded its memory limit of ", limits.memory_bytes,
-                          " bytes.");
+      what = absl::StrCat("exceeded its memory limit of ", limits.memory_bytes, " bytes.");
       break;
   }
-  return absl::AbortedError(absl::StrCat(
-      "ERR Script ", what, " Nothing was written. script: ", name));
+  return absl::AbortedError(
+      absl::StrCat("ERR Script ", what, " Nothing was written. script: ", name));
 }
 
 }  // namespace
 
 absl::Status Interpreter::Load(const Script& script, const Limits& limits) {
-  return InSandbox(script.sha, limits,
-                   [&](lua_State* L) { return PushScript(L, script); });
+  return InSandbox(script.sha, limits, [&](lua_State* L) { return PushScript(L, script); });
 }
 
-Interpreter::Writes Interpreter::Run(const Script& script, Words keys,
-                                     Words arguments, const Limits& limits,
-                                     Host& host, Reply& reply) {
+Interpreter::Writes Interpreter::Run(const Script& script, Words keys, Words arguments,
+                                     const Limits& limits, Host& host, Reply& reply) {
   return Call(script.sha, limits, host, reply, [&](lua_State* L) {
     PushWords(L, keys);
     sandbox_->SetGlobal("KEYS");
@@ -130,21 +121,19 @@ Interpreter::Writes Interpreter::Run(const Script& script, Words keys,
   });
 }
 
-absl::Status Interpreter::Load(const std::string& name, Library& library,
-                               const Limits& limits, Host& host) {
+absl::Status Interpreter::Load(const std::string& name, Library& library, const Limits& limits,
+                               Host& host) {
   context_ = {.host = &host};
   std::vector<Function> registered;
-  const absl::Status status = InSandbox(name, limits, [&](lua_State* L) {
-    return PushLibrary(L, library, registered);
-  });
+  const absl::Status status =
+      InSandbox(name, limits, [&](lua_State* L) { return PushLibrary(L, library, registered); });
   if (status.ok()) library.functions = std::move(registered);
   return status;
 }
 
-Interpreter::Writes Interpreter::Run(const Library& library,
-                                     const std::string& function, Words keys,
-                                     Words arguments, const Limits& limits,
-                                     Host& host, Reply& reply) {
+Interpreter::Writes Interpreter::Run(const Library& library, const std::string& function,
+                                     Words keys, Words arguments, const Limits& limits, Host& host,
+                                     Reply& reply) {
   return Call(function, limits, host, reply, [&](lua_State* L) {
     std::vector<Function> known;
     if (absl::Status s = PushLibrary(L, library, known); !s.ok()) return s;
@@ -156,8 +145,7 @@ Interpreter::Writes Interpreter::Run(const Library& library,
   });
 }
 
-Interpreter::Writes Interpreter::Call(const std::string& name,
-                                      const Limits& limits, Host& host,
+Interpreter::Writes Interpreter::Call(const std::string& name, const Limits& limits, Host& host,
                                       Reply& reply, Body push) {
   context_ = {.host = &host};
   const size_t begin = reply.size();
@@ -173,8 +161,7 @@ Interpreter::Writes Interpreter::Call(const std::string& name,
       return absl::OkStatus();
     }
     if (result != LUA_ERRRUN || sandbox_->violated()) writes = Writes::kUndo;
-    reply.Error(result == LUA_ERRRUN ? ErrorText(ToString(L, -1))
-                                     : "ERR error in error handling");
+    reply.Error(result == LUA_ERRRUN ? ErrorText(ToString(L, -1)) : "ERR error in error handling");
     return absl::OkStatus();
   });
   if (status.ok()) return writes;
@@ -183,11 +170,9 @@ Interpreter::Writes Interpreter::Call(const std::string& name,
   return absl::IsAborted(status) ? Writes::kUndo : Writes::kKeep;
 }
 
-absl::Status Interpreter::InSandbox(const std::string& name,
-                                    const Limits& limits, Body body) {
+absl::Status Interpreter::InSandbox(const std::string& name, const Limits& limits, Body body) {
   if (sandbox_ == nullptr) {
-    sandbox_ = Sandbox::Create(
-        kill_switch_, [this](lua_State* L) { OpenRedis(L, context_); });
+    sandbox_ = Sandbox::Create(kill_switch_, [this](lua_State* L) { OpenRedis(L, context_); });
   }
   if (sandbox_ == nullptr) return OverrunError(Overrun::kNone, name, limits);
   lua_State* L = sandbox_->state();

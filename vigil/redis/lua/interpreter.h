@@ -38,15 +38,13 @@ class Interpreter {
   absl::Status Load(const Script& script, const Limits& limits);
 
   // Writes exactly one reply.
-  [[nodiscard]] Writes Run(const Script& script, Words keys, Words arguments,
-                           const Limits& limits, Host& host, Reply& reply);
+  [[nodiscard]] Writes Run(const Script& script, Words keys, Words arguments, const Limits& limits,
+                           Host& host, Reply& reply);
 
   // Runs the library, and sets its functions. Errors: as above; kAborted after an overrun.
-  absl::Status Load(const std::string& name, Library& library,
-                    const Limits& limits, Host& host);
-  [[nodiscard]] Writes Run(const Library& library, const std::string& function,
-                           Words keys, Words arguments, const Limits& limits,
-                           Host& host, Reply& reply);
+  absl::Status Load(const std::string& name, Library& library, const Limits& limits, Host& host);
+  [[nodiscard]] Writes Run(const Library& library, const std::string& function, Words keys,
+                           Words arguments, const Limits& limits, Host& host, Reply& reply);
 
   // Ends the script that is running, if there is one. From any thread.
   bool Kill() { return kill_switch_.Kill(); }
@@ -55,11 +53,9 @@ class Interpreter {
   using Body = absl::FunctionRef<absl::Status(lua_State*)>;
 
   // Calls what `push` has put on the stack: a function, and its arguments.
-  Writes Call(const std::string& name, const Limits& limits, Host& host,
-              Reply& reply, Body push);
+  Writes Call(const std::string& name, const Limits& limits, Host& host, Reply& reply, Body push);
   // kAborted: there was an overrun.
-  absl::Status InSandbox(const std::string& name, const Limits& limits,
-                         Body body);
+  absl::Status InSandbox(const std::string& name, const Limits& limits, Body body);
 
   KillSwitch kill_switch_;
   RedisContext context_;

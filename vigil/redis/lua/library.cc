@@ -24,9 +24,8 @@ struct Registration {
 uint32_t ReadFunctionFlags(lua_State* L) {
   uint32_t flags = 0;
   for (int i = 1; lua_rawgeti(L, -1, i), !lua_isnil(L, -1); ++i) {
-    const auto* known = std::ranges::find_if(kScriptFlags, [L](auto& flag) {
-      return Is(ToString(L, -1), flag.second);
-    });
+    const auto* known = std::ranges::find_if(
+        kScriptFlags, [L](auto& flag) { return Is(ToString(L, -1), flag.second); });
     Expect(L, known != std::end(kScriptFlags), "unknown flag given");
     flags |= known->first;
     lua_pop(L, 1);
@@ -38,20 +37,17 @@ uint32_t ReadFunctionFlags(lua_State* L) {
 // Both forms of the arguments leave the callback at index 2.
 Function ReadNamedArguments(lua_State* L) {
   Expect(L, lua_istable(L, 1),
-         "calling redis.register_function with a single argument is only "
-         "applicable to Lua table (representing named arguments).");
+         "calling redis.register_function with a single argument is only applicable to Lua table "
+         "(representing named arguments).");
   Function function;
   bool has_name = false;
   for (lua_settop(L, 3); lua_next(L, 1) != 0; lua_pop(L, 1)) {
     Expect(L, lua_isstring(L, 3),
-           "named argument key given to redis.register_function is not a "
-           "string");
+           "named argument key given to redis.register_function is not a string");
     const std::string_view key = ToString(L, 3);
     const auto expect = [&](bool holds, std::string_view type) {
-      Expect(
-          L, holds,
-          Concat({key, " argument given to redis.register_function must be a ",
-                  type}));
+      Expect(L, holds,
+             Concat({key, " argument given to redis.register_function must be a ", type}));
     };
     if (Is(key, "function_name")) {
       expect(has_name = lua_isstring(L, 4), "string");
@@ -64,40 +60,32 @@ Function ReadNamedArguments(lua_State* L) {
       lua_pushvalue(L, 4);
       lua_replace(L, 2);
     } else {
-      Expect(L, Is(key, "flags"),
-             "unknown argument given to redis.register_function");
-      Expect(L, lua_istable(L, 4),
-             "flags argument to redis.register_function must be a table "
-             "representing function flags");
+      Expect(L, Is(key, "flags"), "unknown argument given to redis.register_function");
+      Expect(
+          L, lua_istable(L, 4),
+          "flags argument to redis.register_function must be a table representing function flags");
       function.flags = ReadFunctionFlags(L);
     }
   }
-  Expect(L, has_name,
-         "redis.register_function must get a function name argument");
-  Expect(L, lua_isfunction(L, 2),
-         "redis.register_function must get a callback argument");
+  Expect(L, has_name, "redis.register_function must get a function name argument");
+  Expect(L, lua_isfunction(L, 2), "redis.register_function must get a callback argument");
   return function;
 }
 
 Function ReadPositionalArguments(lua_State* L) {
-  Expect(L, lua_gettop(L) == 2,
-         "wrong number of arguments to redis.register_function");
-  Expect(L, lua_isstring(L, 1),
-         "first argument to redis.register_function must be a string");
-  Expect(L, lua_isfunction(L, 2),
-         "second argument to redis.register_function must be a function");
+  Expect(L, lua_gettop(L) == 2, "wrong number of arguments to redis.register_function");
+  Expect(L, lua_isstring(L, 1), "first argument to redis.register_function must be a string");
+  Expect(L, lua_isfunction(L, 2), "second argument to redis.register_function must be a function");
   return {std::string(ToString(L, 1))};
 }
 
 // Its upvalues are the Registration and the table of callbacks.
 int RegisterFunction(lua_State* L) {
-  auto& to =
-      *static_cast<Registration*>(lua_touserdata(L, lua_upvalueindex(1)));
+  auto& to = *static_cast<Registration*>(lua_touserdata(L, lua_upvalueindex(1)));
   const int callbacks = lua_upvalueindex(2);
   Expect(L, to.functions != nullptr,
          "redis.register_function can only be called on FUNCTION LOAD command");
-  Function function =
-      lua_gettop(L) == 1 ? ReadNamedArguments(L) : ReadPositionalArguments(L);
+  Function function = lua_gettop(L) == 1 ? ReadNamedArguments(L) : ReadPositionalArguments(L);
   Expect(L, IsFunctionName(function.name), kFunctionNameRule);
   lua_getfield(L, callbacks, function.name.c_str());
   Expect(L, lua_isnil(L, -1), "Function already exists in the library");
@@ -116,9 +104,8 @@ void PushLibraryGlobals(lua_State* L) {
   lua_getglobal(L, "redis");
   lua_newtable(L);
   lua_newtable(L);
-  for (const char* name :
-       {"log", "LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING",
-        "REDIS_VERSION", "REDIS_VERSION_NUM"}) {
+  for (const char* name : {"log", "LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING",
+                           "REDIS_VERSION", "REDIS_VERSION_NUM"}) {
     lua_getfield(L, register_function + 1, name);
     lua_setfield(L, -2, name);
   }

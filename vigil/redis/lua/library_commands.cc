@@ -13,12 +13,10 @@ namespace vigil::redis {
 namespace {
 
 // The functions that take a Call reply with the error if they return nullopt or false.
-std::optional<std::string> ReadLibraryName(Call& call,
-                                           std::string_view source) {
+std::optional<std::string> ReadLibraryName(Call& call, std::string_view source) {
   constexpr std::string_view kInvalid = "ERR Invalid library metadata";
   constexpr std::string_view kOption = "name=";
-  if (!source.starts_with("#!"))
-    return Refuse(call, "ERR Missing library metadata");
+  if (!source.starts_with("#!")) return Refuse(call, "ERR Missing library metadata");
   const size_t end = source.find('\n');
   const auto words = SplitWords(source.substr(0, end));
   if (end == source.npos || !words) return Refuse(call, kInvalid);
@@ -27,14 +25,11 @@ std::optional<std::string> ReadLibraryName(Call& call,
     if (!Is(word.substr(0, kOption.size()), kOption))
       return Refuse(call, "ERR Invalid metadata value given: " + word);
     if (name)
-      return Refuse(call,
-                    "ERR Invalid metadata value, name argument was given "
-                    "multiple times");
+      return Refuse(call, "ERR Invalid metadata value, name argument was given multiple times");
     name = word.substr(kOption.size());
   }
   if (!name) return Refuse(call, "ERR Library name was not given");
-  if (!lua::IsFunctionName(*name))
-    return Refuse(call, Concat({"ERR ", lua::kFunctionNameRule}));
+  if (!lua::IsFunctionName(*name)) return Refuse(call, Concat({"ERR ", lua::kFunctionNameRule}));
   if (const std::string engine = words->front().substr(2); !Is(engine, "lua"))
     return Refuse(call, "ERR Engine '" + engine + "' not found");
   // The name is written with escapes.
@@ -51,8 +46,7 @@ bool StoreLibraries(Call& call, rdb::Libraries kept, rdb::Libraries added,
   return call.Check(rdb::SetLibraries(call.data(), kept));
 }
 
-void FunctionLoad(const CheckLibraries& check, const LoadNewLibrary& load_new,
-                  Call& call) {
+void FunctionLoad(const CheckLibraries& check, const LoadNewLibrary& load_new, Call& call) {
   for (size_t i = 2; i + 1 < call.size(); ++i) {
     if (!Is(call[i], "replace"))
       return call.reply.Error(Concat({"ERR Unknown option given: ", call[i]}));
@@ -64,21 +58,17 @@ void FunctionLoad(const CheckLibraries& check, const LoadNewLibrary& load_new,
   if (!call.Check(present)) return;
   if (call.size() == 3 && present->contains(*name))
     return call.reply.Error("ERR Library '" + *name + "' already exists");
-  if (StoreLibraries(call, *present, {{*name, std::string(source)}}, check))
-    call.reply.Bulk(*name);
+  if (StoreLibraries(call, *present, {{*name, std::string(source)}}, check)) call.reply.Bulk(*name);
 }
 
 void FunctionRestore(const CheckLibraries& check, Call& call) {
-  if (call.size() > 4)
-    return call.reply.Error(SubcommandError("function", call[1]));
+  if (call.size() > 4) return call.reply.Error(SubcommandError("function", call[1]));
   const std::string_view policy = call.size() == 4 ? call[3] : "append";
   if (!Is(policy, "append") && !Is(policy, "replace") && !Is(policy, "flush"))
     return call.reply.Error(
-        "ERR Wrong restore policy given, value should be either FLUSH, APPEND "
-        "or REPLACE.");
+        "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
   const auto sources = rdb::ReadLibraries(call[2]);
-  const auto present =
-      Is(policy, "flush") ? rdb::Libraries() : rdb::GetLibraries(call.data());
+  const auto present = Is(policy, "flush") ? rdb::Libraries() : rdb::GetLibraries(call.data());
   if (!call.Check(sources) || !call.Check(present)) return;
   rdb::Libraries added;
   for (const std::string& source : *sources) {
@@ -95,17 +85,14 @@ void FunctionRestore(const CheckLibraries& check, Call& call) {
 void FunctionDelete(Call& call) {
   auto present = rdb::GetLibraries(call.data());
   if (!call.Check(present)) return;
-  if (present->erase(std::string(call[2])) == 0)
-    return call.reply.Error("ERR Library not found");
+  if (present->erase(std::string(call[2])) == 0) return call.reply.Error("ERR Library not found");
   if (call.Check(rdb::SetLibraries(call.data(), *present))) call.reply.Ok();
 }
 
 void FunctionFlush(Call& call) {
-  if (call.size() > 3)
-    return call.reply.Error(SubcommandError("function", call[1]));
+  if (call.size() > 3) return call.reply.Error(SubcommandError("function", call[1]));
   if (call.size() == 3 && !Is(call[2], "sync") && !Is(call[2], "async"))
-    return call.reply.Error(
-        "ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
+    return call.reply.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
   if (call.Check(rdb::SetLibraries(call.data(), {}))) call.reply.Ok();
 }
 
@@ -120,14 +107,13 @@ void AddLibraryCommands(CommandTable& table, const CheckLibraries& check,
                         const LoadNewLibrary& load_new) {
   // Their key is none of their arguments.
   constexpr uint32_t kFlags = kAllKeys | kNoScript;
-  table.Add("scripting",
-            {{"function|delete", 3, kFlags | kWrite, FunctionDelete},
-             {"function|dump", 2, kFlags | kReadOnly, FunctionDump},
-             {"function|flush", -2, kFlags | kWrite, FunctionFlush},
-             {"function|load", -3, kFlags | kWrite | kDenyOom,
-              std::bind_front(FunctionLoad, check, load_new)},
-             {"function|restore", -3, kFlags | kWrite | kDenyOom,
-              std::bind_front(FunctionRestore, check)}});
+  table.Add("scripting", {{"function|delete", 3, kFlags | kWrite, FunctionDelete},
+                          {"function|dump", 2, kFlags | kReadOnly, FunctionDump},
+                          {"function|flush", -2, kFlags | kWrite, FunctionFlush},
+                          {"function|load", -3, kFlags | kWrite | kDenyOom,
+                           std::bind_front(FunctionLoad, check, load_new)},
+                          {"function|restore", -3, kFlags | kWrite | kDenyOom,
+                           std::bind_front(FunctionRestore, check)}});
 }
 
 }  // namespace vigil::redis

@@ -31,18 +31,15 @@ int ReturnError(lua_State* L, std::string_view message) {
 std::vector<std::string_view> CommandOfArguments(lua_State* L) {
   std::vector<std::string_view> command(lua_gettop(L));
   if (command.empty()) {
-    ReturnError(L,
-                "Please specify at least one argument for this redis lib call");
+    ReturnError(L, "Please specify at least one argument for this redis lib call");
   }
   size_t bytes = 0;
   for (int i = 1; std::string_view & word : command) {
-    if (lua_type(L, i) ==
-        LUA_TNUMBER) {  // Lua's own format loses digits; -0 is 0
+    if (lua_type(L, i) == LUA_TNUMBER) {  // Lua's own format loses digits; -0 is 0
       Push(L, FormatDouble(lua_tonumber(L, i) + 0.0));
       lua_replace(L, i);
     } else if (lua_type(L, i) != LUA_TSTRING) {
-      ReturnError(
-          L, "Lua redis lib command arguments must be strings or integers");
+      ReturnError(L, "Lua redis lib command arguments must be strings or integers");
       return {};
     }
     word = ToString(L, i++);
@@ -96,9 +93,7 @@ int RedisSha1Hex(lua_State* L) {
   return 1;
 }
 
-bool HasOneString(lua_State* L) {
-  return lua_gettop(L) == 1 && lua_type(L, 1) == LUA_TSTRING;
-}
+bool HasOneString(lua_State* L) { return lua_gettop(L) == 1 && lua_type(L, 1) == LUA_TSTRING; }
 
 int ErrorReply(lua_State* L) {
   if (!HasOneString(L)) {
@@ -145,11 +140,9 @@ int SetRepl(lua_State* L) {
   Expect(L, lua_gettop(L) == 1, "redis.set_repl() requires one argument.");
   const lua_Integer flags = lua_tointeger(L, 1);
   Expect(L, (flags & ~kReplicateAll) == 0,
-         "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, "
-         "REPL_ALL or REPL_NONE.");
+         "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
   Expect(L, flags == kReplicateAll,
-         "Vigil logs and replicates every write: "
-         "redis.set_repl() takes only REPL_ALL.");
+         "Vigil logs and replicates every write: redis.set_repl() takes only REPL_ALL.");
   return 0;
 }
 

@@ -18,8 +18,8 @@ absl::Status ReadFlags(const std::string& list, Script& script) {
   if (list.empty()) return absl::OkStatus();
   for (const auto piece : absl::StrSplit(list, ',')) {
     const std::string flag(piece);
-    const auto* known = std::ranges::find_if(
-        kScriptFlags, [&](const auto& each) { return each.second == flag; });
+    const auto* known =
+        std::ranges::find_if(kScriptFlags, [&](const auto& each) { return each.second == flag; });
     if (known == std::end(kScriptFlags))
       return BadScript("Unexpected flag in script shebang: " + flag);
     *script.flags |= known->first;

@@ -25,13 +25,12 @@ inline constexpr std::pair<uint32_t, std::string_view> kScriptFlags[] = {
 
 // Also of a library.
 inline bool IsFunctionName(std::string_view name) {
-  return !name.empty() && std::ranges::all_of(name, [](char c) {
-    return absl::ascii_isalnum(c) || c == '_';
-  });
+  return !name.empty() &&
+         std::ranges::all_of(name, [](char c) { return absl::ascii_isalnum(c) || c == '_'; });
 }
 inline constexpr std::string_view kFunctionNameRule =
-    "Library names can only contain letters, numbers, or underscores(_) and "
-    "must be at least one character long";
+    "Library names can only contain letters, numbers, or underscores(_) and must be at least one "
+    "character long";
 
 struct Script {
   // Reads a line such as "#!lua flags=no-writes". Does not compile. The message
@@ -39,7 +38,7 @@ struct Script {
   static absl::StatusOr<Script> Parse(std::string_view source);
 
   std::string sha;
-  std::string body = {};  // with an empty line in place of the shebang
+  std::string body = {};               // with an empty line in place of the shebang
   std::optional<uint32_t> flags = {};  // nullopt: it has no shebang
   std::string shebang = {};            // followed by `body`, it is the source
 };

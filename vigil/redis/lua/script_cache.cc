@@ -6,8 +6,7 @@ namespace vigil::redis::lua {
 namespace {
 
 size_t CachedBytes(const Script& script) {
-  return script.shebang.size() + script.body.size() +
-         400;  // with its name, and its two entries
+  return script.shebang.size() + script.body.size() + 400;  // with its name, and its two entries
 }
 
 }  // namespace

@@ -43,8 +43,7 @@ class ScriptCache {
   const size_t bytes_max_;
   mutable Mutex mutex_;
   Scripts scripts_ ABSL_GUARDED_BY(mutex_);
-  std::unordered_map<std::string, Scripts::iterator, SeededHash> by_sha_
-      ABSL_GUARDED_BY(mutex_);
+  std::unordered_map<std::string, Scripts::iterator, SeededHash> by_sha_ ABSL_GUARDED_BY(mutex_);
   size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t added_ ABSL_GUARDED_BY(mutex_) = 0;
 };

@@ -30,13 +30,11 @@ lua::Limits TransactionHost::limits() const {
 
 void TransactionHost::Run(
     std::optional<uint32_t> flags, size_t keys,
-    absl::FunctionRef<lua::Interpreter::Writes(lua::Words, lua::Words)>
-        script) {
+    absl::FunctionRef<lua::Interpreter::Writes(lua::Words, lua::Words)> script) {
   if (!Admit(flags)) return;
   const Arguments words = eval_.arguments.subspan(3);
   const size_t begin = eval_.reply.size();
-  if (script(words.first(keys), words.subspan(keys)) ==
-      lua::Interpreter::Writes::kUndo) {
+  if (script(words.first(keys), words.subspan(keys)) == lua::Interpreter::Writes::kUndo) {
     const std::string_view line = eval_.reply.Since(begin);  // "-...\r\n"
     eval_.Abort(std::string(line.substr(1, line.size() - 3)));
   }
@@ -45,16 +43,13 @@ void TransactionHost::Run(
 
 bool TransactionHost::Admit(std::optional<uint32_t> flags) {
   const auto has = [&](uint32_t flag) { return flags && (*flags & flag) != 0; };
-  if (eval_.stale() && !has(lua::kAllowStale))
-    return Reject(eval_, kMasterDownError);
+  if (eval_.stale() && !has(lua::kAllowStale)) return Reject(eval_, kMasterDownError);
   read_only_ = eval_.command.has(kReadOnly) || has(lua::kNoWrites);
   deny_oom_ = !has(lua::kAllowOom) && OverMemoryLimit(eval_.data());
   // Flags declare what the script does, so it is refused as a whole.
   if (!flags || has(lua::kNoWrites)) return true;
   if (read_only_) {
-    return Reject(
-        eval_,
-        "ERR Can not execute a script with write flag using *_ro command.");
+    return Reject(eval_, "ERR Can not execute a script with write flag using *_ro command.");
   }
   if (!eval_.Check(eval_.refusal())) return false;
   return !deny_oom_ || Reject(eval_, kOutOfMemoryError);
@@ -71,16 +66,13 @@ void TransactionHost::Call(lua::Words words, Reply& reply) {
 
 void TransactionHost::Dispatch(Arguments arguments, Reply& reply) {
   Unresolved why;
-  const RedisCommand* command =
-      eval_.service().commands().Resolve(arguments, why);
+  const RedisCommand* command = eval_.service().commands().Resolve(arguments, why);
   if (command == nullptr) return reply.Error(InScriptWords(why));
-  if (read_only_ && command->has(kWrite | kMayWrite) &&
-      !command->has(kNoScript))
+  if (read_only_ && command->has(kWrite | kMayWrite) && !command->has(kNoScript))
     return reply.Error(kReadOnlyScriptError);
   if (eval_.stale() && !command->has(kStale))
     return reply.Error("ERR Can not execute the command on a stale replica");
-  if (deny_oom_ && command->has(kDenyOom))
-    return reply.Error(kOutOfMemoryError);
+  if (deny_oom_ && command->has(kDenyOom)) return reply.Error(kOutOfMemoryError);
   // As in Redis, a script that has begun to write is not stopped halfway.
   if (command->has(kWrite)) deny_oom_ = false;
   eval_.RunNested(*command, arguments, reply);
@@ -94,16 +86,14 @@ void TransactionHost::CountLastError(std::string_view script_reply) {
 
 std::optional<bool> TransactionHost::MayCall(lua::Words words) {
   Unresolved ignored;
-  const RedisCommand* const command =
-      eval_.service().commands().Resolve(words, ignored);
+  const RedisCommand* const command = eval_.service().commands().Resolve(words, ignored);
   if (command == nullptr) return std::nullopt;
   return eval_.MayRun(*command, words);
 }
 
 void TransactionHost::Log(LogLevel level, std::string_view message) {
   if (level < LogLevel::kNotice) return;  // Redis' default loglevel
-  eval_.service().Log(level == LogLevel::kWarning ? LogSeverity::kWarning
-                                                  : LogSeverity::kNotice,
+  eval_.service().Log(level == LogLevel::kWarning ? LogSeverity::kWarning : LogSeverity::kNotice,
                       message);
 }
 
@@ -111,8 +101,7 @@ std::optional<size_t> KeyCountOf(Call& call, std::string_view error) {
   const std::optional<int64_t> count = call.Integer(2, error);
   if (!count) return std::nullopt;
   if (*count > static_cast<int64_t>(call.size() - 3))
-    return Refuse(call,
-                  "ERR Number of keys can't be greater than number of args");
+    return Refuse(call, "ERR Number of keys can't be greater than number of args");
   if (*count < 0) return Refuse(call, "ERR Number of keys can't be negative");
   return *count;
 }

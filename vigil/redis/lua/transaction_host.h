@@ -15,8 +15,7 @@ namespace vigil::redis {
 
 class TransactionHost final : public lua::Host {
  public:
-  explicit TransactionHost(redis::Call& eval)
-      : eval_(eval), database_(eval.database()) {}
+  explicit TransactionHost(redis::Call& eval) : eval_(eval), database_(eval.database()) {}
   ~TransactionHost() override { eval_.Select(database_); }
 
   lua::Limits limits() const;
@@ -24,8 +23,7 @@ class TransactionHost final : public lua::Host {
   // Calls `script` with the keys and the other arguments, unless its `flags` forbid that now.
   // nullopt: it declares none, not even by a bare shebang.
   void Run(std::optional<uint32_t> flags, size_t keys,
-           absl::FunctionRef<lua::Interpreter::Writes(lua::Words, lua::Words)>
-               script);
+           absl::FunctionRef<lua::Interpreter::Writes(lua::Words, lua::Words)> script);
 
   void Call(lua::Words words, Reply& reply) override;
   std::optional<bool> MayCall(lua::Words words) override;
@@ -44,8 +42,7 @@ class TransactionHost final : public lua::Host {
 };
 
 // Argument 2 of EVAL or FCALL. Replies with the error if it returns nullopt.
-std::optional<size_t> KeyCountOf(Call& call,
-                                 std::string_view error = kNotAnIntegerError);
+std::optional<size_t> KeyCountOf(Call& call, std::string_view error = kNotAnIntegerError);
 
 }  // namespace vigil::redis
 

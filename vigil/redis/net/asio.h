@@ -18,12 +18,11 @@
 namespace vigil::redis {
 
 // With the executor's own type, no call is indirect.
-using Socket = asio::basic_stream_socket<asio::generic::stream_protocol,
+using Socket =
+    asio::basic_stream_socket<asio::generic::stream_protocol, asio::io_context::executor_type>;
+using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,
+                                         asio::wait_traits<std::chrono::steady_clock>,
                                          asio::io_context::executor_type>;
-using Timer =
-    asio::basic_waitable_timer<std::chrono::steady_clock,
-                               asio::wait_traits<std::chrono::steady_clock>,
-                               asio::io_context::executor_type>;
 
 }  // namespace vigil::redis
 

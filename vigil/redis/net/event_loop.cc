@@ -15,8 +15,7 @@ namespace vigil::redis {
 // timer are under way, and each keeps the connection alive.
 class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
  public:
-  explicit Connection(EventLoop& loop)
-      : loop_(loop), socket_(loop.io_), timer_(loop.io_) {}
+  explicit Connection(EventLoop& loop) : loop_(loop), socket_(loop.io_), timer_(loop.io_) {}
 
   void Start(AcceptedSocket& accepted, asio::ssl::context* tls) {
     Open(accepted, nullptr);
@@ -41,8 +40,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   // Takes the socket from asio, which cancels the read and the write. False: it cannot move.
   bool Detach() {
     // Half of a TLS record that was being written would stay in asio's buffers.
-    if (!session_->CanHandOff() || handshake_deadline_ || (tls_ && writing_))
-      return false;
+    if (!session_->CanHandOff() || handshake_deadline_ || (tls_ && writing_)) return false;
     asio::error_code error;
     detached_ = Descriptor(socket_.release(error));
     timer_.cancel();
@@ -52,17 +50,15 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   // REQUIRES: Detach(), and all that it has cancelled has ended.
   std::optional<MovedClient> Move() {
     // Only a read that still lacked bytes shows that asio's buffers have none.
-    if (!session_->CanHandOff() || (tls_ && !read_cancelled_))
-      return std::nullopt;
+    if (!session_->CanHandOff() || (tls_ && !read_cancelled_)) return std::nullopt;
     std::shared_ptr<SSL> tls;
     if (tls_) {
       SSL_up_ref(tls_->native_handle());
       tls.reset(tls_->native_handle(), SSL_free);
     }
-    return MovedClient{
-        {std::move(detached_), family_, session_->mailbox().peer()},
-        std::move(tls),
-        session_->HandOff()};
+    return MovedClient{{std::move(detached_), family_, session_->mailbox().peer()},
+                       std::move(tls),
+                       session_->HandOff()};
   }
 
   void Close() {
@@ -82,23 +78,20 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
         if (const auto self = weak.lock()) self->Step();
       });
     };
-    session_.emplace(loop_.service_, std::move(accepted.peer), wake,
-                     SteadyNow(), from);
+    session_.emplace(loop_.service_, std::move(accepted.peer), wake, SteadyNow(), from);
   }
 
   void Handshake() {
     handshake_deadline_ = SteadyNow() + session_->options().auth_timeout;
-    tls_->async_handshake(
-        asio::ssl::stream_base::server,
-        [this, self = shared_from_this()](const asio::error_code& error) {
-          handshake_deadline_.reset();
-          if (!error) return Step();
-          loop_.service_.Log(LogSeverity::kDebug,
-                             Concat({"the TLS handshake with the Redis client ",
-                                     session_->mailbox().peer().address,
-                                     " failed: ", error.message()}));
-          Close();
-        });
+    tls_->async_handshake(asio::ssl::stream_base::server, [this, self = shared_from_this()](
+                                                              const asio::error_code& error) {
+      handshake_deadline_.reset();
+      if (!error) return Step();
+      loop_.service_.Log(LogSeverity::kDebug, Concat({"the TLS handshake with the Redis client ",
+                                                      session_->mailbox().peer().address,
+                                                      " failed: ", error.message()}));
+      Close();
+    });
   }
 
   // An exception, for lack of memory, ends only this connection.
@@ -109,9 +102,8 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
       work();
     } catch (const std::exception& error) {
       Close();
-      loop_.service_.Log(
-          LogSeverity::kWarning,
-          Concat({"a Redis client is disconnected: ", error.what()}));
+      loop_.service_.Log(LogSeverity::kWarning,
+                         Concat({"a Redis client is disconnected: ", error.what()}));
     }
   }
 
@@ -132,27 +124,23 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   void AwaitAck(const OutputBuffer::Write& write) {
-    loop_.acks_.Add(write,
-                    [weak = weak_from_this()](const absl::Status& status) {
-                      const auto self = weak.lock();
-                      if (!self) return;
-                      self->session_->EndAckWait(status);
-                      self->Step();
-                    });
+    loop_.acks_.Add(write, [weak = weak_from_this()](const absl::Status& status) {
+      const auto self = weak.lock();
+      if (!self) return;
+      self->session_->EndAckWait(status);
+      self->Step();
+    });
   }
 
   // asio tries each read at once, and its wait for readiness costs a system call, too. Now
   // the client has hardly seen its reply; after the others' turns it has often sent more.
   void ReadAfterTurn() {
     reading_ = true;
-    asio::post(loop_.io_, [this, self = shared_from_this()] {
-      IfOpen([this] { Read(); });
-    });
+    asio::post(loop_.io_, [this, self = shared_from_this()] { IfOpen([this] { Read(); }); });
   }
 
   void Read() {
-    auto done = [this, self = shared_from_this()](const asio::error_code& error,
-                                                  size_t size) {
+    auto done = [this, self = shared_from_this()](const asio::error_code& error, size_t size) {
       reading_ = false;
       session_->input().Commit(size);
       loop_.service_.statistics().Add(Counter::kInputBytes, size);
@@ -172,8 +160,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   void Write() {
     const std::string_view bytes = session_->output().Sendable();
     if (bytes.empty()) return;
-    auto done = [this, self = shared_from_this()](const asio::error_code& error,
-                                                  size_t size) {
+    auto done = [this, self = shared_from_this()](const asio::error_code& error, size_t size) {
       writing_ = false;
       session_->output().Sent(size);
       loop_.service_.statistics().Add(Counter::kOutputBytes, size);
@@ -197,14 +184,12 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   void WakeAt(absl::Time deadline, absl::Time now) {
     if (deadline >= timer_at_) return;
     timer_at_ = deadline;
-    timer_.expires_after(
-        absl::ToChronoNanoseconds(std::min(deadline - now, absl::Hours(1))));
-    timer_.async_wait(
-        [this, self = shared_from_this()](const asio::error_code& error) {
-          if (error) return;
-          timer_at_ = absl::InfiniteFuture();
-          Step();
-        });
+    timer_.expires_after(absl::ToChronoNanoseconds(std::min(deadline - now, absl::Hours(1))));
+    timer_.async_wait([this, self = shared_from_this()](const asio::error_code& error) {
+      if (error) return;
+      timer_at_ = absl::InfiniteFuture();
+      Step();
+    });
   }
 
   EventLoop& loop_;
@@ -264,11 +249,9 @@ void EventLoop::Adopt(MovedClient client) {
   });
 }
 
-void EventLoop::Adopt(AcceptedSocket socket,
-                      std::shared_ptr<asio::ssl::context> tls) {
+void EventLoop::Adopt(AcceptedSocket socket, std::shared_ptr<asio::ssl::context> tls) {
   asio::post(io_, [this, accepted = std::move(socket), tls]() mutable {
-    if (!stopping_)
-      std::make_shared<Connection>(*this)->Start(accepted, tls.get());
+    if (!stopping_) std::make_shared<Connection>(*this)->Start(accepted, tls.get());
   });
 }
 

@@ -44,13 +44,11 @@ class EventLoop {
 
   Service& service_;
   asio::io_context io_{1};
-  asio::executor_work_guard<asio::io_context::executor_type> work_{
-      io_.get_executor()};
+  asio::executor_work_guard<asio::io_context::executor_type> work_{io_.get_executor()};
   const Timer opens_reactor_{io_};  // now, while the failure can be reported
   // For the loop's thread only.
-  AckBatch acks_{service_, [this](std::function<void()> task) {
-                   asio::post(io_, std::move(task));
-                 }};
+  AckBatch acks_{service_,
+                 [this](std::function<void()> task) { asio::post(io_, std::move(task)); }};
   std::unordered_set<std::shared_ptr<Connection>> connections_;
   bool stopping_ = false;
   std::optional<Thread> thread_;

@@ -36,8 +36,7 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
     Tls context(Tls::tls_server);
     context.set_options(Tls::no_sslv3 | Tls::no_tlsv1 | Tls::no_tlsv1_1);
     // Or OpenSSL would ask for a pass phrase on the application's terminal.
-    context.set_password_callback(
-        [](size_t, Tls::password_purpose) { return std::string(); });
+    context.set_password_callback([](size_t, Tls::password_purpose) { return std::string(); });
     if (!tls.certificate_file.empty()) {
       context.use_certificate_chain_file(tls.certificate_file);
     } else {
@@ -50,8 +49,7 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
       context.use_private_key(asio::buffer(tls.key_pem), Tls::pem);
     }
     if (SSL_CTX_check_private_key(context.native_handle()) != 1)
-      return absl::InvalidArgumentError(
-          "tls: the key is not that of the certificate");
+      return absl::InvalidArgumentError("tls: the key is not that of the certificate");
     if (!tls.client_certificates) return context;
     part = "authority";
     if (!tls.ca_file.empty()) {
@@ -60,8 +58,7 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
       context.add_certificate_authority(asio::buffer(tls.ca_pem));
     }
     if (!tls.ca_directory.empty()) context.add_verify_path(tls.ca_directory);
-    context.set_verify_mode(asio::ssl::verify_peer |
-                            asio::ssl::verify_fail_if_no_peer_cert);
+    context.set_verify_mode(asio::ssl::verify_peer | asio::ssl::verify_fail_if_no_peer_cert);
     // Without one, a client that resumes its session is refused.
     constexpr unsigned char kSessionContext[] = "vigil";
     SSL_CTX_set_session_id_context(context.native_handle(), kSessionContext,
@@ -114,12 +111,9 @@ bool MakeRoom(Clients& clients) {
 // Accepts on the first loop, and deals the connections out to all in turn.
 class AsioServer {
  public:
-  AsioServer(std::unique_ptr<Service> service,
-             std::shared_ptr<const PortSockets> sockets,
+  AsioServer(std::unique_ptr<Service> service, std::shared_ptr<const PortSockets> sockets,
              std::vector<MovedClient>* moved = nullptr)
-      : service_(std::move(service)),
-        sockets_(std::move(sockets)),
-        moved_(moved) {}
+      : service_(std::move(service)), sockets_(std::move(sockets)), moved_(moved) {}
 
   ~AsioServer() {
     if (loops_.empty()) return;
@@ -146,12 +140,10 @@ class AsioServer {
       service_->load_tls = std::bind_front(&RenewableTls::Load, &tls_);
     }
     const int cores = static_cast<int>(Thread::Cores());
-    const int threads =
-        options.threads > 0 ? options.threads : std::clamp(cores / 2, 1, 8);
+    const int threads = options.threads > 0 ? options.threads : std::clamp(cores / 2, 1, 8);
     for (int i = 0; i < threads; ++i) {
       loops_.push_back(std::make_unique<EventLoop>(*service_));
-      if (absl::Status started = loops_.back()->Start(); !started.ok())
-        return started;
+      if (absl::Status started = loops_.back()->Start(); !started.ok()) return started;
     }
     if (sockets_ == nullptr) {
       const auto opened = PortSockets::Open(options);
@@ -163,11 +155,10 @@ class AsioServer {
       if (socket.port != 0) (socket.tls ? tls_port_ : port_) = socket.port;
       listeners_.emplace_back(io, socket);
     }
-    const absl::Status noted =
-        service_->ChangeOptions([this](RedisServerOptions& now) {
-          if (now.port) now.port = port_;
-          if (now.tls_port) now.tls_port = tls_port_;
-        });
+    const absl::Status noted = service_->ChangeOptions([this](RedisServerOptions& now) {
+      if (now.port) now.port = port_;
+      if (now.tls_port) now.tls_port = tls_port_;
+    });
     if (moved_ != nullptr) {
       for (MovedClient& client : std::exchange(*moved_, {})) {
         service_->clients().ReserveId(client.session.id);
@@ -209,9 +200,7 @@ class AsioServer {
 
   void AcceptSome(Listener& listener) {
     if (!listener.socket.is_open() || service_->draining()) return;
-    const auto again = [this, &listener](const asio::error_code&) {
-      AcceptSome(listener);
-    };
+    const auto again = [this, &listener](const asio::error_code&) { AcceptSome(listener); };
     const auto pause = [&](int milliseconds) {
       listener.pause.expires_after(std::chrono::milliseconds(milliseconds));
       listener.pause.async_wait(again);
@@ -222,18 +211,15 @@ class AsioServer {
     constexpr size_t kEvictingMax = 8;
     for (int i = 0; i < kAcceptedAtOnce; ++i) {
       if (service_->clients().evicting() >= kEvictingMax) return pause(1);
-      auto accepted =
-          Accept(listener.socket.native_handle(),
-                 service_->options()->tcp_keepalive, listener.relay);
+      auto accepted = Accept(listener.socket.native_handle(), service_->options()->tcp_keepalive,
+                             listener.relay);
       if (!accepted.ok()) {
-        Warn(absl::StrCat("Redis clients have to wait: ",
-                          accepted.status().message()));
+        Warn(absl::StrCat("Redis clients have to wait: ", accepted.status().message()));
         return pause(100);
       }
       if (!*accepted) break;
       if (MakeRoom(service_->clients())) {
-        NextLoop().Adopt(std::move(**accepted),
-                         listener.tls ? tls_.context() : nullptr);
+        NextLoop().Adopt(std::move(**accepted), listener.tls ? tls_.context() : nullptr);
       } else {
         Refuse((*accepted)->descriptor, listener.tls);
       }
@@ -246,8 +232,7 @@ class AsioServer {
     const std::string reply = Concat({"-", kMaxClientsError, "\r\n"});
     if (!tls) send(socket.get(), reply.data(), reply.size(), MSG_NOSIGNAL);
     service_->statistics().Add(Counter::kRejectedConnections);
-    Warn(absl::StrCat("Redis clients are refused: few of the process' ",
-                      DescriptorLimit(),
+    Warn(absl::StrCat("Redis clients are refused: few of the process' ", DescriptorLimit(),
                       " file descriptors are free. Raise ulimit -n"));
   }
 
@@ -277,9 +262,7 @@ class AsioServer {
 class ForkSafeServer final : public RedisServer {
  public:
   explicit ForkSafeServer(std::unique_ptr<AsioServer> server)
-      : port_(server->port()),
-        tls_port_(server->tls_port()),
-        server_(std::move(server)) {
+      : port_(server->port()), tls_port_(server->tls_port()), server_(std::move(server)) {
     if (Node* const node = server_->service().node())
       on_close_ = node->OnClose([this] { LeaveNode(); });
   }
@@ -323,17 +306,15 @@ class ForkSafeServer final : public RedisServer {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
-    std::unique_ptr<Service> service,
-    std::shared_ptr<const PortSockets> sockets,
-    std::vector<MovedClient>* moved) {
+absl::StatusOr<std::unique_ptr<RedisServer>> Serve(std::unique_ptr<Service> service,
+                                                   std::shared_ptr<const PortSockets> sockets,
+                                                   std::vector<MovedClient>* moved) {
   const std::shared_ptr<const RedisServerOptions> options = service->options();
   absl::Status status = options->Validate();
   status.Update(service->CheckAck(options->ack));
   if (!status.ok()) return status;
   try {
-    auto server = std::make_unique<AsioServer>(std::move(service),
-                                               std::move(sockets), moved);
+    auto server = std::make_unique<AsioServer>(std::move(service), std::move(sockets), moved);
     if (status = server->Open(*options); !status.ok()) return status;
     return std::make_unique<ForkSafeServer>(std::move(server));
   } catch (const std::exception& error) {
@@ -346,12 +327,11 @@ absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
 
 namespace vigil {
 
-absl::StatusOr<std::unique_ptr<RedisServer>> RedisServer::Start(
-    Node& node, const RedisServerOptions& options) {
+absl::StatusOr<std::unique_ptr<RedisServer>> RedisServer::Start(Node& node,
+                                                                const RedisServerOptions& options) {
   auto service = std::make_unique<redis::Service>(&node, options);
   redis::AddAllCommands(service->commands());
-  const auto users =
-      redis::LoadUsers(options, redis::DialectOf(service->commands()));
+  const auto users = redis::LoadUsers(options, redis::DialectOf(service->commands()));
   if (!users.ok()) return users.status();
   service->SetUsers(*users);
   return redis::Serve(std::move(service));

@@ -20,8 +20,7 @@ namespace vigil::redis {
 // Two servers can also share `moved`, which outlives both. A server begins with the clients that
 // it finds there. At its end it leaves there those that Service::Drain has kept.
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
-    std::unique_ptr<Service> service,
-    std::shared_ptr<const PortSockets> sockets = nullptr,
+    std::unique_ptr<Service> service, std::shared_ptr<const PortSockets> sockets = nullptr,
     std::vector<MovedClient>* moved = nullptr);
 
 }  // namespace vigil::redis

@@ -38,14 +38,12 @@ SocketAddress LocalAddress(int socket) {
 }
 
 int PortOf(const SocketAddress& address) {
-  return ntohs(address.any.sa_family == AF_INET ? address.v4.sin_port
-                                                : address.v6.sin6_port);
+  return ntohs(address.any.sa_family == AF_INET ? address.v4.sin_port : address.v6.sin6_port);
 }
 
 std::string AddressText(const SocketAddress& address) {
   char host[INET6_ADDRSTRLEN] = "?";
-  if (address.any.sa_family == AF_UNIX)
-    return absl::StrCat(address.local.sun_path, ":0");
+  if (address.any.sa_family == AF_UNIX) return absl::StrCat(address.local.sun_path, ":0");
   if (address.any.sa_family == AF_INET) {
     inet_ntop(AF_INET, &address.v4.sin_addr, host, sizeof host);
     return absl::StrCat(host, ":", PortOf(address));
@@ -63,25 +61,20 @@ bool IsLoopback(const SocketAddress& address) {
 absl::Status ListenError(const std::string& where, const absl::Status& why) {
   return absl::Status(
       absl::IsNotFound(why) ? absl::StatusCode::kUnavailable : why.code(),
-      absl::StrCat("cannot listen for Redis clients on ", where, ": ",
-                   why.message()));
+      absl::StrCat("cannot listen for Redis clients on ", where, ": ", why.message()));
 }
 
 // As in Redis, an address is of IPv4 or of IPv6, never of both.
-absl::StatusOr<std::vector<Descriptor>> ListenAsRedis(const std::string& host,
-                                                      int port) {
-  const std::string name = host == "*"     ? "0.0.0.0"
-                           : host == "::*" ? "::"
-                                           : host;
+absl::StatusOr<std::vector<Descriptor>> ListenAsRedis(const std::string& host, int port) {
+  const std::string name = host == "*" ? "0.0.0.0" : host == "::*" ? "::" : host;
   const bool v6 = name.find(':') != std::string::npos;
-  return ListenOnTcp(name.c_str(), std::to_string(port),
-                     v6 ? AF_INET6 : AF_INET, [v6](int socket) {
-                       if (v6) SetOption(socket, IPPROTO_IPV6, IPV6_V6ONLY, 1);
-                     });
+  return ListenOnTcp(name.c_str(), std::to_string(port), v6 ? AF_INET6 : AF_INET, [v6](int socket) {
+    if (v6) SetOption(socket, IPPROTO_IPV6, IPV6_V6ONLY, 1);
+  });
 }
 
-absl::Status ListenOnAll(const std::vector<std::string>& hosts, int port,
-                         bool tls, std::vector<ListeningSocket>& sockets) {
+absl::Status ListenOnAll(const std::vector<std::string>& hosts, int port, bool tls,
+                         std::vector<ListeningSocket>& sockets) {
   absl::Status outcome;  // the last error, until there is a socket
   const size_t before = sockets.size();
   for (const std::string& each : hosts) {
@@ -94,8 +87,7 @@ absl::Status ListenOnAll(const std::vector<std::string>& hosts, int port,
       return outcome;
     }
     port = BoundPort(opened->front().get());
-    for (Descriptor& socket : *opened)
-      sockets.push_back({std::move(socket), port, tls});
+    for (Descriptor& socket : *opened) sockets.push_back({std::move(socket), port, tls});
   }
   return sockets.size() > before ? absl::OkStatus() : outcome;
 }
@@ -106,31 +98,25 @@ PortSockets::~PortSockets() {
   if (!file.empty()) unlink(file.c_str());
 }
 
-absl::StatusOr<std::shared_ptr<PortSockets>> PortSockets::Open(
-    const RedisServerOptions& options) {
+absl::StatusOr<std::shared_ptr<PortSockets>> PortSockets::Open(const RedisServerOptions& options) {
   const auto sockets = std::make_shared<PortSockets>();
   for (const bool tls : {false, true}) {
     const std::optional<int> port = tls ? options.tls_port : options.port;
     if (!port) continue;
-    if (absl::Status s = ListenOnAll(options.bind, *port, tls, sockets->all);
-        !s.ok())
-      return s;
+    if (absl::Status s = ListenOnAll(options.bind, *port, tls, sockets->all); !s.ok()) return s;
   }
   if (!options.unix_socket.empty()) {
-    auto socket = ListenOnUnixSocket(
-        options.unix_socket,
-        static_cast<mode_t>(options.unix_socket_permissions));
+    auto socket = ListenOnUnixSocket(options.unix_socket,
+                                     static_cast<mode_t>(options.unix_socket_permissions));
     if (!socket.ok()) return ListenError(options.unix_socket, socket.status());
     sockets->all.push_back({*std::move(socket)});
     sockets->file = std::filesystem::absolute(options.unix_socket);
   }
-  for (const ListeningSocket& each : sockets->all)
-    CloseOnFork(each.descriptor.get());
+  for (const ListeningSocket& each : sockets->all) CloseOnFork(each.descriptor.get());
   return sockets;
 }
 
-absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
-                                                     absl::Duration keepalive,
+absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening, absl::Duration keepalive,
                                                      bool relay) {
   SocketAddress remote{.local = {}};
   socklen_t size = sizeof remote;
@@ -139,11 +125,9 @@ absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
     if (read(listening, &socket, sizeof socket) <= 0) return std::nullopt;
     getpeername(socket, &remote.any, &size);
   } else {
-    socket =
-        accept4(listening, &remote.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    socket = accept4(listening, &remote.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
   }
-  if (socket < 0 && LacksDescriptors(errno))
-    return absl::ErrnoToStatus(errno, "accept");
+  if (socket < 0 && LacksDescriptors(errno)) return absl::ErrnoToStatus(errno, "accept");
   if (socket < 0) return std::nullopt;
   Descriptor descriptor(socket);
   CloseOnFork(socket);
@@ -172,14 +156,12 @@ absl::StatusOr<std::pair<AcceptedSocket, Descriptor>> ConnectLocally() {
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     return absl::ErrnoToStatus(errno, "socketpair");
   Descriptor own(ends[0]), clients(ends[1]);
-  CloseOnFork(
-      own.get());  // or the client would not see the end of its connection
+  CloseOnFork(own.get());  // or the client would not see the end of its connection
   const Peer peer{.address = "in-process:0",
                   .local_address = "in-process:0",
                   .descriptor = own.get(),
                   .is_unix = true};
-  return std::pair(AcceptedSocket{std::move(own), AF_UNIX, peer},
-                   std::move(clients));
+  return std::pair(AcceptedSocket{std::move(own), AF_UNIX, peer}, std::move(clients));
 }
 
 }  // namespace vigil::redis

@@ -27,8 +27,7 @@ struct ListeningSocket {
 struct PortSockets {
   // All that `options` name, or none. The file of a Unix socket that a dead process
   // left is replaced.
-  static absl::StatusOr<std::shared_ptr<PortSockets>> Open(
-      const RedisServerOptions& options);
+  static absl::StatusOr<std::shared_ptr<PortSockets>> Open(const RedisServerOptions& options);
   ~PortSockets();
 
   std::vector<ListeningSocket> all;
@@ -43,8 +42,7 @@ struct AcceptedSocket {
 
 // Does not wait: nullopt if no client does. An error means that the process or the
 // system lacks descriptors or memory.
-absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening,
-                                                     absl::Duration keepalive,
+absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening, absl::Duration keepalive,
                                                      bool relay = false);
 
 // A socket pair: the port's end, and the client's.

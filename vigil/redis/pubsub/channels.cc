@@ -10,11 +10,10 @@
 namespace vigil::redis {
 namespace {
 
-constexpr uint32_t kWatchedForMessages =
-    static_cast<uint32_t>(ChangeKind::kPublished);
-constexpr uint32_t kWatchedForEvents =
-    ChangeKind::kPublished | ChangeKind::kSet | ChangeKind::kDeleted |
-    ChangeKind::kExpired | ChangeKind::kEvicted;
+constexpr uint32_t kWatchedForMessages = static_cast<uint32_t>(ChangeKind::kPublished);
+constexpr uint32_t kWatchedForEvents = ChangeKind::kPublished | ChangeKind::kSet |
+                                       ChangeKind::kDeleted | ChangeKind::kExpired |
+                                       ChangeKind::kEvicted;
 
 // In the log a channel is a key, of up to 64 KiB. That of a notification has a
 // prefix, too.
@@ -43,20 +42,17 @@ void Channels::Configure(const RedisServerOptions& options) {
   AdjustWatches();
 }
 
-void Channels::Subscribe(ChannelKind topic, std::string_view name,
-                         Mailbox& mailbox) {
+void Channels::Subscribe(ChannelKind topic, std::string_view name, Mailbox& mailbox) {
   {
     const MutexLock lock(mutex_);
     if (!HasSubscribers()) delivered_ = published_;
     topics_[topic][std::string(name)].emplace(&mailbox, published_);
-    if (topic == kPattern)
-      globs_.try_emplace(std::string(name), name, kChannelBytesMax);
+    if (topic == kPattern) globs_.try_emplace(std::string(name), name, kChannelBytesMax);
   }
   AdjustWatches();
 }
 
-void Channels::Unsubscribe(ChannelKind topic, std::string_view name,
-                           Mailbox& mailbox) {
+void Channels::Unsubscribe(ChannelKind topic, std::string_view name, Mailbox& mailbox) {
   {
     const MutexLock lock(mutex_);
     const auto found = topics_[topic].find(name);
@@ -79,21 +75,19 @@ void Channels::AdjustWatches() {
     subscribed = HasSubscribers();
     wants_events = WantsEvents(event_letters_);
   }
-  const auto adjust = [this](std::optional<Subscription>& watch, bool wanted,
-                             uint32_t kinds, auto on_batch) {
+  const auto adjust = [this](std::optional<Subscription>& watch, bool wanted, uint32_t kinds,
+                             auto on_batch) {
     if (!wanted) watch.reset();
     if (!wanted || watch) return;
     // As in Redis, a message does not wait for a quorum.
-    auto started = node_->Watch({.kinds = kinds,
-                                 .values = false,
-                                 .uncommitted = true,
-                                 .timeout = kWatchTimeout},
-                                [this, on_batch](const ChangeBatch& batch) {
-                                  const MutexLock batch_lock(mutex_);
-                                  if (batch.gap) DisconnectAll();
-                                  (this->*on_batch)(batch);
-                                  EndWaits();
-                                });
+    auto started = node_->Watch(
+        {.kinds = kinds, .values = false, .uncommitted = true, .timeout = kWatchTimeout},
+        [this, on_batch](const ChangeBatch& batch) {
+          const MutexLock batch_lock(mutex_);
+          if (batch.gap) DisconnectAll();
+          (this->*on_batch)(batch);
+          EndWaits();
+        });
     if (started.ok()) {
       watch = *std::move(started);
     } else {
@@ -115,8 +109,7 @@ void Channels::AdjustWatches() {
 }
 
 bool Channels::HasSubscribers() const {
-  return std::ranges::any_of(topics_,
-                             [](auto& names) { return !names.empty(); });
+  return std::ranges::any_of(topics_, [](auto& names) { return !names.empty(); });
 }
 
 bool Channels::is_behind() const {
@@ -164,26 +157,23 @@ void Channels::OnMessages(const ChangeBatch& batch) {
 // The messages of a record come after its notifications.
 void Channels::OnChanges(const ChangeBatch& batch) {
   auto next = batch.changes.begin();
-  const auto deliver_before = [&](uint64_t end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(
-                                  mutex_) {
+  const auto deliver_before = [&](uint64_t end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     for (; next != batch.changes.end() && next->index < end; ++next) {
       changes_from_ = std::min(changes_from_, next->index);
       if (next->kind == ChangeKind::kPublished && next->index > messages_upto_)
         DeliverMessage(batch, *next);
     }
   };
-  ForEachNotification(
-      batch, event_letters_,
-      [&](uint64_t index, std::string_view channel, std::string_view message)
-          ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-            deliver_before(index);
-            Deliver(ReceiptIn(batch, index), channel, message);
-          });
+  ForEachNotification(batch, event_letters_,
+                      [&](uint64_t index, std::string_view channel, std::string_view message)
+                          ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+                            deliver_before(index);
+                            Deliver(ReceiptIn(batch, index), channel, message);
+                          });
   deliver_before(UINT64_MAX);
 }
 
-void Channels::PublishLocally(std::string_view channel,
-                              std::string_view message) {
+void Channels::PublishLocally(std::string_view channel, std::string_view message) {
   const MutexLock lock(mutex_);
   Deliver({{0, 0, UINT64_MAX}, Ack::kMemory}, channel, message);
 }
@@ -198,46 +188,43 @@ template <typename Visit>
 void Channels::ForEachMatch(std::string_view channel, Visit visit) const {
   const bool shard = channel.starts_with(kShardPrefix);
   const ChannelKind topic = shard ? kShardChannel : kChannel;
-  const auto found =
-      topics_[topic].find(channel.substr(shard ? kShardPrefix.size() : 0));
+  const auto found = topics_[topic].find(channel.substr(shard ? kShardPrefix.size() : 0));
   if (found != topics_[topic].end()) visit(topic, found->first, found->second);
   if (shard || channel.size() > kChannelBytesMax) return;
   for (auto& [pattern, glob] : globs_) {
-    if (glob.Matches(channel))
-      visit(kPattern, pattern, topics_[kPattern].find(pattern)->second);
+    if (glob.Matches(channel)) visit(kPattern, pattern, topics_[kPattern].find(pattern)->second);
   }
 }
 
-void Channels::Deliver(const Receipt& at, std::string_view channel,
-                       std::string_view message) {
+void Channels::Deliver(const Receipt& at, std::string_view channel, std::string_view message) {
   const size_t bytes_max = max_output_bytes_;
-  ForEachMatch(channel, [&](ChannelKind topic, const std::string& name,
-                            const Subscribers& subscribers) {
-    constexpr std::string_view kKinds[] = {"message", "pmessage", "smessage"};
-    std::string encoded;
-    Reply reply(encoded, 3);
-    reply.Push(topic == kPattern ? 4 : 3);
-    reply.Bulk(kKinds[topic]);
-    reply.Bulk(name);
-    if (topic == kPattern) reply.Bulk(channel);
-    reply.Bulk(message);
-    for (const auto& [mailbox, after] : subscribers) {
-      if (at.epoch != after.epoch || at.index > after.index)
-        mailbox->Push(encoded, bytes_max);
-    }
-  });
+  ForEachMatch(channel,
+               [&](ChannelKind topic, const std::string& name, const Subscribers& subscribers) {
+                 constexpr std::string_view kKinds[] = {"message", "pmessage", "smessage"};
+                 std::string encoded;
+                 Reply reply(encoded, 3);
+                 reply.Push(topic == kPattern ? 4 : 3);
+                 reply.Bulk(kKinds[topic]);
+                 reply.Bulk(name);
+                 if (topic == kPattern) reply.Bulk(channel);
+                 reply.Bulk(message);
+                 for (const auto& [mailbox, after] : subscribers) {
+                   if (at.epoch != after.epoch || at.index > after.index)
+                     mailbox->Push(encoded, bytes_max);
+                 }
+               });
 }
 
 size_t Channels::CountReceivers(std::string_view channel) const {
   const MutexLock lock(mutex_);
   size_t count = 0;
-  ForEachMatch(channel, [&](ChannelKind, const std::string&,
-                            const Subscribers& each) { count += each.size(); });
+  ForEachMatch(channel, [&](ChannelKind, const std::string&, const Subscribers& each) {
+    count += each.size();
+  });
   return count;
 }
 
-size_t Channels::CountSubscribers(ChannelKind topic,
-                                  std::string_view name) const {
+size_t Channels::CountSubscribers(ChannelKind topic, std::string_view name) const {
   const MutexLock lock(mutex_);
   const auto found = topics_[topic].find(name);
   return found == topics_[topic].end() ? 0 : found->second.size();

@@ -75,16 +75,14 @@ class Channels {
   template <typename Visit>
   void ForEachMatch(std::string_view channel, Visit visit) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Deliver(const Receipt& at, std::string_view channel,
-               std::string_view message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Deliver(const Receipt& at, std::string_view channel, std::string_view message)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void DeliverMessage(const ChangeBatch& batch, const Change& change)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool HasSubscribers() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void EndWaits() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void OnMessages(const ChangeBatch& batch)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void OnChanges(const ChangeBatch& batch)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void OnMessages(const ChangeBatch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void OnChanges(const ChangeBatch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // A client knows that it may have missed messages only if it is disconnected.
   void DisconnectAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
@@ -96,16 +94,13 @@ class Channels {
   // The names of topics_[kPattern], compiled.
   mutable std::map<std::string, engine::Glob> globs_ ABSL_GUARDED_BY(mutex_);
   Receipt published_ ABSL_GUARDED_BY(mutex_);
-  Receipt delivered_
-      ABSL_GUARDED_BY(mutex_);  // or published before anybody listened
+  Receipt delivered_ ABSL_GUARDED_BY(mutex_);  // or published before anybody listened
   // With the message that each waits for.
-  std::vector<std::pair<Receipt, std::function<void()>>> waiting_
-      ABSL_GUARDED_BY(mutex_);
+  std::vector<std::pair<Receipt, std::function<void()>>> waiting_ ABSL_GUARDED_BY(mutex_);
   // From this index on `changes_` brings the messages, too, which keeps them in order with the
   // notifications. Both watches run only if notifications were turned on under subscribers.
   uint64_t changes_from_ ABSL_GUARDED_BY(mutex_) = UINT64_MAX;
-  uint64_t messages_upto_ ABSL_GUARDED_BY(mutex_) =
-      0;  // what `messages_` has brought
+  uint64_t messages_upto_ ABSL_GUARDED_BY(mutex_) = 0;  // what `messages_` has brought
   std::string event_letters_ ABSL_GUARDED_BY(mutex_);
   size_t max_output_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 

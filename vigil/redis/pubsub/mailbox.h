@@ -54,9 +54,7 @@ struct ClientInfo {
   bool no_evict = false;
   bool no_touch = false;
 
-  bool is_subscriber() const {
-    return channels + patterns + shard_channels > 0;
-  }
+  bool is_subscriber() const { return channels + patterns + shard_channels > 0; }
 };
 
 // As told by CLIENT SETINFO. It is no part of ClientInfo, which each run of a session copies.

@@ -29,25 +29,19 @@ std::pair<EventClass, std::string_view> EventOfElement(const Change& change) {
   const auto never = absl::InfiniteFuture();
   if (kind == Kind::kCreated) return {EventClass::kNew, "new"};
   if (kind == Kind::kKeyExpiry)
-    return {EventClass::kGeneric,
-            change.expires_at == never ? "persist" : "expire"};
+    return {EventClass::kGeneric, change.expires_at == never ? "persist" : "expire"};
   if (kind == Kind::kFieldExpiry)
-    return {EventClass::kHash,
-            element.expires_at == never ? "hpersist" : "hexpire"};
+    return {EventClass::kHash, element.expires_at == never ? "hpersist" : "hexpire"};
   if (kind == Kind::kFieldExpired) return {EventClass::kHash, "hexpired"};
   if (kind == Kind::kGroup) return {};
   const bool adds = kind != Kind::kRemove && kind != Kind::kRemoveRange;
-  if (element.type == ValueType::kHash)
-    return {EventClass::kHash, adds ? "hset" : "hdel"};
-  if (element.type == ValueType::kSet)
-    return {EventClass::kSet, adds ? "sadd" : "srem"};
+  if (element.type == ValueType::kHash) return {EventClass::kHash, adds ? "hset" : "hdel"};
+  if (element.type == ValueType::kSet) return {EventClass::kSet, adds ? "sadd" : "srem"};
   if (element.type == ValueType::kSortedSet)
     return {EventClass::kSortedSet, adds ? "zadd" : "zrem"};
-  if (element.type == ValueType::kStream)
-    return {EventClass::kStream, adds ? "xadd" : "xdel"};
+  if (element.type == ValueType::kStream) return {EventClass::kStream, adds ? "xadd" : "xdel"};
   if (kind == Kind::kPut) return {EventClass::kList, "lset"};
-  if (element.position == 0)
-    return {EventClass::kList, adds ? "lpush" : "lpop"};
+  if (element.position == 0) return {EventClass::kList, adds ? "lpush" : "lpop"};
   return {EventClass::kList, adds ? "rpush" : "rpop"};
 }
 
@@ -56,21 +50,17 @@ std::string DefaultEvent(const Change& change, bool record_has_events) {
   const auto event = [&](EventClass type, std::string_view name) {
     return EncodeEvent(type, name, change.database, change.key);
   };
-  if (change.kind == ChangeKind::kExpired)
-    return event(EventClass::kExpired, "expired");
-  if (change.kind == ChangeKind::kEvicted)
-    return event(EventClass::kEvicted, "evicted");
+  if (change.kind == ChangeKind::kExpired) return event(EventClass::kExpired, "expired");
+  if (change.kind == ChangeKind::kEvicted) return event(EventClass::kEvicted, "evicted");
   if (change.kind == ChangeKind::kElement &&
-      (!record_has_events ||
-       change.element.kind == ElementChange::Kind::kFieldExpired)) {
+      (!record_has_events || change.element.kind == ElementChange::Kind::kFieldExpired)) {
     const auto [type, name] = EventOfElement(change);
     return name.empty() ? "" : event(type, name);
   }
   if (record_has_events) return {};
   if (change.kind == ChangeKind::kSet || change.kind == ChangeKind::kPatched)
     return event(EventClass::kString, "set");
-  if (change.kind == ChangeKind::kDeleted)
-    return event(EventClass::kGeneric, "del");
+  if (change.kind == ChangeKind::kDeleted) return event(EventClass::kGeneric, "del");
   return {};
 }
 
@@ -92,48 +82,39 @@ bool WantsEvents(std::string_view letters, EventClass type) {
 // "$set 0 key". Nodes of other versions read it, too.
 std::string EncodeEvent(EventClass type, std::string_view event, int database,
                         std::string_view key) {
-  return static_cast<char>(type) +
-         Concat({event, " ", std::to_string(database), " ", key});
+  return static_cast<char>(type) + Concat({event, " ", std::to_string(database), " ", key});
 }
 
-void ForEachMessage(
-    std::string_view encoded, std::string_view letters,
-    absl::FunctionRef<void(std::string_view, std::string_view)> send) {
+void ForEachMessage(std::string_view encoded, std::string_view letters,
+                    absl::FunctionRef<void(std::string_view, std::string_view)> send) {
   const size_t first = encoded.find(' ', 1);
   if (first == std::string_view::npos) return;
   const size_t second = encoded.find(' ', first + 1);
-  if (second == std::string_view::npos || !HasLetter(letters, encoded[0]))
-    return;
+  if (second == std::string_view::npos || !HasLetter(letters, encoded[0])) return;
   const auto event = encoded.substr(1, first - 1);
   const auto database = encoded.substr(first + 1, second - first - 1);
   const auto key = encoded.substr(second + 1);
-  if (HasLetter(letters, 'K'))
-    send(Concat({"__keyspace@", database, "__:", key}), event);
-  if (HasLetter(letters, 'E'))
-    send(Concat({"__keyevent@", database, "__:", event}), key);
+  if (HasLetter(letters, 'K')) send(Concat({"__keyspace@", database, "__:", key}), event);
+  if (HasLetter(letters, 'E')) send(Concat({"__keyevent@", database, "__:", event}), key);
 }
 
 void ForEachNotification(
     const ChangeBatch& batch, std::string_view letters,
-    absl::FunctionRef<void(uint64_t, std::string_view, std::string_view)>
-        send) {
+    absl::FunctionRef<void(uint64_t, std::string_view, std::string_view)> send) {
   for (std::span<const Change> rest = batch.changes; !rest.empty();) {
     const uint64_t index = rest[0].index;
-    const auto end = std::find_if(
-        rest.begin(), rest.end(),
-        [index](const Change& change) { return change.index != index; });
+    const auto end = std::find_if(rest.begin(), rest.end(),
+                                  [index](const Change& change) { return change.index != index; });
     const bool has_events = std::any_of(rest.begin(), end, IsEvent);
     std::string last;
     for (const Change& change : std::span(rest.begin(), end)) {
-      std::string event =
-          IsEvent(change) ? change.value : DefaultEvent(change, has_events);
+      std::string event = IsEvent(change) ? change.value : DefaultEvent(change, has_events);
       // One for all the elements of a call.
       if (change.kind == ChangeKind::kElement && event == last) continue;
       last = std::move(event);
-      ForEachMessage(last, letters,
-                     [&](std::string_view channel, std::string_view message) {
-                       send(index, channel, message);
-                     });
+      ForEachMessage(last, letters, [&](std::string_view channel, std::string_view message) {
+        send(index, channel, message);
+      });
     }
     rest = {end, rest.end()};
   }

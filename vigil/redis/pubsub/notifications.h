@@ -35,8 +35,7 @@ enum class EventClass : char {
 };
 
 inline bool IsOfDataType(EventClass type) {
-  return std::string_view("$lshzt").find(static_cast<char>(type)) !=
-         std::string_view::npos;
+  return std::string_view("$lshzt").find(static_cast<char>(type)) != std::string_view::npos;
 }
 
 inline constexpr std::string_view kEventChannel = "__vigil__:event";
@@ -53,14 +52,12 @@ std::string EncodeEvent(EventClass type, std::string_view event, int database,
 // Calls `send` with each message for an encoded event that `letters` ask for.
 void ForEachMessage(
     std::string_view encoded, std::string_view letters,
-    absl::FunctionRef<void(std::string_view channel, std::string_view message)>
-        send);
+    absl::FunctionRef<void(std::string_view channel, std::string_view message)> send);
 
 // Calls `send` with each message for `batch` that `letters` ask for.
 void ForEachNotification(
     const ChangeBatch& batch, std::string_view letters,
-    absl::FunctionRef<void(uint64_t index, std::string_view channel,
-                           std::string_view message)>
+    absl::FunctionRef<void(uint64_t index, std::string_view channel, std::string_view message)>
         send);
 
 }  // namespace vigil::redis

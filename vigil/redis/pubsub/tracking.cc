@@ -16,15 +16,12 @@ constexpr size_t kTrackedBytesMax = 256 << 20;
 constexpr size_t kTrackedKeyOverhead = 192;
 
 // No `keys`: all.
-void Invalidate(const Tracking::Tracker& tracker,
-                const std::set<std::string>& keys) {
+void Invalidate(const Tracking::Tracker& tracker, const std::set<std::string>& keys) {
   const std::shared_ptr<Mailbox> told = tracker.told.lock();
   Mailbox& receiver = told ? *told : *tracker.client;
   const ClientInfo info = receiver.info();
   // In RESP2 only a subscriber can tell a message from a reply.
-  if (info.protocol == 2 &&
-      (&receiver == tracker.client.get() || !info.is_subscriber()))
-    return;
+  if (info.protocol == 2 && (&receiver == tracker.client.get() || !info.is_subscriber())) return;
   std::string encoded;
   Reply reply(encoded, info.protocol);
   reply.Push(info.protocol == 2 ? 3 : 2);
@@ -47,14 +44,11 @@ void Invalidate(const Tracking::Tracker& tracker,
 
 void Tracking::Start(Node& node, Tracker tracker) {
   const MutexLock watch_lock(watch_mutex_);
-  if (!watch_)
-    watch_ =
-        Hooks(node).ListenToKeys(std::bind_front(&Tracking::OnChange, this));
+  if (!watch_) watch_ = Hooks(node).ListenToKeys(std::bind_front(&Tracking::OnChange, this));
   const MutexLock lock(mutex_);
   const uint64_t client = tracker.client->id();
   const Tracker& started = trackers_[client] = std::move(tracker);
-  for (const std::string& prefix : started.prefixes)
-    prefixes_[prefix][client].reset();
+  for (const std::string& prefix : started.prefixes) prefixes_[prefix][client].reset();
 }
 
 void Tracking::Stop(uint64_t client) {
@@ -88,8 +82,7 @@ void Tracking::Remember(uint64_t client, std::string_view key) {
   if (is_new) key_bytes_ += key.size() + kTrackedKeyOverhead;
   std::set<uint64_t>& readers = entry->second;
   // Clients that have left must not pile up behind a key that never changes.
-  if (!readers.insert(client).second || readers.size() <= 2 * trackers_.size())
-    return;
+  if (!readers.insert(client).second || readers.size() <= 2 * trackers_.size()) return;
   for (auto id = readers.begin(); id != readers.end();)
     id = trackers_.contains(*id) ? std::next(id) : readers.erase(id);
 }
@@ -98,8 +91,7 @@ void Tracking::Remember(uint64_t client, std::string_view key) {
 void Tracking::Forget(Keys::iterator key, uint64_t except) {
   for (const uint64_t reader : key->second) {
     const auto found = trackers_.find(reader);
-    if (found != trackers_.end() && reader != except)
-      Invalidate(found->second, {key->first});
+    if (found != trackers_.end() && reader != except) Invalidate(found->second, {key->first});
   }
   if (key->second.contains(except)) {
     key->second = {except};
@@ -118,14 +110,12 @@ void Tracking::ForgetAll() {
   key_bytes_ = 0;
 }
 
-void Tracking::OnChange(std::optional<std::string_view> key, bool by_command,
-                        bool of_cache) {
+void Tracking::OnChange(std::optional<std::string_view> key, bool by_command, bool of_cache) {
   const MutexLock lock(mutex_);
   const uint64_t except = by_command ? writer_ : 0;
   try {
     if (!key) return ForgetAll();
-    if (const auto read = keys_.find(*key); read != keys_.end())
-      Forget(read, except);
+    if (const auto read = keys_.find(*key); read != keys_.end()) Forget(read, except);
     if (!of_cache) Broadcast(*key, except);
   } catch (const std::bad_alloc&) {
     // A client drops its cache when it is disconnected.
@@ -150,10 +140,9 @@ void Tracking::Broadcast(std::string_view key, uint64_t except) {
         open = batch = std::make_shared<Batch>();
         const Tracker& tracker = trackers_.at(client);
         const std::shared_ptr<Mailbox> told = tracker.told.lock();
-        (told ? told : tracker.client)
-            ->Post([this, id = client, batch](Session&) {
-              SendBatch(id, *batch);
-            });
+        (told ? told : tracker.client)->Post([this, id = client, batch](Session&) {
+          SendBatch(id, *batch);
+        });
       }
       batch->emplace(key);
     }

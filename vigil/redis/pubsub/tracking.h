@@ -35,9 +35,7 @@ struct TrackingMode {
   bool excepted = false;  // CLIENT CACHING came last
   bool no_loop = false;
 
-  bool tracks_reads() const {
-    return !broadcast && (opt_in ? excepted : !excepted);
-  }
+  bool tracks_reads() const { return !broadcast && (opt_in ? excepted : !excepted); }
 };
 
 class Tracking {
@@ -78,13 +76,10 @@ class Tracking {
   // By client: the changed keys that its session has yet to send. A task in its mailbox owns them.
   using Batches = std::map<uint64_t, std::weak_ptr<Batch>>;
 
-  void OnChange(std::optional<std::string_view> key, bool by_command,
-                bool of_cache);
-  void Broadcast(std::string_view key, uint64_t except)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void OnChange(std::optional<std::string_view> key, bool by_command, bool of_cache);
+  void Broadcast(std::string_view key, uint64_t except) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void SendBatch(uint64_t client, Batch& batch);
-  void Forget(Keys::iterator key, uint64_t except = 0)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Forget(Keys::iterator key, uint64_t except = 0) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ForgetAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // Whether the transaction of this thread has told all clients to drop all keys.

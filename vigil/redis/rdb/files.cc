@@ -41,18 +41,15 @@ absl::StatusOr<rdb::SizeLimits> AskForLimits(const Admin& admin) {
   return absl::InternalError("the node does not tell its limits");
 }
 
-absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin,
-                                   AskForStatus ask, const std::string& path,
-                                   const ImportOptions& options) {
+absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin, AskForStatus ask,
+                                   const std::string& path, const ImportOptions& options) {
   const auto limits = AskForLimits(admin);
   if (!limits.ok()) return limits.status();
   const InputFile file = OpenInputFile(path);
   if (file == nullptr)
-    return absl::NotFoundError(path + ": " +
-                               std::generic_category().message(errno));
+    return absl::NotFoundError(path + ": " + std::generic_category().message(errno));
   rdb::LoadPlan plan{*limits, options};
-  plan.options.ack =
-      internal::Access::Resolve(store, options.ack, Ack::kQuorum);
+  plan.options.ack = internal::Access::Resolve(store, options.ack, Ack::kQuorum);
   const auto load = [&] {
     rdb::Input in(file.get());
     return rdb::Load(in, store, plan);
@@ -71,31 +68,28 @@ absl::StatusOr<RdbProgress> Import(Store& store, const Admin& admin,
   const absl::StatusOr<NodeStatus> after = ask();
   if (!after.ok()) return engine::WithUnknownOutcome(after.status());
   if (after->evicted_keys <= before->evicted_keys) return loaded;
-  return engine::WithUnknownOutcome(absl::ResourceExhaustedError(absl::StrCat(
-      "all keys were written, but the store has evicted ",
-      after->evicted_keys - before->evicted_keys,
-      " keys meanwhile. Raise max_memory, and import the file again")));
+  return engine::WithUnknownOutcome(absl::ResourceExhaustedError(
+      absl::StrCat("all keys were written, but the store has evicted ",
+                   after->evicted_keys - before->evicted_keys,
+                   " keys meanwhile. Raise max_memory, and import the file again")));
 }
 
-absl::Status AddKeys(Store& store, int database,
-                     absl::Span<const std::string> keys, rdb::AddKey add) {
+absl::Status AddKeys(Store& store, int database, absl::Span<const std::string> keys,
+                     rdb::AddKey add) {
   const absl::StatusOr<Values> strings = store.GetMany(keys, {database});
   for (size_t i = 0; i < keys.size(); ++i) {
     const KeyName key{keys[i], {database}};
     absl::Status status;
     if (strings.ok() && (*strings)[i]) {
       status = add(key, *(*strings)[i]);
-    } else if (const auto info = store.Inspect(key.name, {database});
-               !info.ok()) {
+    } else if (const auto info = store.Inspect(key.name, {database}); !info.ok()) {
       status = info.status();
     } else if (info->type != ValueType::kString) {
       status = add(key, {{}, info->version, info->expires_at, info->type});
     } else {  // together they were too large
-      const absl::StatusOr<Value> value =
-          store.Get(key.name, ReadOptions{database});
-      status = value.ok()
-                   ? add(key, {value->data, value->version, value->expires_at})
-                   : value.status();
+      const absl::StatusOr<Value> value = store.Get(key.name, ReadOptions{database});
+      status =
+          value.ok() ? add(key, {value->data, value->version, value->expires_at}) : value.status();
     }
     if (!status.ok() && !absl::IsNotFound(status)) return status;
   }
@@ -106,10 +100,9 @@ absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
   // A scan may repeat a key, and Redis refuses a file that does.
   std::unordered_set<std::string, SeededHash> seen;
   absl::Status added;
-  const absl::Status scanned = store.Scan(
-      {.count = 100, .database = database}, [&](std::vector<std::string> keys) {
-        std::erase_if(keys,
-                      [&](auto& key) { return !seen.insert(key).second; });
+  const absl::Status scanned =
+      store.Scan({.count = 100, .database = database}, [&](std::vector<std::string> keys) {
+        std::erase_if(keys, [&](auto& key) { return !seen.insert(key).second; });
         added = AddKeys(store, database, keys, add);
         return added.ok();
       });
@@ -117,8 +110,7 @@ absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
 }
 
 // A scan is a snapshot if the log has not moved meanwhile.
-absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask,
-                                         const std::string& path,
+absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask, const std::string& path,
                                          const ExportOptions& options) {
   const auto position = [](const NodeStatus& of) {
     return std::tie(of.lineage, of.role.epoch, of.last_index);
@@ -131,8 +123,7 @@ absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask,
     if (!during.ok()) return during.status();
     absl::Status status = store.KeyCount().status();  // whether it has its data
     const auto [libraries, database] = rdb::kLibrariesKey;
-    if (status.ok())
-      status = AddKeys(store, database, {std::string(libraries)}, add);
+    if (status.ok()) status = AddKeys(store, database, {std::string(libraries)}, add);
     for (const KeyspaceStatus& each : during->keyspaces) {
       if (status.ok()) status = AddDatabase(store, each.database, add);
     }
@@ -140,30 +131,25 @@ absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask,
     status.Update(after.status());
     if (!status.ok() || position(*before) == position(*after)) return status;
     return absl::AbortedError(
-        "the data have changed during the export. Stop the writers, or export "
-        "via a backup");
+        "the data have changed during the export. Stop the writers, or export via a backup");
   };
   const std::string next = path + ".tmp";
-  absl::StatusOr<RdbProgress> written =
-      rdb::WriteFile(store, list_keys, next, options);
-  const absl::Status status =
-      written.ok() ? RenameDurably(next, path) : written.status();
+  absl::StatusOr<RdbProgress> written = rdb::WriteFile(store, list_keys, next, options);
+  const absl::Status status = written.ok() ? RenameDurably(next, path) : written.status();
   if (status.ok()) return written;
   std::remove(next.c_str());
   return status;
 }
 
-absl::StatusOr<RdbProgress> ExportViaBackup(Admin& admin,
-                                            const std::string& path,
+absl::StatusOr<RdbProgress> ExportViaBackup(Admin& admin, const std::string& path,
                                             const ExportOptions& options) {
   const auto limits = AskForLimits(admin);
   if (!limits.ok()) return limits.status();
   std::error_code error;
   const auto dir = std::filesystem::absolute(options.via_backup, error);
   if (!std::filesystem::create_directory(dir, error))
-    return absl::FailedPreconditionError(
-        options.via_backup + ": " +
-        (error ? error.message() : "it exists already"));
+    return absl::FailedPreconditionError(options.via_backup + ": " +
+                                         (error ? error.message() : "it exists already"));
   const absl::Cleanup remove = [&] { std::filesystem::remove_all(dir, error); };
   Options alone;
   alone.data_dir = dir / "data";
@@ -195,16 +181,14 @@ absl::StatusOr<RdbProgress> ImportRdb(Client& client, const std::string& path,
 
 absl::StatusOr<RdbProgress> ExportRdb(Node& node, const std::string& path,
                                       const ExportOptions& options) {
-  if (!options.via_backup.empty())
-    return ExportViaBackup(node.admin(), path, options);
+  if (!options.via_backup.empty()) return ExportViaBackup(node.admin(), path, options);
   return ExportAtRest(
       node, [&] { return node.status(); }, path, options);
 }
 
 absl::StatusOr<RdbProgress> ExportRdb(Client& client, const std::string& path,
                                       const ExportOptions& options) {
-  if (!options.via_backup.empty())
-    return ExportViaBackup(client.admin(), path, options);
+  if (!options.via_backup.empty()) return ExportViaBackup(client.admin(), path, options);
   return ExportAtRest(
       client, [&] { return client.status(); }, path, options);
 }

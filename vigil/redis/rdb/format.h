@@ -47,8 +47,7 @@ enum class Encoding : uint8_t {
   kHashListpack = 16,
   kSortedSetListpack = 17,
   kListOfListpacks = 18,
-  kStreamWithCounters =
-      19,  // each later stream has all that the earlier ones have
+  kStreamWithCounters = 19,  // each later stream has all that the earlier ones have
   kSetListpack = 20,
   kStreamWithActiveTimes = 21,
   // From here on, Valkey and Redis each have their own.
@@ -71,8 +70,7 @@ inline constexpr auto kCrc64Table = [] {
   std::array<uint64_t, 256> table{};
   for (uint64_t byte = 0; byte < table.size(); ++byte) {
     uint64_t& crc = table[byte] = byte;
-    for (int bit = 0; bit < 8; ++bit)
-      crc = (crc >> 1) ^ (crc & 1) * kCrc64Polynomial;
+    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ (crc & 1) * kCrc64Polynomial;
   }
   return table;
 }();

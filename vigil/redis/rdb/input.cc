@@ -21,8 +21,7 @@ size_t Input::Read(char* out, size_t size) {
     return size;
   }
   const size_t got = std::fread(out, 1, size, file_);
-  if (got < size && std::ferror(file_))
-    Fail(absl::InternalError("the file cannot be read"));
+  if (got < size && std::ferror(file_)) Fail(absl::InternalError("the file cannot be read"));
   return got;
 }
 
@@ -40,13 +39,9 @@ std::string Input::Bytes(uint64_t size) {
   return bytes;
 }
 
-uint64_t Input::LittleEndian(size_t size) {
-  return Cursor{Bytes(size)}.LittleEndian(size);
-}
+uint64_t Input::LittleEndian(size_t size) { return Cursor{Bytes(size)}.LittleEndian(size); }
 
-uint64_t Input::BigEndian(size_t size) {
-  return Cursor{Bytes(size)}.BigEndian(size);
-}
+uint64_t Input::BigEndian(size_t size) { return Cursor{Bytes(size)}.BigEndian(size); }
 
 uint64_t Input::LengthAfter(uint8_t head) {
   if (head < kLength14) return head;
@@ -65,8 +60,7 @@ std::string Input::String() {
   uint64_t stored = head == kLzf ? Length() : LengthAfter(head);
   const uint64_t size = head == kLzf ? Length() : stored;
   if (std::max(stored, size) > kStringBytesMax) {
-    while (stored > 0 && ok())
-      stored -= Bytes(std::min(stored, kInputStepBytes)).size();
+    while (stored > 0 && ok()) stored -= Bytes(std::min(stored, kInputStepBytes)).size();
     skipped_ = true;
     return {};
   }
@@ -81,13 +75,11 @@ void Input::SkipLengths(int count) {
 }
 
 std::string Input::SkipModule() {
-  constexpr char kLetters[] =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+  constexpr char kLetters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   // Nine letters of six bits, and ten bits for a version.
   const uint64_t id = Length();
   std::string name;
-  for (int shift = 58; shift >= 10; shift -= 6)
-    name += kLetters[id >> shift & 0x3F];
+  for (int shift = 58; shift >= 10; shift -= 6) name += kLetters[id >> shift & 0x3F];
 
   enum : uint64_t { kSigned = 1, kUnsigned, kFloat, kDouble, kText };
   while (const uint64_t tag = Length()) {
@@ -101,8 +93,8 @@ std::string Input::SkipModule() {
 
 void Input::Require(bool holds, const char* damage) {
   if (holds || !ok()) return;
-  Fail(absl::DataLossError(absl::StrCat("the RDB data are damaged at offset ",
-                                        offset_, ": ", damage)));
+  Fail(absl::DataLossError(
+      absl::StrCat("the RDB data are damaged at offset ", offset_, ": ", damage)));
 }
 
 }  // namespace vigil::redis::rdb

@@ -28,9 +28,7 @@ absl::Status KeyBuilder::OnKeyEnd(const Key& key) {
   absl::Status status = pieces_ > 1 ? CheckSize() : absl::OkStatus();
   if (status.ok() && pieces_ > 0 && key.expires_at != absl::InfiniteFuture()) {
     status = run_(name(), [&](WriteCommands& to) {
-      return to
-          .ExpireAt(key.name, key.expires_at,
-                    With(ExpireOptions{.database = key.database}))
+      return to.ExpireAt(key.name, key.expires_at, With(ExpireOptions{.database = key.database}))
           .status();
     });
   }
@@ -44,8 +42,7 @@ absl::Status KeyBuilder::Abandon() {
 
 absl::Status KeyBuilder::Delete() {
   return run_(name(), [&](WriteCommands& to) {
-    return to.Delete(key_.name, With(DeleteOptions{.database = key_.database}))
-        .status();
+    return to.Delete(key_.name, With(DeleteOptions{.database = key_.database})).status();
   });
 }
 
@@ -53,46 +50,38 @@ absl::Status KeyBuilder::Delete() {
 absl::Status KeyBuilder::CheckSize() {
   return run_(name(), [&](WriteCommands& in) {
     using enum ValueType;
-    const absl::StatusOr<uint64_t> size =
-        key_.type == kList     ? in.List(name()).Size()
-        : key_.type == kSet    ? in.UnorderedSet(name()).Size()
-        : key_.type == kHash   ? in.Hash(name()).Size()
-        : key_.type == kStream ? in.Stream(name()).Size()
-                               : in.SortedSet(name()).Size();
+    const absl::StatusOr<uint64_t> size = key_.type == kList     ? in.List(name()).Size()
+                                          : key_.type == kSet    ? in.UnorderedSet(name()).Size()
+                                          : key_.type == kHash   ? in.Hash(name()).Size()
+                                          : key_.type == kStream ? in.Stream(name()).Size()
+                                                                 : in.SortedSet(name()).Size();
     if (!size.ok() || *size >= lasting_) return size.status();
     return absl::AbortedError(
-        "it was evicted or changed while it was loaded, or has an element "
-        "twice");
+        "it was evicted or changed while it was loaded, or has an element twice");
   });
 }
 
 absl::Status KeyBuilder::Write(const std::string& value) {
   return run_(name(), [&](WriteCommands& to) {
-    return to.Set(key_.name, value, With(SetOptions{.database = key_.database}))
-        .status();
+    return to.Set(key_.name, value, With(SetOptions{.database = key_.database})).status();
   });
 }
 
 absl::Status KeyBuilder::Write(absl::Span<const PieceElement> elements) {
-  const absl::Status status =
-      run_(name(), [&](WriteCommands& to) { return Add(to, elements); });
+  const absl::Status status = run_(name(), [&](WriteCommands& to) { return Add(to, elements); });
   // Only the store knows how many pages they change.
-  if (const size_t half = elements.size() / 2;
-      half > 0 && ReasonOf(status) == Reason::kTooLarge) {
+  if (const size_t half = elements.size() / 2; half > 0 && ReasonOf(status) == Reason::kTooLarge) {
     const absl::Status first = Write(elements.first(half));
     return first.ok() ? Write(elements.subspan(half)) : first;
   }
-  for (const PieceElement& each : elements)
-    lasting_ += each.expires_at == absl::InfiniteFuture();
+  for (const PieceElement& each : elements) lasting_ += each.expires_at == absl::InfiniteFuture();
   return status;
 }
 
-absl::Status KeyBuilder::Add(WriteCommands& to,
-                             absl::Span<const PieceElement> elements) const {
+absl::Status KeyBuilder::Add(WriteCommands& to, absl::Span<const PieceElement> elements) const {
   if (key_.type == ValueType::kSortedSet) {
     std::vector<std::pair<std::string_view, double>> members;
-    for (const PieceElement& each : elements)
-      members.emplace_back(each.name, each.score);
+    for (const PieceElement& each : elements) members.emplace_back(each.name, each.score);
     return to.SortedSet(name()).AddMany(members, With(ScoreOptions{})).status();
   }
   if (key_.type != ValueType::kHash) {
@@ -100,22 +89,18 @@ absl::Status KeyBuilder::Add(WriteCommands& to,
     for (const PieceElement& each : elements) names.push_back(each.name);
     if (key_.type == ValueType::kSet)
       return to.UnorderedSet(name()).AddMany(names, options_).status();
-    return to.List(name())
-        .PushMany(ListEnd::kBack, names, With(ListPushOptions{}))
-        .status();
+    return to.List(name()).PushMany(ListEnd::kBack, names, With(ListPushOptions{})).status();
   }
   std::vector<std::pair<std::string_view, std::string_view>> fields;
   std::map<absl::Time, std::vector<std::string_view>> expiring;
   for (const PieceElement& each : elements) {
     fields.emplace_back(each.name, each.value);
-    if (each.expires_at != absl::InfiniteFuture())
-      expiring[each.expires_at].push_back(each.name);
+    if (each.expires_at != absl::InfiniteFuture()) expiring[each.expires_at].push_back(each.name);
   }
   const auto hash = to.Hash(name());
   absl::Status status = hash.SetMany(fields, With(SetFieldOptions{})).status();
   for (const auto& [at, names] : expiring) {
-    if (status.ok())
-      status = hash.ExpireAt(names, at, With(ExpireFieldOptions{})).status();
+    if (status.ok()) status = hash.ExpireAt(names, at, With(ExpireFieldOptions{})).status();
   }
   return status;
 }
@@ -123,9 +108,7 @@ absl::Status KeyBuilder::Add(WriteCommands& to,
 absl::Status KeyBuilder::Write(const StreamEntry& entry) {
   ++lasting_;
   return run_(name(), [&](WriteCommands& to) {
-    return to.Stream(name())
-        .Add(entry.fields, With(StreamAddOptions{.id = entry.id}))
-        .status();
+    return to.Stream(name()).Add(entry.fields, With(StreamAddOptions{.id = entry.id})).status();
   });
 }
 
@@ -135,12 +118,10 @@ absl::Status KeyBuilder::Write(const StreamCounters& counters) {
     if (lasting_ == 0) {
       // A stream without entries is made as in Redis' append-only file.
       const auto made =
-          stream.Add({{"", ""}},
-                     With(StreamAddOptions{.trim = StreamTrim{.max_size = 0}}));
+          stream.Add({{"", ""}}, With(StreamAddOptions{.trim = StreamTrim{.max_size = 0}}));
       if (!made.ok()) return made.status();
     }
-    const StreamLastIdOptions rest{counters.entries_added,
-                                   counters.max_deleted_id};
+    const StreamLastIdOptions rest{counters.entries_added, counters.max_deleted_id};
     return stream.SetLastId(counters.last_id, With(rest)).status();
   });
 }
@@ -162,8 +143,8 @@ absl::Status KeyBuilder::Write(const Consumer& consumer) {
                                .key = name(),
                                .ack = options_.ack,
                                .timeout = options_.timeout},
-                              consumer.group, consumer.name, consumer.seen_at,
-                              consumer.active_at, pending);
+                              consumer.group, consumer.name, consumer.seen_at, consumer.active_at,
+                              pending);
     return internal::Access::Execute<bool>(to, std::move(restore)).status();
   });
 }

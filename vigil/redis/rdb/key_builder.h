@@ -23,8 +23,7 @@ class KeyBuilder final : public Visitor {
   // Runs a step on a store or in a transaction.
   using Run = std::function<absl::Status(const KeyName&, Step)>;
 
-  KeyBuilder(Run run, const AckOptions& options)
-      : run_(std::move(run)), options_(options) {}
+  KeyBuilder(Run run, const AckOptions& options) : run_(std::move(run)), options_(options) {}
 
   absl::Status OnPiece(const Key& key, const Piece& piece) override;
   // kAborted: the collection does not have the elements that were written.
@@ -39,8 +38,7 @@ class KeyBuilder final : public Visitor {
   absl::Status Write(const StreamCounters& counters);
   absl::Status Write(const StreamGroup& group);
   absl::Status Write(const Consumer& consumer);
-  absl::Status Add(WriteCommands& to,
-                   absl::Span<const PieceElement> elements) const;
+  absl::Status Add(WriteCommands& to, absl::Span<const PieceElement> elements) const;
   absl::Status Delete();
   absl::Status CheckSize();
 

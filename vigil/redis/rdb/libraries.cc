@@ -20,13 +20,11 @@ std::string LibraryName(std::string_view source) {
 
 std::string LibrariesPayload(const Libraries& libraries) {
   Output out;
-  for (const auto& [name, source] : libraries)
-    out.Byte(Opcode::kFunctions).String(source);
+  for (const auto& [name, source] : libraries) out.Byte(Opcode::kFunctions).String(source);
   return std::move(out.EndPayload(RdbVersion::kRedis70).bytes);
 }
 
-absl::StatusOr<std::vector<std::string>> ReadLibraries(
-    std::string_view payload) {
+absl::StatusOr<std::vector<std::string>> ReadLibraries(std::string_view payload) {
   const absl::StatusOr<Payload> opened = OpenPayload(payload);
   if (!opened.ok()) return opened.status();
   Input in(opened->contents);
@@ -46,38 +44,32 @@ absl::StatusOr<Libraries> GetLibraries(Transaction& data) {
   if (!value) return libraries;
   const auto sources = ReadLibraries(value->data);
   if (!sources.ok()) return sources.status();
-  for (const std::string& source : *sources)
-    libraries[LibraryName(source)] = source;
+  for (const std::string& source : *sources) libraries[LibraryName(source)] = source;
   return libraries;
 }
 
 absl::Status SetLibraries(Transaction& data, const Libraries& libraries) {
   const auto [name, database] = kLibrariesKey;
-  if (libraries.empty())
-    return data.Delete(name, {.database = database}).status();
-  return data.Set(name, LibrariesPayload(libraries), {.database = database})
-      .status();
+  if (libraries.empty()) return data.Delete(name, {.database = database}).status();
+  return data.Set(name, LibrariesPayload(libraries), {.database = database}).status();
 }
 
 absl::Status AppendLibrary(Transaction& data, std::string_view source) {
   constexpr size_t kVersionBytes = 2, kChecksumBytes = 8;
   const auto [name, database] = kLibrariesKey;
   const auto value = data.Find(name, {database});
-  if (!value)
-    return SetLibraries(data, {{LibraryName(source), std::string(source)}});
+  if (!value) return SetLibraries(data, {{LibraryName(source), std::string(source)}});
   if (value->data.size() < kVersionBytes + kChecksumBytes)
     return absl::DataLossError("the stored libraries are damaged");
   // The library takes the place of the payload's end, and its checksum goes on from the old one.
   const size_t offset = value->data.size() - kVersionBytes - kChecksumBytes;
   Input end(value->data.substr(offset));
   const std::string version = end.Bytes(kVersionBytes);
-  const uint64_t before =
-      Crc64Before(version, end.LittleEndian(kChecksumBytes));
+  const uint64_t before = Crc64Before(version, end.LittleEndian(kChecksumBytes));
   Output out;
   out.Byte(Opcode::kFunctions).String(source).bytes.append(version);
   out.LittleEndian(Crc64(out.bytes, before), kChecksumBytes);
-  return data.SetRange(name, offset, out.bytes, {.database = database})
-      .status();
+  return data.SetRange(name, offset, out.bytes, {.database = database}).status();
 }
 
 }  // namespace vigil::redis::rdb

@@ -24,8 +24,7 @@ std::string LibraryName(std::string_view source);
 
 std::string LibrariesPayload(const Libraries& libraries);
 // The sources. kDataLoss, in the words of FUNCTION RESTORE: the payload is damaged.
-absl::StatusOr<std::vector<std::string>> ReadLibraries(
-    std::string_view payload);
+absl::StatusOr<std::vector<std::string>> ReadLibraries(std::string_view payload);
 
 // REQUIRES: the transaction may use kLibrariesKey.
 absl::StatusOr<Libraries> GetLibraries(Transaction& data);

@@ -18,11 +18,9 @@ class FileLoader final : public Visitor {
       : in_(in),
         store_(store),
         plan_(plan),
-        each_write_(plan.transact
-                        ? AckOptions{plan.options.ack}
-                        : AckOptions{plan.options.ack, plan.options.timeout}),
-        builder_([this](const KeyName& key,
-                        KeyBuilder::Step step) { return Run({key}, step); },
+        each_write_(plan.transact ? AckOptions{plan.options.ack}
+                                  : AckOptions{plan.options.ack, plan.options.timeout}),
+        builder_([this](const KeyName& key, KeyBuilder::Step step) { return Run({key}, step); },
                  each_write_) {}
 
   absl::StatusOr<RdbProgress> Load() {
@@ -46,8 +44,7 @@ class FileLoader final : public Visitor {
   absl::Status OnPiece(const Key& key, const Piece& piece) override {
     if (absl::Status s = ReportProgress(); !s.ok()) return s;
     if (plan_.options.dry_run || HasExpired(key)) return absl::OkStatus();
-    if (const auto* value = std::get_if<std::string>(&piece))
-      return AddString(key, *value);
+    if (const auto* value = std::get_if<std::string>(&piece)) return AddString(key, *value);
     return Naming(key, builder_.OnPiece(key, piece));
   }
 
@@ -62,8 +59,7 @@ class FileLoader final : public Visitor {
     if (!part.key) return absl::OkStatus();
     ++progress_.unsupported_keys;
     if (options.skip_unsupported) return builder_.Abandon();
-    refusal_.Update(absl::FailedPreconditionError("Vigil cannot take the " +
-                                                  part.ToString()));
+    refusal_.Update(absl::FailedPreconditionError("Vigil cannot take the " + part.ToString()));
     // A dry run goes on, to list them all.
     return options.dry_run ? absl::OkStatus() : refusal_;
   }
@@ -75,8 +71,7 @@ class FileLoader final : public Visitor {
     if (name.empty() || bytes > plan_.limits.max_value_bytes) {
       return OnUnsupported(
           {kLibrariesKey.database, std::string(kLibrariesKey.name),
-           "a library of functions has no name, or all together are larger "
-           "than max_value_bytes"});
+           "a library of functions has no name, or all together are larger than max_value_bytes"});
     }
     library_bytes_ = bytes;
     libraries_[name] = source;
@@ -94,8 +89,7 @@ class FileLoader final : public Visitor {
     };
     if (plan_.transact) return plan_.transact({kLibrariesKey}, merge);
     return store_
-        .Update({kLibrariesKey}, merge,
-                {.ack = each_write_.ack, .timeout = each_write_.timeout})
+        .Update({kLibrariesKey}, merge, {.ack = each_write_.ack, .timeout = each_write_.timeout})
         .status();
   }
 
@@ -103,20 +97,15 @@ class FileLoader final : public Visitor {
     if (plan_.on_auxiliary) plan_.on_auxiliary(name, value);
   }
 
-  bool HasExpired(const Key& key) const {
-    return !plan_.keep_expired && key.expires_at <= began_;
-  }
+  bool HasExpired(const Key& key) const { return !plan_.keep_expired && key.expires_at <= began_; }
 
   absl::Status AddString(const Key& key, const std::string& value) {
     constexpr size_t kBatchBytes = 64 << 10, kKeyOverhead = 64;
     const size_t bytes = key.name.size() + value.size() + kKeyOverhead;
-    if (strings_.bytes + bytes >
-        std::min(kBatchBytes, plan_.limits.max_value_bytes)) {
+    if (strings_.bytes + bytes > std::min(kBatchBytes, plan_.limits.max_value_bytes)) {
       if (absl::Status s = FlushStrings(); !s.ok()) return s;
     }
-    strings_.batch.Set(
-        key.name, value,
-        {.expires_at = key.expires_at, .database = key.database});
+    strings_.batch.Set(key.name, value, {.expires_at = key.expires_at, .database = key.database});
     strings_.keys.push_back(key);
     strings_.bytes += bytes;
     return absl::OkStatus();
@@ -125,12 +114,10 @@ class FileLoader final : public Visitor {
   absl::Status FlushStrings() {
     const Strings strings = std::exchange(strings_, Strings());
     std::vector<KeyName> names;
-    for (const Key& key : strings.keys)
-      names.emplace_back(key.name, KeyOptions{key.database});
+    for (const Key& key : strings.keys) names.emplace_back(key.name, KeyOptions{key.database});
     if (names.empty()) return absl::OkStatus();
     return Run(names, [&](WriteCommands& to) {
-      return to.Write(strings.batch, {each_write_.ack, each_write_.timeout})
-          .status();
+      return to.Write(strings.batch, {each_write_.ack, each_write_.timeout}).status();
     });
   }
 
@@ -139,8 +126,7 @@ class FileLoader final : public Visitor {
   }
 
   absl::Status ReportProgress() {
-    if (!plan_.options.on_progress ||
-        in_.offset() < progress_.bytes + kProgressBytes)
+    if (!plan_.options.on_progress || in_.offset() < progress_.bytes + kProgressBytes)
       return absl::OkStatus();
     progress_.bytes = in_.offset();
     return plan_.options.on_progress(progress_);
@@ -161,8 +147,7 @@ class FileLoader final : public Visitor {
 
 }  // namespace
 
-absl::StatusOr<RdbProgress> Load(Input& in, Store& store,
-                                 const LoadPlan& plan) {
+absl::StatusOr<RdbProgress> Load(Input& in, Store& store, const LoadPlan& plan) {
   return FileLoader(in, store, plan).Load();
 }
 

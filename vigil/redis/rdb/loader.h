@@ -30,8 +30,7 @@ struct LoadPlan {
   // If set, each write is made in the transaction that this runs, such as one of
   // UpdateFromSource. That transaction decides the time-out.
   std::function<absl::Status(Items<KeyName>, Transaction::Body)> transact = {};
-  std::function<void(const std::string& name, const std::string& value)>
-      on_auxiliary = {};
+  std::function<void(const std::string& name, const std::string& value)> on_auxiliary = {};
 };
 
 // Stops exactly after the checksum. The errors are those of ImportRdb, and of the input;

@@ -15,9 +15,7 @@
 namespace vigil::redis::rdb {
 
 struct Output {
-  Output& Byte(auto byte) {
-    return LittleEndian(static_cast<uint8_t>(byte), 1);
-  }
+  Output& Byte(auto byte) { return LittleEndian(static_cast<uint8_t>(byte), 1); }
   Output& LittleEndian(uint64_t number, size_t size) {
     AppendLittleEndian(number, size, bytes);
     return *this;
@@ -36,13 +34,9 @@ struct Output {
     Length(text.size()).bytes.append(text);
     return *this;
   }
-  Output& Time(absl::Time time) {
-    return LittleEndian(absl::ToUnixMillis(time), 8);
-  }
+  Output& Time(absl::Time time) { return LittleEndian(absl::ToUnixMillis(time), 8); }
   Output& Id(StreamId id) { return Length(id.ms).Length(id.sequence); }
-  Output& FixedId(StreamId id) {
-    return BigEndian(id.ms, 8).BigEndian(id.sequence, 8);
-  }
+  Output& FixedId(StreamId id) { return BigEndian(id.ms, 8).BigEndian(id.sequence, 8); }
 
   // Makes a payload of all that it has.
   Output& EndPayload(RdbVersion version) {

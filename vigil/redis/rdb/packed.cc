@@ -12,14 +12,11 @@ namespace {
 constexpr char kSequenceEnd = '\xFF';
 
 // Each item of a listpack is followed by its size, in so many bytes of seven bits.
-size_t BackLengthSize(size_t item_size) {
-  return (std::bit_width(item_size) + 6) / 7;
-}
+size_t BackLengthSize(size_t item_size) { return (std::bit_width(item_size) + 6) / 7; }
 
 // Redis 7 puts a zero before the largest size of each width. Redis 8.8 and Valkey 9 do not.
 bool MayBePadded(size_t item_size) {
-  return item_size > 127 &&
-         BackLengthSize(item_size + 1) > BackLengthSize(item_size);
+  return item_size > 127 && BackLengthSize(item_size + 1) > BackLengthSize(item_size);
 }
 
 }  // namespace
@@ -40,20 +37,17 @@ uint64_t Cursor::LittleEndian(size_t size) {
 
 uint64_t Cursor::BigEndian(size_t size) {
   uint64_t number = 0;
-  for (const char byte : Take(size))
-    number = number << 8 | static_cast<uint8_t>(byte);
+  for (const char byte : Take(size)) number = number << 8 | static_cast<uint8_t>(byte);
   return number;
 }
 
 void AppendLittleEndian(uint64_t number, size_t size, std::string& out) {
-  for (; size > 0; --size, number >>= 8)
-    out.push_back(static_cast<char>(number));
+  for (; size > 0; --size, number >>= 8) out.push_back(static_cast<char>(number));
 }
 
 //   000nnnnn                      n + 1 bytes follow
 //   nnnddddd [nnnnnnnn] dddddddd  repeat n + 2 bytes, which begin d + 1 bytes back
-std::optional<std::string> DecompressLzf(std::string_view compressed,
-                                         size_t size) {
+std::optional<std::string> DecompressLzf(std::string_view compressed, size_t size) {
   std::string out;
   Cursor in{compressed};
   while (!in.rest.empty() && out.size() <= size) {
@@ -66,15 +60,13 @@ std::optional<std::string> DecompressLzf(std::string_view compressed,
     if (length == 7) length += in.Byte();
     const size_t distance = ((head & 0x1F) << 8 | in.Byte()) + 1;
     if (distance > out.size()) return std::nullopt;
-    for (length += 2; length > 0; --length)
-      out.push_back(out[out.size() - distance]);
+    for (length += 2; length > 0; --length) out.push_back(out[out.size() - distance]);
   }
   if (in.failed || out.size() != size) return std::nullopt;
   return out;
 }
 
-Unpacker::Unpacker(Packing packing, std::string_view bytes)
-    : packing_(packing), in_{bytes} {
+Unpacker::Unpacker(Packing packing, std::string_view bytes) : packing_(packing), in_{bytes} {
   bool valid = true;
   if (packing == Packing::kIntset) {
     integer_size_ = in_.LittleEndian(4);
@@ -82,11 +74,9 @@ Unpacker::Unpacker(Packing packing, std::string_view bytes)
     valid = (integer_size_ == 2 || integer_size_ == 4 || integer_size_ == 8) &&
             count * integer_size_ == in_.rest.size();
   } else {
-    if (packing != Packing::kZipmap)
-      valid = in_.LittleEndian(4) == bytes.size();
+    if (packing != Packing::kZipmap) valid = in_.LittleEndian(4) == bytes.size();
     if (packing == Packing::kZiplist) in_.Take(4);  // where the last item is
-    const uint64_t count =
-        in_.LittleEndian(packing == Packing::kZipmap ? 1 : 2);
+    const uint64_t count = in_.LittleEndian(packing == Packing::kZipmap ? 1 : 2);
     if (packing != Packing::kZipmap && count != UINT16_MAX) left_ = count;
     valid &= in_.rest.ends_with(kSequenceEnd);
     if (valid) in_.rest.remove_suffix(1);
@@ -109,8 +99,7 @@ std::string Unpacker::Next() {
   const size_t before = in_.rest.size();
   std::string item = ListpackItem();
   const size_t size = before - in_.rest.size();
-  in_.Take(BackLengthSize(size) +
-           (MayBePadded(size) && in_.rest.starts_with('\0')));
+  in_.Take(BackLengthSize(size) + (MayBePadded(size) && in_.rest.starts_with('\0')));
   return item;
 }
 
@@ -121,17 +110,14 @@ int64_t Unpacker::NextInteger() {
 }
 
 std::string Unpacker::Decimal(size_t size) {
-  return in_.failed
-             ? ""
-             : std::to_string(SignExtend(in_.LittleEndian(size), 8 * size));
+  return in_.failed ? "" : std::to_string(SignExtend(in_.LittleEndian(size), 8 * size));
 }
 
 std::string Unpacker::ListpackItem() {
   const uint64_t head = in_.Byte();
   if (head < 0x80) return std::to_string(head);
   if (head < 0xC0) return Text(head & 0x3F);
-  if (head < 0xE0)
-    return std::to_string(SignExtend(head << 8 | in_.Byte(), 13));
+  if (head < 0xE0) return std::to_string(SignExtend(head << 8 | in_.Byte(), 13));
   if (head < 0xF0) return Text((head & 0x0F) << 8 | in_.Byte());
   if (head == 0xF0) return Text(in_.LittleEndian(4));
   if (head <= 0xF3) return Decimal(head - 0xF1 + 2);
@@ -182,11 +168,9 @@ void ListpackBuilder::Add(uint64_t integer) {
 
 void ListpackBuilder::EndItem(size_t begin) {
   const size_t size = items_.size() - begin;
-  const size_t bytes =
-      BackLengthSize(size) + (for_redis_7_ && MayBePadded(size));
+  const size_t bytes = BackLengthSize(size) + (for_redis_7_ && MayBePadded(size));
   for (size_t i = 1; i <= bytes; ++i)
-    items_.push_back(static_cast<char>((size >> 7 * (bytes - i) & 0x7F) |
-                                       (i > 1 ? 0x80 : 0)));
+    items_.push_back(static_cast<char>((size >> 7 * (bytes - i) & 0x7F) | (i > 1 ? 0x80 : 0)));
   ++count_;
   depends_on_version_ |= MayBePadded(size);
 }

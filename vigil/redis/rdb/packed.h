@@ -26,8 +26,7 @@ struct Cursor {
 };
 
 // nullopt: it is damaged, or does not have that size.
-std::optional<std::string> DecompressLzf(std::string_view compressed,
-                                         size_t size);
+std::optional<std::string> DecompressLzf(std::string_view compressed, size_t size);
 
 enum class Packing { kListpack, kZiplist, kZipmap, kIntset };
 
@@ -38,9 +37,7 @@ class Unpacker {
 
   // False at the end, and after a failure.
   bool more() const { return !in_.failed && !in_.rest.empty(); }
-  bool failed() const {
-    return in_.failed || (in_.rest.empty() && left_.value_or(0) != 0);
-  }
+  bool failed() const { return in_.failed || (in_.rest.empty() && left_.value_or(0) != 0); }
   // An integer comes as its decimal text.
   std::string Next();
   int64_t NextInteger();

@@ -32,10 +32,8 @@ struct Key {
 // `status`, with the key in its message.
 inline absl::Status Naming(const Key& key, const absl::Status& status) {
   if (status.ok()) return status;
-  const RdbUnsupported text{key.database, key.name,
-                            std::string(status.message())};
-  return engine::WithReason(engine::ReasonIn(status),
-                            {status.code(), text.ToString()});
+  const RdbUnsupported text{key.database, key.name, std::string(status.message())};
+  return engine::WithReason(engine::ReasonIn(status), {status.code(), text.ToString()});
 }
 
 // Of a list, a set, a sorted set or a hash.
@@ -73,15 +71,14 @@ struct Consumer {
 
 // A string is one piece. A stream is its entries, its counters, and then each group with its
 // consumers.
-using Piece = std::variant<std::string, Elements, StreamEntry, StreamCounters,
-                           StreamGroup, Consumer>;
+using Piece =
+    std::variant<std::string, Elements, StreamEntry, StreamCounters, StreamGroup, Consumer>;
 
 // What the store takes, as in Options. A key beyond these is unsupported.
 struct SizeLimits {
   int databases = INT32_MAX;
   size_t max_key_bytes = SIZE_MAX;
-  size_t max_value_bytes =
-      SIZE_MAX;  // also of an element, or of a stream's entry
+  size_t max_value_bytes = SIZE_MAX;  // also of an element, or of a stream's entry
 };
 
 // The pieces of a key are followed by OnKeyEnd or OnUnsupported. An error ends the reading.
@@ -93,8 +90,7 @@ class Visitor {
   virtual absl::Status OnUnsupported(const RdbUnsupported&) { return {}; }
   virtual absl::Status OnLibrary(const std::string& /*source*/) { return {}; }
   // A fact about the file, such as "redis-ver" or "repl-stream-db".
-  virtual void OnAuxiliary(const std::string& /*name*/,
-                           const std::string& /*value*/) {}
+  virtual void OnAuxiliary(const std::string& /*name*/, const std::string& /*value*/) {}
 };
 
 }  // namespace vigil::redis::rdb

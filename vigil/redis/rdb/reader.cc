@@ -13,9 +13,8 @@ namespace vigil {
 std::string RdbUnsupported::ToString() const {
   constexpr size_t kShownBytesMax = 200;
   if (!key) return reason;
-  return absl::StrCat("key \"",
-                      absl::CHexEscape(key->substr(0, kShownBytesMax)),
-                      "\" in database ", database, ": ", reason);
+  return absl::StrCat("key \"", absl::CHexEscape(key->substr(0, kShownBytesMax)), "\" in database ",
+                      database, ": ", reason);
 }
 
 namespace redis::rdb {
@@ -28,12 +27,10 @@ int ReadVersion(Input& in) {
   const bool valkey = magic.starts_with("VALKEY");
   int version = 0;
   in.Require((valkey || magic.starts_with("REDIS")) &&
-                 absl::SimpleAtoi(magic.substr(valkey ? 6 : 5), &version) &&
-                 version > 0,
+                 absl::SimpleAtoi(magic.substr(valkey ? 6 : 5), &version) && version > 0,
              "this is not the beginning of an RDB file");
   if (valkey ? version != kValkeyVersion : version > kRedisVersionMax)
-    in.Fail(absl::UnimplementedError("Vigil does not know the RDB version " +
-                                     magic));
+    in.Fail(absl::UnimplementedError("Vigil does not know the RDB version " + magic));
   return version;
 }
 
@@ -41,8 +38,7 @@ int ReadVersion(Input& in) {
 bool ReadOpcode(Opcode opcode, Input& in, Key& next, Visitor& visitor) {
   switch (opcode) {
     case Opcode::kDatabase:
-      next.database =
-          static_cast<int>(std::min<uint64_t>(in.Length(), INT32_MAX));
+      next.database = static_cast<int>(std::min<uint64_t>(in.Length(), INT32_MAX));
       return true;
     case Opcode::kExpiryMs:
       next.expires_at = ExpiryAt(in.LittleEndian(8));
@@ -109,27 +105,23 @@ absl::StatusOr<Payload> OpenPayload(std::string_view payload) {
   Cursor parts{payload};
   const std::string_view value = parts.Take(payload.size() - kFooterBytes);
   const auto version = static_cast<int>(parts.LittleEndian(2));
-  if (parts.failed ||
-      (version > kRedisVersionMax && version != kValkeyVersion) ||
+  if (parts.failed || (version > kRedisVersionMax && version != kValkeyVersion) ||
       parts.LittleEndian(8) != Crc64(payload.substr(0, payload.size() - 8)))
     return absl::DataLossError("DUMP payload version or checksum are wrong");
   return Payload{value, version};
 }
 
-absl::Status ReadPayload(std::string_view payload, const Key& key,
-                         Visitor& visitor) {
+absl::Status ReadPayload(std::string_view payload, const Key& key, Visitor& visitor) {
   const absl::StatusOr<Payload> opened = OpenPayload(payload);
   if (!opened.ok()) return opened.status();
   const auto read = [&](Visitor& with) {
     Input in(opened->contents);
     const Encoding encoding{in.Byte()};
-    in.Require(ValueReader(in, key, {}, with).Read(encoding, opened->version),
-               "there is no value");
+    in.Require(ValueReader(in, key, {}, with).Read(encoding, opened->version), "there is no value");
     return in.status();
   };
   Visitor nobody;
-  return read(nobody).ok() ? read(visitor)
-                           : absl::DataLossError("Bad data format");
+  return read(nobody).ok() ? read(visitor) : absl::DataLossError("Bad data format");
 }
 
 }  // namespace redis::rdb

@@ -25,8 +25,7 @@ absl::StatusOr<Payload> OpenPayload(std::string_view payload);
 
 // As the value of `key`. If the payload cannot be read, the visitor gets nothing, and the
 // error is kDataLoss, in the words of RESTORE.
-absl::Status ReadPayload(std::string_view payload, const Key& key,
-                         Visitor& visitor);
+absl::Status ReadPayload(std::string_view payload, const Key& key, Visitor& visitor);
 
 }  // namespace vigil::redis::rdb
 

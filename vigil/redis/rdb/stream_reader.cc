@@ -31,9 +31,7 @@ class StreamReader {
  private:
   StreamId Id() { return {in_.Length(), in_.Length()}; }
   StreamId FixedId() { return {in_.BigEndian(8), in_.BigEndian(8)}; }
-  absl::Time Time() {
-    return absl::FromUnixMillis(std::max<int64_t>(in_.LittleEndian(8), 0));
-  }
+  absl::Time Time() { return absl::FromUnixMillis(std::max<int64_t>(in_.LittleEndian(8), 0)); }
 
   void ReadNode() {
     const std::string id = in_.String();
@@ -44,8 +42,7 @@ class StreamReader {
       items.Next();  // live entries
       items.Next();  // deleted entries
       const Unpacker shared_names = items;
-      for (int64_t n = items.NextInteger(); n > 0 && items.more(); --n)
-        items.Next();
+      for (int64_t n = items.NextInteger(); n > 0 && items.more(); --n) items.Next();
       items.Next();
       while (items.more() && in_.ok()) ReadEntry(items, base, shared_names);
     });
@@ -57,8 +54,7 @@ class StreamReader {
     const int64_t flags = items.NextInteger();
     const bool shares = flags & kEntryHasSharedNames;
     bool wanted = !(flags & kEntryDeleted) && value_.Admit(0);
-    StreamEntry entry{
-        {base.ms + items.NextInteger(), base.sequence + items.NextInteger()}};
+    StreamEntry entry{{base.ms + items.NextInteger(), base.sequence + items.NextInteger()}};
     Unpacker& names = shares ? shared_names : items;
     size_t bytes = 0;
     for (int64_t n = names.NextInteger(); n > 0 && items.more(); --n) {
@@ -108,9 +104,8 @@ class StreamReader {
     });
     in_.Repeat([&] {
       Consumer consumer{group.name, in_.String(), Time()};
-      const absl::Time active_at = encoding_ >= Encoding::kStreamWithActiveTimes
-                                       ? Time()
-                                       : consumer.seen_at;
+      const absl::Time active_at =
+          encoding_ >= Encoding::kStreamWithActiveTimes ? Time() : consumer.seen_at;
       if (active_at > absl::UnixEpoch()) consumer.active_at = active_at;
       value_.Admit(consumer.name.size());
       value_.RequireNew(in_group + consumer.name);
@@ -134,8 +129,7 @@ class StreamReader {
         consumer.pending.clear();
       }
       const auto found = unowned_.extract(FixedId());
-      in_.Require(!found.empty(),
-                  "a consumer has an entry that is not pending");
+      in_.Require(!found.empty(), "a consumer has an entry that is not pending");
       if (found) consumer.pending.push_back(found.mapped());
     });
   }

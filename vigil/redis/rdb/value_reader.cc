@@ -18,20 +18,17 @@ double ScoreOf(const std::string& text) {
 
 }  // namespace
 
-ValueReader::ValueReader(Input& in, Key key, const SizeLimits& limits,
-                         Visitor& visitor)
+ValueReader::ValueReader(Input& in, Key key, const SizeLimits& limits, Visitor& visitor)
     : in_(in), key_(std::move(key)), limits_(limits), visitor_(visitor) {
   if (key_.database >= limits.databases)
-    unsupported_ =
-        absl::StrCat("the store has only ", limits.databases, " databases");
+    unsupported_ = absl::StrCat("the store has only ", limits.databases, " databases");
   if (key_.name.size() > limits.max_key_bytes)
     unsupported_ = "its name is longer than max_key_bytes";
 }
 
 bool ValueReader::Read(Encoding encoding, int version) {
-  const bool foreign = version == kValkeyVersion
-                           ? encoding > Encoding::kValkeyExpiringHash
-                           : encoding == Encoding::kValkeyExpiringHash;
+  const bool foreign = version == kValkeyVersion ? encoding > Encoding::kValkeyExpiringHash
+                                                 : encoding == Encoding::kValkeyExpiringHash;
   if (foreign) {
     FailAsUnknown(encoding);
   } else {
@@ -76,8 +73,7 @@ void ValueReader::ReadValue(Encoding encoding) {
     case kListOfListpacks:
       return in_.Repeat([&] { ReadListNode(); });
     case kString:
-      if (std::string value = in_.String(); Admit(value.size()))
-        Emit(std::move(value));
+      if (std::string value = in_.String(); Admit(value.size())) Emit(std::move(value));
       return;
     case kStream:
     case kStreamWithCounters:
@@ -100,8 +96,7 @@ void ValueReader::ReadValue(Encoding encoding) {
 // Nothing tells where such a value ends.
 void ValueReader::FailAsUnknown(Encoding encoding) {
   const std::string reason =
-      absl::StrCat("unknown encoding ", static_cast<int>(encoding),
-                   " at offset ", in_.offset());
+      absl::StrCat("unknown encoding ", static_cast<int>(encoding), " at offset ", in_.offset());
   in_.Fail(Naming(key_, absl::UnimplementedError(reason)));
 }
 
@@ -112,8 +107,7 @@ void ValueReader::ReadPlain(ValueType type, Encoding encoding) {
   in_.Repeat([&] {
     PieceElement element;
     if (encoding == kExpiringHash) {
-      if (const uint64_t later = in_.Length())
-        element.expires_at = ExpiryAt(earliest + later - 1);
+      if (const uint64_t later = in_.Length()) element.expires_at = ExpiryAt(earliest + later - 1);
     }
     element.name = in_.String();
     if (type == ValueType::kHash) element.value = in_.String();
@@ -121,15 +115,13 @@ void ValueReader::ReadPlain(ValueType type, Encoding encoding) {
       if (const uint64_t at = in_.LittleEndian(8); at != UINT64_MAX)
         element.expires_at = ExpiryAt(at);
     }
-    if (encoding == kSortedSet)
-      element.score = std::bit_cast<double>(in_.LittleEndian(8));
+    if (encoding == kSortedSet) element.score = std::bit_cast<double>(in_.LittleEndian(8));
     if (encoding == kSortedSetOfText) element.score = ReadTextScore();
     Add(std::move(element));
   });
 }
 
-void ValueReader::ReadPacked(ValueType type, Packing packing,
-                             bool with_expiries) {
+void ValueReader::ReadPacked(ValueType type, Packing packing, bool with_expiries) {
   key_.type = type;
   Unpack(packing, [&](Unpacker& items) {
     PieceElement element{items.Next()};
@@ -154,8 +146,7 @@ double ValueReader::ReadTextScore() {
   constexpr uint8_t kFirstSpecial = 253;
   constexpr double kSpecial[] = {NAN, INFINITY, -INFINITY};
   const uint8_t size = in_.Byte();
-  return size < kFirstSpecial ? ScoreOf(in_.Bytes(size))
-                              : kSpecial[size - kFirstSpecial];
+  return size < kFirstSpecial ? ScoreOf(in_.Bytes(size)) : kSpecial[size - kFirstSpecial];
 }
 
 void ValueReader::SkipArray() {
@@ -175,18 +166,15 @@ void ValueReader::SkipArray() {
 
 // Whatever the store has taken must load again, and it leaves an element room for a name.
 bool ValueReader::AdmitElement(size_t bytes) {
-  const size_t room =
-      2 * std::min<size_t>(limits_.max_key_bytes, 64 << 10) + 64;
+  const size_t room = 2 * std::min<size_t>(limits_.max_key_bytes, 64 << 10) + 64;
   return Admit(bytes - std::min(bytes, room));
 }
 
 bool ValueReader::Admit(size_t bytes) {
-  const size_t bytes_max =
-      std::min(limits_.max_value_bytes, Input::kStringBytesMax);
+  const size_t bytes_max = std::min(limits_.max_value_bytes, Input::kStringBytesMax);
   if ((in_.TakeSkipped() || bytes > bytes_max) && unsupported_.empty())
-    unsupported_ = absl::StrCat(
-        "its value, or an element, is larger than max_value_bytes (", bytes_max,
-        ")");
+    unsupported_ =
+        absl::StrCat("its value, or an element, is larger than max_value_bytes (", bytes_max, ")");
   return unsupported_.empty();
 }
 
@@ -194,24 +182,21 @@ void ValueReader::RequireNew(const std::string& name) {
   constexpr size_t kNameBytesMax = 32 << 20, kNameOverhead = 64;
   if (!Admit(0)) return;
   name_bytes_ += name.size() + kNameOverhead;
-  in_.Require(name_bytes_ <= kNameBytesMax ? names_.insert(name).second
-                                           : !names_.contains(name),
+  in_.Require(name_bytes_ <= kNameBytesMax ? names_.insert(name).second : !names_.contains(name),
               "a collection has the same name twice");
 }
 
 void ValueReader::Add(PieceElement element) {
   constexpr size_t kPieceBytes = 256 << 10;
   in_.Require(!std::isnan(element.score), "a score is not a number");
-  if (element.expires_at != absl::InfiniteFuture() &&
-      element.name.size() > limits_.max_key_bytes)
+  if (element.expires_at != absl::InfiniteFuture() && element.name.size() > limits_.max_key_bytes)
     unsupported_ = "a field that expires is longer than max_key_bytes";
   const size_t bytes = element.name.size() + element.value.size();
   if (!AdmitElement(bytes)) return;
   if (key_.type != ValueType::kList) RequireNew(element.name);
   elements_.push_back(std::move(element));
   element_bytes_ += bytes;
-  if (elements_.size() == kPieceElementsMax || element_bytes_ >= kPieceBytes)
-    EmitElements();
+  if (elements_.size() == kPieceElementsMax || element_bytes_ >= kPieceBytes) EmitElements();
 }
 
 void ValueReader::EmitElements() {

@@ -48,8 +48,7 @@ class CollectionWriter {
     }
   }
   void WriteElements(const auto& write) {
-    if (out_.Counted(write) == 0)
-      status_.Update(absl::NotFoundError("no such key"));
+    if (out_.Counted(write) == 0) status_.Update(absl::NotFoundError("no such key"));
   }
 
   // These three write a count, and then the elements.
@@ -57,8 +56,7 @@ class CollectionWriter {
   void ByRank(const auto& range, const auto& write_element) {
     WriteElements([&] {
       for (int64_t rank = 0;;) {
-        const auto page =
-            Page([&] { return range(rank, rank + page_size_ - 1); });
+        const auto page = Page([&] { return range(rank, rank + page_size_ - 1); });
         std::ranges::for_each(page, write_element);
         rank += std::ssize(page);
         if (page.size() < page_size_) return rank;
@@ -69,9 +67,8 @@ class CollectionWriter {
     WriteElements([&] {
       uint64_t count = 0, cursor = 0;
       do {
-        const auto page = Page([&] {
-          return handle.Scan({.cursor = cursor, .count = page_size_});
-        });
+        const auto page =
+            Page([&] { return handle.Scan({.cursor = cursor, .count = page_size_}); });
         count += write_page(page.items);
         cursor = page.cursor;
       } while (cursor != 0);
@@ -84,16 +81,14 @@ class CollectionWriter {
       for (StreamId first;;) {
         const auto page = Page([&] { return from(first); });
         count += write_page(absl::MakeConstSpan(page));
-        if (page.size() < page_size_ || page.back().id == StreamId::Max())
-          return count;
+        if (page.size() < page_size_ || page.back().id == StreamId::Max()) return count;
         first = page.back().id.Next();
       }
     });
   }
 
   Encoding WriteList() {
-    ByRank([&](int64_t first,
-               int64_t last) { return store_.List(key_).Range(first, last); },
+    ByRank([&](int64_t first, int64_t last) { return store_.List(key_).Range(first, last); },
            [&](const std::string& element) { out_.String(element); });
     return Encoding::kList;
   }
@@ -104,8 +99,7 @@ class CollectionWriter {
           return store_.SortedSet(key_).Range({.first = first, .last = last});
         },
         [&](const ScoredMember& each) {
-          out_.String(each.member)
-              .LittleEndian(std::bit_cast<uint64_t>(each.score), 8);
+          out_.String(each.member).LittleEndian(std::bit_cast<uint64_t>(each.score), 8);
         });
     return Encoding::kSortedSet;
   }
@@ -127,9 +121,8 @@ class CollectionWriter {
           "a field expires, which needs the format of Redis 7.4 or Valkey 9"));
       return Encoding::kHash;
     }
-    const Encoding encoding = version_ == RdbVersion::kValkey9
-                                  ? Encoding::kValkeyExpiringHash
-                                  : Encoding::kExpiringHash;
+    const Encoding encoding =
+        version_ == RdbVersion::kValkey9 ? Encoding::kValkeyExpiringHash : Encoding::kExpiringHash;
     oldest_ = RdbVersion::kRedis74;
     out_.bytes.clear();
     if (encoding == Encoding::kExpiringHash) out_.LittleEndian(earliest_ms_, 8);
@@ -145,10 +138,9 @@ class CollectionWriter {
       size_t count = 0;
       for (size_t i = 0; i < std::min(expiries.size(), fields.size()); ++i) {
         if (!expiries[i]) continue;
-        const uint64_t at =
-            *expiries[i] == absl::InfiniteFuture()
-                ? kNever
-                : std::min(absl::ToUnixMillis(*expiries[i]), kLatestMs);
+        const uint64_t at = *expiries[i] == absl::InfiniteFuture()
+                                ? kNever
+                                : std::min(absl::ToUnixMillis(*expiries[i]), kLatestMs);
         earliest_ms_ = std::min(earliest_ms_, at);
         if (encoding == Encoding::kExpiringHash)
           out_.Length(at == kNever ? 0 : at - earliest_ms_ + 1);
@@ -161,17 +153,14 @@ class CollectionWriter {
   }
 
   // In several reads if the names are long: a client's may have 1 MiB of arguments.
-  std::vector<std::optional<absl::Time>> ExpiriesOf(
-      absl::Span<const HashHandle<>::Entry> fields) {
+  std::vector<std::optional<absl::Time>> ExpiriesOf(absl::Span<const HashHandle<>::Entry> fields) {
     constexpr size_t kNameBytes = 256 << 10;
     std::vector<std::optional<absl::Time>> expiries;
     while (!fields.empty()) {
       std::vector<std::string_view> names;
-      for (size_t bytes = 0; bytes < kNameBytes && !fields.empty();
-           fields.remove_prefix(1))
+      for (size_t bytes = 0; bytes < kNameBytes && !fields.empty(); fields.remove_prefix(1))
         bytes += names.emplace_back(fields[0].first).size();
-      for (const auto& at : Take(store_.Hash(key_).ExpiresAt(names)))
-        expiries.push_back(at);
+      for (const auto& at : Take(store_.Hash(key_).ExpiresAt(names))) expiries.push_back(at);
     }
     return expiries;
   }
@@ -180,11 +169,9 @@ class CollectionWriter {
   size_t WriteStreamNode(absl::Span<const StreamEntry> entries) {
     constexpr size_t kNodeEntries = 100, kNodeBytes = 4096;  // Redis' defaults
     size_t count = 0;
-    for (size_t bytes = 0;
-         count < std::min(entries.size(), kNodeEntries) && bytes < kNodeBytes;
+    for (size_t bytes = 0; count < std::min(entries.size(), kNodeEntries) && bytes < kNodeBytes;
          ++count) {
-      for (const auto& [name, text] : entries[count].fields)
-        bytes += name.size() + text.size();
+      for (const auto& [name, text] : entries[count].fields) bytes += name.size() + text.size();
     }
     const StreamEntry& base = entries[0];
     ListpackBuilder items(version_ <= RdbVersion::kRedis74);
@@ -194,9 +181,8 @@ class CollectionWriter {
     for (const auto& field : base.fields) items.Add(field.first);
     items.Add(0);
     for (const auto& [id, fields] : entries.first(count)) {
-      const bool shares = std::ranges::equal(
-          fields, base.fields,
-          [](auto& a, auto& b) { return a.first == b.first; });
+      const bool shares = std::ranges::equal(fields, base.fields,
+                                             [](auto& a, auto& b) { return a.first == b.first; });
       items.Add(shares ? kEntryHasSharedNames : 0);
       items.Add(id.ms - base.id.ms);
       items.Add(id.sequence - base.id.sequence);
@@ -216,21 +202,16 @@ class CollectionWriter {
     const bool with_counters = version_ >= RdbVersion::kRedis70;
     if (with_counters) oldest_ = RdbVersion::kRedis70;
     const auto stream = store_.Stream(key_);
-    ById(
-        [&](StreamId first) {
-          return stream.Range({.first = first, .count = page_size_});
-        },
-        [&](absl::Span<const StreamEntry> entries) {
-          size_t nodes = 0;
-          for (; !entries.empty(); ++nodes)
-            entries.remove_prefix(WriteStreamNode(entries));
-          return nodes;
-        });
+    ById([&](StreamId first) { return stream.Range({.first = first, .count = page_size_}); },
+         [&](absl::Span<const StreamEntry> entries) {
+           size_t nodes = 0;
+           for (; !entries.empty(); ++nodes) entries.remove_prefix(WriteStreamNode(entries));
+           return nodes;
+         });
     const StreamInfo info = Take(stream.Info());
     if (!info.exists) status_.Update(absl::NotFoundError("no such key"));
     out_.Length(info.size).Id(info.last_id);
-    if (with_counters)
-      out_.Id(info.first_id).Id(info.max_deleted_id).Length(info.entries_added);
+    if (with_counters) out_.Id(info.first_id).Id(info.max_deleted_id).Length(info.entries_added);
     const std::vector<ConsumerGroupInfo> groups = Take(stream.Groups());
     out_.Length(groups.size());
     for (const ConsumerGroupInfo& each : groups) {
@@ -248,14 +229,12 @@ class CollectionWriter {
     return with_counters ? Encoding::kStreamWithCounters : Encoding::kStream;
   }
 
-  void WritePending(const ConsumerGroupHandle<>& group,
-                    std::optional<std::string_view> consumer) {
+  void WritePending(const ConsumerGroupHandle<>& group, std::optional<std::string_view> consumer) {
     ById(
         [&](StreamId first) {
-          return group.Pending(
-              {.first = first,
-               .count = page_size_,
-               .consumer = std::optional<std::string>(consumer)});
+          return group.Pending({.first = first,
+                                .count = page_size_,
+                                .consumer = std::optional<std::string>(consumer)});
         },
         [&](absl::Span<const PendingStreamEntry> entries) {
           for (const PendingStreamEntry& each : entries) {
@@ -280,13 +259,10 @@ class CollectionWriter {
 
 }  // namespace
 
-absl::StatusOr<EncodedValue> EncodeValue(WriteCommands& store,
-                                         const KeyName& key,
-                                         const ValueView& value,
-                                         RdbVersion version) {
+absl::StatusOr<EncodedValue> EncodeValue(WriteCommands& store, const KeyName& key,
+                                         const ValueView& value, RdbVersion version) {
   if (value.type == ValueType::kString)
-    return EncodedValue{Encoding::kString,
-                        std::move(Output().String(value.data).bytes)};
+    return EncodedValue{Encoding::kString, std::move(Output().String(value.data).bytes)};
   return CollectionWriter(store, key, version).Write(value.type);
 }
 

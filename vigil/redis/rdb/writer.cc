@@ -11,27 +11,23 @@
 namespace vigil::redis::rdb {
 namespace {
 
-absl::Status AddLibraries(std::string_view payload, RdbVersion version,
-                          Output& out) {
+absl::Status AddLibraries(std::string_view payload, RdbVersion version, Output& out) {
   if (version < RdbVersion::kRedis70)
     return absl::UnimplementedError(
         "Redis 6.2 cannot load libraries of functions; delete them first");
   const auto sources = ReadLibraries(payload);
   if (!sources.ok()) return sources.status();
-  for (const std::string& source : *sources)
-    out.Byte(Opcode::kFunctions).String(source);
+  for (const std::string& source : *sources) out.Byte(Opcode::kFunctions).String(source);
   return absl::OkStatus();
 }
 
 // Unless the options fix the version, it begins again when a value needs a newer one.
-absl::StatusOr<RdbProgress> WriteFileAs(
-    RdbVersion version, WriteCommands& store,
-    absl::FunctionRef<absl::Status(AddKey)> list_keys, const std::string& path,
-    const ExportOptions& options) {
+absl::StatusOr<RdbProgress> WriteFileAs(RdbVersion version, WriteCommands& store,
+                                        absl::FunctionRef<absl::Status(AddKey)> list_keys,
+                                        const std::string& path, const ExportOptions& options) {
   Output out{version == RdbVersion::kValkey9
                  ? "VALKEY080"
-                 : absl::StrCat("REDIS", absl::Dec(static_cast<int>(version),
-                                                   absl::kZeroPad4))};
+                 : absl::StrCat("REDIS", absl::Dec(static_cast<int>(version), absl::kZeroPad4))};
   out.Byte(Opcode::kAuxiliary).String(kVigilField).String("1");
 
   DurableFile file(path);
@@ -44,15 +40,12 @@ absl::StatusOr<RdbProgress> WriteFileAs(
   };
   int database = -1;
   RdbVersion needed = version;
-  absl::Status status = list_keys([&](const KeyName& key,
-                                      const ValueView& value) {
-    if (key.database == kLibrariesKey.database)
-      return AddLibraries(value.data, version, out);
-    const auto encoded = EncodeValue(
-        store, key, value, options.version.value_or(RdbVersion::kRedis88));
+  absl::Status status = list_keys([&](const KeyName& key, const ValueView& value) {
+    if (key.database == kLibrariesKey.database) return AddLibraries(value.data, version, out);
+    const auto encoded =
+        EncodeValue(store, key, value, options.version.value_or(RdbVersion::kRedis88));
     if (absl::IsNotFound(encoded.status())) return absl::OkStatus();
-    if (!encoded.ok())
-      return Naming({std::string(key.name), key.database}, encoded.status());
+    if (!encoded.ok()) return Naming({std::string(key.name), key.database}, encoded.status());
     needed = encoded->oldest;
     if (needed > version) return absl::AbortedError("the version is too old");
     if (std::exchange(database, key.database) != key.database)
@@ -63,11 +56,9 @@ absl::StatusOr<RdbProgress> WriteFileAs(
     ++progress.keys;
     if (out.bytes.size() < kProgressBytes) return absl::OkStatus();
     flush();
-    return options.on_progress ? options.on_progress(progress)
-                               : absl::OkStatus();
+    return options.on_progress ? options.on_progress(progress) : absl::OkStatus();
   });
-  if (needed > version)
-    return WriteFileAs(needed, store, list_keys, path, options);
+  if (needed > version) return WriteFileAs(needed, store, list_keys, path, options);
   if (!status.ok()) return status;
   out.Byte(Opcode::kEnd);
   out.LittleEndian(Crc64(out.bytes, checksum), 8);
@@ -78,11 +69,11 @@ absl::StatusOr<RdbProgress> WriteFileAs(
 
 }  // namespace
 
-absl::StatusOr<RdbProgress> WriteFile(
-    WriteCommands& store, absl::FunctionRef<absl::Status(AddKey)> list_keys,
-    const std::string& path, const ExportOptions& options) {
-  return WriteFileAs(options.version.value_or(RdbVersion::kRedis70), store,
-                     list_keys, path, options);
+absl::StatusOr<RdbProgress> WriteFile(WriteCommands& store,
+                                      absl::FunctionRef<absl::Status(AddKey)> list_keys,
+                                      const std::string& path, const ExportOptions& options) {
+  return WriteFileAs(options.version.value_or(RdbVersion::kRedis70), store, list_keys, path,
+                     options);
 }
 
 }  // namespace vigil::redis::rdb

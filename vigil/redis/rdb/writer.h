@@ -27,20 +27,17 @@ struct EncodedValue {
 // Reads a collection from `store`, page by page. It must not be written meanwhile.
 //   kNotFound       all its elements have expired
 //   kUnimplemented  `version` cannot express it
-absl::StatusOr<EncodedValue> EncodeValue(WriteCommands& store,
-                                         const KeyName& key,
-                                         const ValueView& value,
-                                         RdbVersion version);
+absl::StatusOr<EncodedValue> EncodeValue(WriteCommands& store, const KeyName& key,
+                                         const ValueView& value, RdbVersion version);
 
-using AddKey =
-    absl::FunctionRef<absl::Status(const KeyName&, const ValueView&)>;
+using AddKey = absl::FunctionRef<absl::Status(const KeyName&, const ValueView&)>;
 
 // `list_keys` adds each key of `store` once; of the protected database only kLibrariesKey.
 // If the keys turn out to need a newer version, the file
 // begins anew, and it is called again. OK means that the file is synced.
-absl::StatusOr<RdbProgress> WriteFile(
-    WriteCommands& store, absl::FunctionRef<absl::Status(AddKey)> list_keys,
-    const std::string& path, const ExportOptions& options);
+absl::StatusOr<RdbProgress> WriteFile(WriteCommands& store,
+                                      absl::FunctionRef<absl::Status(AddKey)> list_keys,
+                                      const std::string& path, const ExportOptions& options);
 
 }  // namespace vigil::redis::rdb
 

@@ -49,24 +49,19 @@ void Read(Call& call, size_t i, std::vector<std::string> keys, bool many) {
   // The command would wait for a CACHE.FILL that can only come after it.
   if (CacheRead::IsLoading(call.session(), call[1], keys))
     return call.reply.Error(
-        "ERR this connection is loading the key; send CACHE.FILL or CACHE.FAIL "
-        "first");
-  CacheRead::Start(call.session(), CacheOf(call, options), std::move(keys),
-                   many);
+        "ERR this connection is loading the key; send CACHE.FILL or CACHE.FAIL first");
+  CacheRead::Start(call.session(), CacheOf(call, options), std::move(keys), many);
 }
 
 // name key [options]
-void CacheGet(Call& call) {
-  Read(call, 3, {std::string(call[2])}, /*many=*/false);
-}
+void CacheGet(Call& call) { Read(call, 3, {std::string(call[2])}, /*many=*/false); }
 
 // name numkeys key [key ...] [options]
 void CacheMGet(Call& call) {
   uint64_t count = 0;
   if (!ParseArgument(call, 2, &count)) return;
   if (count < 1 || count > CacheRead::kMaxKeys)
-    return call.reply.Error(
-        absl::StrCat("ERR numkeys must be from 1 to ", CacheRead::kMaxKeys));
+    return call.reply.Error(absl::StrCat("ERR numkeys must be from 1 to ", CacheRead::kMaxKeys));
   if (count > call.size() - 3) return call.reply.Error(kSyntaxError);
   const Arguments keys = call.arguments.subspan(3, count);
   Read(call, 3 + count, {keys.begin(), keys.end()}, /*many=*/true);
@@ -92,8 +87,7 @@ void CachePeek(Call& call) {
   if (const auto& mode = call.session().state().tracking;
       found.ok() && mode && mode->tracks_reads()) {
     const CacheKey entry = CacheKey::OfEntry(call[1], call[2]);
-    for (const std::string_view key :
-         {static_cast<KeyName>(entry).name, engine::kAnyCacheEntry})
+    for (const std::string_view key : {static_cast<KeyName>(entry).name, engine::kAnyCacheEntry})
       call.service().tracking().Remember(call.session().mailbox().id(), key);
     found = cache.Peek(call[2]);
   }
@@ -111,8 +105,8 @@ CacheRead* FindLoad(Call& call) {
   CacheRead* const read = CacheRead::Find(call.session(), call[1], call[2]);
   if (read == nullptr)
     call.reply.Error(
-        "NOLOAD this connection has no load with that token; end a load on "
-        "the connection that began it");
+        "NOLOAD this connection has no load with that token; end a load on the connection that "
+        "began it");
   return read;
 }
 
@@ -128,8 +122,7 @@ std::optional<std::vector<CacheRead::Entry>> ParseEntries(Call& call) {
     } else if (Is(keyword, "value")) {
       entries.push_back({std::string(call[i])});
     } else if (Is(keyword, "ttl") && !entries.empty()) {
-      if (!ParseArgument(call, i, &entries.back().options.ttl.emplace()))
-        return std::nullopt;
+      if (!ParseArgument(call, i, &entries.back().options.ttl.emplace())) return std::nullopt;
     } else if (Is(keyword, "tag") && !entries.empty()) {
       entries.back().options.tags.emplace_back(call[i]);
     } else {
@@ -146,14 +139,12 @@ void CacheFill(Call& call) {
   auto entries = ParseEntries(call);
   if (!entries) return;
   if (entries->size() != read->keys_to_load())
-    return call.reply.Error(
-        absl::StrCat("ERR give one VALUE or NOTFOUND for each of the load's ",
-                     read->keys_to_load(), " keys"));
+    return call.reply.Error(absl::StrCat("ERR give one VALUE or NOTFOUND for each of the load's ",
+                                         read->keys_to_load(), " keys"));
   // The node of a server on standby may be a master, but not that of the group. It
   // gets no invalidations, and a write would make it count as a server that has data.
   if (call.service().refusal() != Reason::kNone) {
-    for (CacheRead::Entry& entry : *entries)
-      entry.options.ttl = absl::ZeroDuration();
+    for (CacheRead::Entry& entry : *entries) entry.options.ttl = absl::ZeroDuration();
   }
   read->Fill(*std::move(entries));
 }
@@ -178,8 +169,7 @@ void Write(Call& call, const CacheOptions& options, auto write) {
   Await(call, write(CacheOf(call, options).async()),
         [state = &call.session().state()](absl::StatusOr<Receipt> written) {
           return [state, written](Reply& reply) {
-            if (!written.ok())
-              return reply.Error(CacheErrorOf(written.status()));
+            if (!written.ok()) return reply.Error(CacheErrorOf(written.status()));
             state->last_write = *written;
             reply.Ok();
           };
@@ -198,9 +188,8 @@ void CacheSet(Call& call) {
                       {"timeout", &options.timeout},
                       {"tag", &entry.tags}}))
     return;
-  Write(call, options, [&](const auto& cache) {
-    return cache.Set(call[2], std::string(call[3]), entry);
-  });
+  Write(call, options,
+        [&](const auto& cache) { return cache.Set(call[2], std::string(call[3]), entry); });
 }
 
 // name key (ADD ms value | INCRBY increment | TOUCH ms | DELETE) [TIMEOUT ms]
@@ -208,28 +197,22 @@ void CacheUpdate(Call& call) {
   using enum engine::CacheUpdateKind;
   constexpr std::string_view kKinds[] = {"add", "incrby", "touch", "delete"};
   const int64_t code =
-      std::ranges::find_if(kKinds,
-                           [&](auto word) { return Is(call[3], word); }) -
-      kKinds;
+      std::ranges::find_if(kKinds, [&](auto word) { return Is(call[3], word); }) - kKinds;
   const auto kind = static_cast<engine::CacheUpdateKind>(code);
   const size_t end = kind == kAdd ? 6 : kind == kDelete ? 4 : 5;
-  if (kind > kDelete || call.size() < end)
-    return call.reply.Error(kSyntaxError);
+  if (kind > kDelete || call.size() < end) return call.reply.Error(kSyntaxError);
   int64_t number = 0;
   CacheOptions options = WriteOptionsOf(call);
   if ((kind != kDelete && !ParseArgument(call, 4, &number)) ||
-      !ParseKeywords(call, end, {{"timeout", &options.timeout}}) ||
-      !CheckTimeout(call, options) || !AdmitUnlessStandby(call))
+      !ParseKeywords(call, end, {{"timeout", &options.timeout}}) || !CheckTimeout(call, options) ||
+      !AdmitUnlessStandby(call))
     return;
   const internal::UntypedCache cache(*call.service().node(), call[1], options);
-  Await(call,
-        cache.DeferUpdate(call[2], code, number, kind == kAdd ? call[5] : ""),
+  Await(call, cache.DeferUpdate(call[2], code, number, kind == kAdd ? call[5] : ""),
         [kind, state = &call.session().state()](auto updated) {
-          return ReplyTo(std::move(updated), [kind, state](Reply& reply,
-                                                           const auto& result) {
+          return ReplyTo(std::move(updated), [kind, state](Reply& reply, const auto& result) {
             state->last_write = result.receipt;
-            if (kind != kIncrement)
-              return reply.Integer(result.was_present != (kind == kAdd));
+            if (kind != kIncrement) return reply.Integer(result.was_present != (kind == kAdd));
             if (!result.was_present) return reply.Null();
             reply.Integer(result.sum);
           });
@@ -245,24 +228,20 @@ void Invalidate(Call& call, auto invalidate) {
       Write(call, options, invalidate);
     return;
   }
-  if (!ParseKeywords(call, required, {}))
-    return call.Abort(std::string(kSyntaxError));
+  if (!ParseKeywords(call, required, {})) return call.Abort(std::string(kSyntaxError));
   // There the Ack is that of the whole EXEC.
-  const absl::Status status =
-      invalidate(CacheInTransaction(call.data(), call[1], Ack::kMemory));
+  const absl::Status status = invalidate(CacheInTransaction(call.data(), call[1], Ack::kMemory));
   // The other commands must not change the source without the invalidation.
   if (!call.Check(status)) return call.Abort(ErrorOf(status));
   call.reply.Ok();
 }
 
 void CacheInvalidate(Call& call) {
-  Invalidate(call,
-             [&](const auto& cache) { return cache.Invalidate(call[2]); });
+  Invalidate(call, [&](const auto& cache) { return cache.Invalidate(call[2]); });
 }
 
 void CacheInvalidateTag(Call& call) {
-  Invalidate(call,
-             [&](const auto& cache) { return cache.InvalidateTag(call[2]); });
+  Invalidate(call, [&](const auto& cache) { return cache.InvalidateTag(call[2]); });
 }
 
 void CacheClear(Call& call) {
@@ -285,8 +264,7 @@ void AddCacheCommands(CommandTable& table) {
                       loading("cache.fill", -4, CacheFill),
                       loading("cache.get", -3, CacheGet),
                       loading("cache.mget", -4, CacheMGet),
-                      {"cache.update", -4, kAny | kMayWrite | kNoMulti,
-                       CacheUpdate, kName}});
+                      {"cache.update", -4, kAny | kMayWrite | kNoMulti, CacheUpdate, kName}});
 
   const auto invalidating = [&](const char* name, int arity, void (*run)(Call&),
                                 CacheKey (*key)(Arguments)) {
@@ -294,24 +272,18 @@ void AddCacheCommands(CommandTable& table) {
     command.cache_key = key;
     return command;
   };
-  table.Add(
-      "", {
-              invalidating(
-                  "cache.clear", -2, CacheClear,
-                  [](Arguments words) { return CacheKey::OfCache(words[1]); }),
-              invalidating("cache.invalidate", -3, CacheInvalidate,
-                           [](Arguments words) {
-                             return CacheKey::OfEntry(words[1], words[2]);
-                           }),
-              invalidating("cache.invalidatetag", -3, CacheInvalidateTag,
-                           [](Arguments words) {
-                             return CacheKey::OfTag(words[1], words[2]);
-                           }),
-              {"cache.getifpresent", 3, kAny | kReadOnly | kNoMulti,
-               CacheGetIfPresent, kName},
-              {"cache.peek", -3, kAny | kReadOnly | kNoMulti, CachePeek, kName},
-              {"cache.set", -4, kAny | kWrite | kNoMulti, CacheSet, kName},
-          });
+  table.Add("",
+            {
+                invalidating("cache.clear", -2, CacheClear,
+                             [](Arguments words) { return CacheKey::OfCache(words[1]); }),
+                invalidating("cache.invalidate", -3, CacheInvalidate,
+                             [](Arguments words) { return CacheKey::OfEntry(words[1], words[2]); }),
+                invalidating("cache.invalidatetag", -3, CacheInvalidateTag,
+                             [](Arguments words) { return CacheKey::OfTag(words[1], words[2]); }),
+                {"cache.getifpresent", 3, kAny | kReadOnly | kNoMulti, CacheGetIfPresent, kName},
+                {"cache.peek", -3, kAny | kReadOnly | kNoMulti, CachePeek, kName},
+                {"cache.set", -4, kAny | kWrite | kNoMulti, CacheSet, kName},
+            });
 }
 
 }  // namespace vigil::redis

@@ -21,15 +21,12 @@ size_t BytesOfKeys(const std::vector<std::string>& keys) {
 }  // namespace
 
 std::string CacheErrorOf(const absl::Status& status) {
-  if (absl::IsUnknown(status))
-    return absl::StrCat("LOADFAILED ", status.message());
-  if (absl::IsUnavailable(status))
-    return absl::StrCat("TRYAGAIN ", status.message());
+  if (absl::IsUnknown(status)) return absl::StrCat("LOADFAILED ", status.message());
+  if (absl::IsUnavailable(status)) return absl::StrCat("TRYAGAIN ", status.message());
   return RecipeErrorOf(status);
 }
 
-CacheRead::CacheRead(Session& session, ByteCache cache,
-                     std::vector<std::string> keys, bool many)
+CacheRead::CacheRead(Session& session, ByteCache cache, std::vector<std::string> keys, bool many)
     : session_(session),
       cache_(std::move(cache)),
       keys_(std::move(keys)),
@@ -42,27 +39,22 @@ CacheRead::CacheRead(Session& session, ByteCache cache,
   }
 }
 
-void CacheRead::Start(Session& session, ByteCache cache,
-                      std::vector<std::string> keys, bool many) {
+void CacheRead::Start(Session& session, ByteCache cache, std::vector<std::string> keys, bool many) {
   auto& reads = session.state().cache_reads;
   size_t total = keys.size();
   auto kept = reads.end();
   size_t bytes = BytesOfKeys(keys);
-  while (kept != reads.begin() &&
-         (total += kept[-1]->keys_.size()) <= kMaxKeys &&
+  while (kept != reads.begin() && (total += kept[-1]->keys_.size()) <= kMaxKeys &&
          (bytes += kept[-1]->key_bytes_) <= kMaxKeyBytes)
     --kept;
   reads.erase(reads.begin(), kept);
-  reads.push_back(std::make_shared<CacheRead>(session, std::move(cache),
-                                              std::move(keys), many));
+  reads.push_back(std::make_shared<CacheRead>(session, std::move(cache), std::move(keys), many));
   reads.back()->AskCache();
 }
 
-CacheRead* CacheRead::Find(Session& session, std::string_view name,
-                           std::string_view token) {
+CacheRead* CacheRead::Find(Session& session, std::string_view name, std::string_view token) {
   for (const auto& read : session.state().cache_reads) {
-    if (read->load_ && read->load_->token == token &&
-        read->cache_.name() == name)
+    if (read->load_ && read->load_->token == token && read->cache_.name() == name)
       return read.get();
   }
   return nullptr;
@@ -75,9 +67,8 @@ bool CacheRead::IsLoading(Session& session, std::string_view name,
   const std::set<std::string_view> wanted(keys.begin(), keys.end());
   return std::ranges::any_of(reads, [&](const auto& read) {
     return read->load_ && read->cache_.name() == name &&
-           std::ranges::any_of(read->load_->keys, [&](const std::string& key) {
-             return wanted.contains(key);
-           });
+           std::ranges::any_of(read->load_->keys,
+                               [&](const std::string& key) { return wanted.contains(key); });
   });
 }
 
@@ -108,15 +99,13 @@ void CacheRead::AskCache() {
   const auto post = [weak = weak_from_this()](Event event) {
     if (const auto read = weak.lock()) read->Post(std::move(event));
   };
-  const auto loader = [post](const std::vector<std::string>& keys,
-                             ByteCache::EntryOptions& options,
+  const auto loader = [post](const std::vector<std::string>& keys, ByteCache::EntryOptions& options,
                              Done<ByteCache::Loaded> loaded) {
     post(Load{keys, &options, std::move(loaded)});
   };
-  const AsyncOperation begun =
-      cache_.async().GetMany(asked_, loader).Then([post](Result result) {
-        post(std::move(result));
-      });
+  const AsyncOperation begun = cache_.async().GetMany(asked_, loader).Then([post](Result result) {
+    post(std::move(result));
+  });
   if (!begun.accepted()) Post(Result(begun.status()));
   AwaitEvent();
 }
@@ -153,8 +142,7 @@ void CacheRead::HandleEvent(Reply& reply) {
   if (Load* const load = std::get_if<Load>(&event)) {
     load_ = std::move(*load);
     // The token is random, so that a token of another connection fills no key of this one.
-    load_->token =
-        absl::StrCat(absl::Hex(RandomFromSystem(), absl::kZeroPad16));
+    load_->token = absl::StrCat(absl::Hex(RandomFromSystem(), absl::kZeroPad16));
     reply.Map(2);
     reply.Field("token", load_->token);
     reply.Bulk("keys");
@@ -169,8 +157,7 @@ void CacheRead::HandleEvent(Reply& reply) {
   } else if (absl::IsDeadlineExceeded(status) && has_filled_) {
     // The time-out of an asynchronous call also covers its own loader. A slow client must still
     // get its result, as the caller of Cache::Get does. So a new call reads the other keys.
-    std::erase_if(
-        asked_, [&](const std::string& key) { return values_.contains(key); });
+    std::erase_if(asked_, [&](const std::string& key) { return values_.contains(key); });
     if (!asked_.empty()) return AskCache();
     status = absl::OkStatus();
   }

@@ -54,18 +54,15 @@ class CacheRead : public std::enable_shared_from_this<CacheRead> {
   // Begins a read, and delegates the reply of the running command to it. Drops the oldest loads
   // of the session as far as the two bounds require. `many`: the result has the form of CACHE.MGET.
   // REQUIRES: `keys` has 1 to kMaxKeys elements.
-  static void Start(Session& session, ByteCache cache,
-                    std::vector<std::string> keys, bool many);
+  static void Start(Session& session, ByteCache cache, std::vector<std::string> keys, bool many);
   // Returns the read whose load has this token, or null.
-  static CacheRead* Find(Session& session, std::string_view name,
-                         std::string_view token);
+  static CacheRead* Find(Session& session, std::string_view name, std::string_view token);
   // Returns whether the client has been told to load one of `keys`, and has not ended that load.
   static bool IsLoading(Session& session, std::string_view name,
                         const std::vector<std::string>& keys);
 
   // For Start.
-  CacheRead(Session& session, ByteCache cache, std::vector<std::string> keys,
-            bool many);
+  CacheRead(Session& session, ByteCache cache, std::vector<std::string> keys, bool many);
 
   // --- For a read that Find has returned.
 

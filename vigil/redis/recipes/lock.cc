@@ -41,9 +41,7 @@ void LockAcquire(Call& call) {
   LockOptions options{.holder = call.session().mailbox().peer().address};
   Duration wait;
   if (!ParseKeywords(call, 2,
-                     {{"ttl", &options.ttl},
-                      {"wait", &wait},
-                      {"holder", &options.holder}}))
+                     {{"ttl", &options.ttl}, {"wait", &wait}, {"holder", &options.holder}}))
     return;
   const std::optional<RemoteLock> lock = LockToWrite(call, options);
   if (!lock) return;
@@ -87,10 +85,9 @@ void LockStatusCommand(Call& call) {
     return call.reply.Error("ERR LOCK.STATUS needs CLIENT FRESHNESS local");
   LockOptions options;
   if (!AdmitWrite(call, options)) return;
-  call.session().Offload(
-      call.reply, [lock = Lock(*call.service().node(), call[1], options)] {
-        return ReplyTo(lock.status(), ReplyLockStatus);
-      });
+  call.session().Offload(call.reply, [lock = Lock(*call.service().node(), call[1], options)] {
+    return ReplyTo(lock.status(), ReplyLockStatus);
+  });
 }
 
 }  // namespace
@@ -98,15 +95,12 @@ void LockStatusCommand(Call& call) {
 void AddLockCommands(CommandTable& table) {
   constexpr KeySpec kName{1, 1, 1};
   constexpr uint32_t kAlone = kRecipeWrite | kNoMulti;
-  table.Add(
-      "",
-      {
-          {"lock.acquire", -2, kAlone | kBlocking | kDenyOom, LockAcquire,
-           kName},
-          {"lock.release", 3, kAlone, WithTicket<&RemoteLock::Release>, kName},
-          {"lock.renew", 3, kAlone, WithTicket<&RemoteLock::Renew>, kName},
-          {"lock.status", 2, kRecipeRead | kNoMulti, LockStatusCommand, kName},
-      });
+  table.Add("", {
+                    {"lock.acquire", -2, kAlone | kBlocking | kDenyOom, LockAcquire, kName},
+                    {"lock.release", 3, kAlone, WithTicket<&RemoteLock::Release>, kName},
+                    {"lock.renew", 3, kAlone, WithTicket<&RemoteLock::Renew>, kName},
+                    {"lock.status", 2, kRecipeRead | kNoMulti, LockStatusCommand, kName},
+                });
 }
 
 }  // namespace vigil::redis

@@ -16,8 +16,7 @@ namespace {
 
 std::optional<Queue> QueueToWrite(Call& call, QueueOptions options = {}) {
   // There the Ack is that of the whole EXEC.
-  if (call.in_transaction())
-    return Queue(call.data(), call[1], {.ack = Ack::kMemory});
+  if (call.in_transaction()) return Queue(call.data(), call[1], {.ack = Ack::kMemory});
   if (!AdmitWrite(call, options)) return std::nullopt;
   return Queue(*call.service().node(), call[1], options);
 }
@@ -40,19 +39,16 @@ void WriteQueue(Call& call, auto write, const WriteReply& success) {
   if (!queue) return;
   if (call.in_transaction()) {
     const absl::Status status = write(*queue);
-    return status.ok() ? success(call.reply)
-                       : call.reply.Error(RecipeErrorOf(status));
+    return status.ok() ? success(call.reply) : call.reply.Error(RecipeErrorOf(status));
   }
   // What is returned runs only if the session is still there.
   Await(call, write(queue->async()),
-        [success, state = &call.session().state()](
-            absl::StatusOr<Receipt> written) -> WriteReply {
+        [success, state = &call.session().state()](absl::StatusOr<Receipt> written) -> WriteReply {
           if (absl::IsAlreadyExists(written.status())) return &Reply::Null;
-          return ReplyTo(std::move(written),
-                         [=](Reply& reply, const Receipt& receipt) {
-                           state->last_write = receipt;
-                           success(reply);
-                         });
+          return ReplyTo(std::move(written), [=](Reply& reply, const Receipt& receipt) {
+            state->last_write = receipt;
+            success(reply);
+          });
         });
 }
 
@@ -61,9 +57,7 @@ void QueuePush(Call& call) {
   PushOptions push;
   push.id = absl::StrCat(absl::Hex(RandomFromSystem(), absl::kZeroPad16));
   if (!ParseKeywords(call, 3,
-                     {{"id", &push.id},
-                      {"delay", &push.delay},
-                      {"priority", &push.priority}}))
+                     {{"id", &push.id}, {"delay", &push.delay}, {"priority", &push.priority}}))
     return;
   if (push.id.empty()) return call.reply.Error("ERR the id is empty");
   WriteQueue(
@@ -84,15 +78,14 @@ void ReplyJob(Reply& reply, const Job& job) {
 void QueuePop(Call& call) {
   QueueOptions options;
   Duration wait;
-  if (!ParseKeywords(call, 2,
-                     {{"wait", &wait},
-                      {"lease", &options.lease},
-                      {"attempts", &options.max_attempts}}))
+  if (!ParseKeywords(
+          call, 2,
+          {{"wait", &wait}, {"lease", &options.lease}, {"attempts", &options.max_attempts}}))
     return;
   const std::optional<Queue> queue = QueueToWrite(call, options);
   if (!queue) return;
-  AwaitTaking(call, queue->async().Pop(wait), absl::StatusCode::kNotFound,
-              ReplyJob, [async = queue->async()](const Job& job) {
+  AwaitTaking(call, queue->async().Pop(wait), absl::StatusCode::kNotFound, ReplyJob,
+              [async = queue->async()](const Job& job) {
                 async.Release(job).Then(nullptr).status().IgnoreError();
               });
 }
@@ -115,12 +108,9 @@ void QueueDone(Call& call) {
 void QueueRetry(Call& call) {
   const std::optional<Job> job = ParseAttempt(call);
   RetryOptions retry;
-  if (!job || !ParseKeywords(
-                  call, 4, {{"delay", &retry.delay}, {"error", &retry.error}}))
-    return;
+  if (!job || !ParseKeywords(call, 4, {{"delay", &retry.delay}, {"error", &retry.error}})) return;
   WriteQueue(
-      call, [&](const auto& queue) { return queue.Retry(*job, retry); },
-      &Reply::Ok);
+      call, [&](const auto& queue) { return queue.Retry(*job, retry); }, &Reply::Ok);
 }
 
 void QueueRelease(Call& call) {
@@ -143,8 +133,7 @@ void QueueExtend(Call& call) {
 }
 
 // For the rare writes, which AsyncQueue does not have: `write` runs on a worker, and returns a count.
-void WriteOnWorker(
-    Call& call, std::function<absl::StatusOr<uint64_t>(const Queue&)> write) {
+void WriteOnWorker(Call& call, std::function<absl::StatusOr<uint64_t>(const Queue&)> write) {
   const std::optional<Queue> queue = QueueToWrite(call);
   if (!queue) return;
   call.session().Offload(call.reply, [queue, write] {
@@ -155,28 +144,22 @@ void WriteOnWorker(
 }
 
 void QueueCancel(Call& call) {
-  WriteOnWorker(call,
-                [id = std::string(call[2])](
-                    const Queue& queue) -> absl::StatusOr<uint64_t> {
-                  const absl::Status status = queue.Cancel(id);
-                  if (status.ok() || absl::IsNotFound(status))
-                    return status.ok() ? 1 : 0;
-                  return status;
-                });
+  WriteOnWorker(call, [id = std::string(call[2])](const Queue& queue) -> absl::StatusOr<uint64_t> {
+    const absl::Status status = queue.Cancel(id);
+    if (status.ok() || absl::IsNotFound(status)) return status.ok() ? 1 : 0;
+    return status;
+  });
 }
 
 // queue [ID id]
 void QueueRedrive(Call& call) {
   std::string id;
   if (!ParseKeywords(call, 2, {{"id", &id}})) return;
-  if (call.size() > 2 && id.empty())
-    return call.reply.Error("ERR the id is empty");
+  if (call.size() > 2 && id.empty()) return call.reply.Error("ERR the id is empty");
   WriteOnWorker(call, [id](const Queue& queue) { return queue.Redrive(id); });
 }
 
-void QueueClearDead(Call& call) {
-  WriteOnWorker(call, &Queue::ClearDeadLetters);
-}
+void QueueClearDead(Call& call) { WriteOnWorker(call, &Queue::ClearDeadLetters); }
 
 // Reads this node's copy of the queue, as fresh as the client has asked for.
 void ReadQueue(Call& call, std::function<WriteReply(const Queue&)> read) {
@@ -184,17 +167,14 @@ void ReadQueue(Call& call, std::function<WriteReply(const Queue&)> read) {
   Node& node = *call.service().node();
   const Queue queue(node, call[1]);
   if (!session.state().freshness) return read(queue)(call.reply);
-  session.Offload(
-      call.reply, [&node, queue, read, freshness = *session.state().freshness,
-                   timeout = session.options().write_timeout] {
-        WriteReply write;
-        const auto point = node.Read(
-            freshness, [&] { write = read(queue); }, timeout);
-        if (point.ok()) return write;
-        return WriteReply([error = StaleError(point.status())](Reply& reply) {
-          reply.Error(error);
-        });
-      });
+  session.Offload(call.reply, [&node, queue, read, freshness = *session.state().freshness,
+                               timeout = session.options().write_timeout] {
+    WriteReply write;
+    const auto point = node.Read(
+        freshness, [&] { write = read(queue); }, timeout);
+    if (point.ok()) return write;
+    return WriteReply([error = StaleError(point.status())](Reply& reply) { reply.Error(error); });
+  });
 }
 
 void QueueStatusCommand(Call& call) {
@@ -215,11 +195,10 @@ void QueueDead(Call& call) {
   uint64_t count = 100, skip = 0;
   if (!ParseKeywords(call, 2, {{"count", &count}, {"skip", &skip}})) return;
   ReadQueue(call, [count, skip](const Queue& queue) {
-    return ReplyTo(queue.DeadLetters(count, skip),
-                   [](Reply& reply, const std::vector<Job>& jobs) {
-                     reply.Array(jobs.size());
-                     for (const Job& job : jobs) ReplyJob(reply, job);
-                   });
+    return ReplyTo(queue.DeadLetters(count, skip), [](Reply& reply, const std::vector<Job>& jobs) {
+      reply.Array(jobs.size());
+      for (const Job& job : jobs) ReplyJob(reply, job);
+    });
   });
 }
 
@@ -228,26 +207,21 @@ void QueueDead(Call& call) {
 void AddQueueCommands(CommandTable& table) {
   constexpr KeySpec kName{1, 1, 1};
   constexpr uint32_t kAlone = kRecipeWrite | kNoMulti;
-  table.Add(
-      "",
-      {
-          {"queue.cancel", 3, kAlone, QueueCancel, kName},
-          {"queue.cleardead", 2, kAlone, QueueClearDead, kName},
-          {"queue.dead", -2, kRecipeRead | kNoMulti, QueueDead, kName},
-          {"queue.done", 4, kRecipeWrite, AllOrNothing<QueueDone>, kName},
-          {"queue.extend", 5, kAlone, QueueExtend, kName},
-          // The name of QUEUE.RELEASE in version 0.4, which ACL rules may contain.
-          {"queue.giveback", 4, kRecipeWrite, AllOrNothing<QueueRelease>,
-           kName},
-          {"queue.pop", -2, kAlone | kBlocking, QueuePop, kName},
-          {"queue.push", -3, kRecipeWrite | kDenyOom, AllOrNothing<QueuePush>,
-           kName},
-          {"queue.redrive", -2, kAlone, QueueRedrive, kName},
-          {"queue.release", 4, kRecipeWrite, AllOrNothing<QueueRelease>, kName},
-          {"queue.retry", -4, kRecipeWrite, AllOrNothing<QueueRetry>, kName},
-          {"queue.status", 2, kRecipeRead | kNoMulti, QueueStatusCommand,
-           kName},
-      });
+  table.Add("", {
+                    {"queue.cancel", 3, kAlone, QueueCancel, kName},
+                    {"queue.cleardead", 2, kAlone, QueueClearDead, kName},
+                    {"queue.dead", -2, kRecipeRead | kNoMulti, QueueDead, kName},
+                    {"queue.done", 4, kRecipeWrite, AllOrNothing<QueueDone>, kName},
+                    {"queue.extend", 5, kAlone, QueueExtend, kName},
+                    // The name of QUEUE.RELEASE in version 0.4, which ACL rules may contain.
+                    {"queue.giveback", 4, kRecipeWrite, AllOrNothing<QueueRelease>, kName},
+                    {"queue.pop", -2, kAlone | kBlocking, QueuePop, kName},
+                    {"queue.push", -3, kRecipeWrite | kDenyOom, AllOrNothing<QueuePush>, kName},
+                    {"queue.redrive", -2, kAlone, QueueRedrive, kName},
+                    {"queue.release", 4, kRecipeWrite, AllOrNothing<QueueRelease>, kName},
+                    {"queue.retry", -4, kRecipeWrite, AllOrNothing<QueueRetry>, kName},
+                    {"queue.status", 2, kRecipeRead | kNoMulti, QueueStatusCommand, kName},
+                });
 }
 
 }  // namespace vigil::redis

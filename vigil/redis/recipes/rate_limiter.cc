@@ -18,8 +18,7 @@ void ReplyDecision(Reply& reply, const RateLimiter::Decision& decision) {
 void RateTake(Call& call) {
   RateLimiterOptions options;
   int64_t cost = 1;
-  if (!ParseArgument(call, 3, &options.limit) ||
-      !ParseArgument(call, 4, &options.window) ||
+  if (!ParseArgument(call, 3, &options.limit) || !ParseArgument(call, 4, &options.window) ||
       !ParseKeywords(call, 5, {{"cost", &cost}}) || !AdmitWrite(call, options))
     return;
   const RateLimiter limiter(*call.service().node(), call[1], options);

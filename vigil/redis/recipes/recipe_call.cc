@@ -42,19 +42,16 @@ bool ParseInto(std::string_view text, Duration& time) {
 }  // namespace
 
 bool ParseArgument(Call& call, size_t i, ArgumentTarget target) {
-  return std::visit([&](auto* into) { return ParseInto(call[i], *into); },
-                    target) ||
-         Reject(call, std::holds_alternative<double*>(target)
-                          ? "ERR value is not a valid float"
-                          : kNotAnIntegerError);
+  return std::visit([&](auto* into) { return ParseInto(call[i], *into); }, target) ||
+         Reject(call, std::holds_alternative<double*>(target) ? "ERR value is not a valid float"
+                                                              : kNotAnIntegerError);
 }
 
-bool ParseKeywords(
-    Call& call, size_t i,
-    std::initializer_list<std::pair<std::string_view, ArgumentTarget>> known) {
+bool ParseKeywords(Call& call, size_t i,
+                   std::initializer_list<std::pair<std::string_view, ArgumentTarget>> known) {
   for (; i < call.size(); ++i) {
-    const auto* const keyword = std::ranges::find_if(
-        known, [&](const auto& each) { return Is(call[i], each.first); });
+    const auto* const keyword =
+        std::ranges::find_if(known, [&](const auto& each) { return Is(call[i], each.first); });
     if (keyword == known.end()) return Reject(call, kSyntaxError);
     if (!std::holds_alternative<bool*>(keyword->second) && ++i == call.size())
       return Reject(call, kSyntaxError);
@@ -67,33 +64,28 @@ bool AdmitUnlessStandby(Call& call) {
   const Reason standby = call.service().refusal();
   return standby == Reason::kNone ||
          call.Check(engine::WithReason(
-             standby,
-             absl::FailedPreconditionError("the server takes no writes")));
+             standby, absl::FailedPreconditionError("the server takes no writes")));
 }
 
 bool AdmitWrite(Call& call) {
   if (!AdmitUnlessStandby(call)) return false;
   return call.session().options().forward_writes ||
-         call.service().node()->role().role == NodeRole::kMaster ||
-         Reject(call, kReadOnlyError);
+         call.service().node()->role().role == NodeRole::kMaster || Reject(call, kReadOnlyError);
 }
 
 std::function<bool()> RightsCheckOf(Call& call) {
-  return [&service = call.service(), &command = call.command,
-          login = call.session().state().login,
-          words = std::vector<std::string>(call.arguments.begin(),
-                                           call.arguments.end())]() mutable {
-    if (service.users().IsCurrent(login)) return true;
-    const std::vector<std::string_view> views(words.begin(), words.end());
-    return service.users().Renew(login) &&
-           !CheckRights(*login.user, command, views);
-  };
+  return
+      [&service = call.service(), &command = call.command, login = call.session().state().login,
+       words = std::vector<std::string>(call.arguments.begin(), call.arguments.end())]() mutable {
+        if (service.users().IsCurrent(login)) return true;
+        const std::vector<std::string_view> views(words.begin(), words.end());
+        return service.users().Renew(login) && !CheckRights(*login.user, command, views);
+      };
 }
 
 std::string RecipeErrorOf(const absl::Status& status) {
   const std::string message(status.message());
-  if (absl::IsDeadlineExceeded(status) || absl::IsCancelled(status))
-    return "TIMEOUT " + message;
+  if (absl::IsDeadlineExceeded(status) || absl::IsCancelled(status)) return "TIMEOUT " + message;
   if (absl::IsNotFound(status)) return "NOJOB " + message;
   if (absl::IsResourceExhausted(status) && ReasonOf(status) == Reason::kNone)
     return "TRYAGAIN " + message;

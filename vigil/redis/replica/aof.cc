@@ -25,8 +25,7 @@ absl::StatusOr<std::vector<std::string>> ListAofFiles(const std::string& path) {
   if (!text) return absl::NotFoundError(SystemError(path).message());
   auto files = ParseAofManifest(*text);
   if (!files.ok()) return files;
-  for (std::string& file : *files)
-    file = std::filesystem::path(path).replace_filename(file);
+  for (std::string& file : *files) file = std::filesystem::path(path).replace_filename(file);
   return files;
 }
 
@@ -39,55 +38,45 @@ class AofLoader {
   absl::StatusOr<AofReport> Load(const std::vector<std::string>& paths) {
     for (const std::string& path : paths) {
       const InputFile file = OpenInputFile(path);
-      if (file == nullptr)
-        return absl::NotFoundError(SystemError(path).message());
+      if (file == nullptr) return absl::NotFoundError(SystemError(path).message());
       if (absl::Status s = LoadPreamble(*file, paths.size() == 1); !s.ok())
         return absl::Status(s.code(), absl::StrCat(path, ": ", s.message()));
-      const bool may_be_torn =
-          options_.allow_torn_tail && &path == &paths.back();
+      const bool may_be_torn = options_.allow_torn_tail && &path == &paths.back();
       if (absl::Status s = Replay(*file, may_be_torn); !s.ok())
-        return absl::Status(
-            s.code(),
-            absl::StrCat(path, ", at offset ", offset(), ": ", s.message()));
+        return absl::Status(s.code(),
+                            absl::StrCat(path, ", at offset ", offset(), ": ", s.message()));
     }
     return report_;
   }
 
  private:
-  uint64_t offset() const {
-    return external_replica_.source_offset().point.offset;
-  }
+  uint64_t offset() const { return external_replica_.source_offset().point.offset; }
 
   // Since Redis 7 there are at least two files.
   absl::Status LoadPreamble(std::FILE& file, bool is_only_file) {
     const int first = std::ungetc(std::fgetc(&file), &file);
     if (first == 'R' || first == 'V') {  // REDIS, VALKEY
       const absl::Status loaded = external_replica_.LoadRdb(
-          file, {.on_unsupported = options_.on_unsupported,
-                 .on_progress = options_.on_progress});
+          file, {.on_unsupported = options_.on_unsupported, .on_progress = options_.on_progress});
       if (!loaded.ok()) return loaded;
     }
-    return external_replica_.MoveTo(
-        {.phase = SourceOffset::kLoading,
-         .point = {.offset = static_cast<uint64_t>(std::ftell(&file))},
-         .from_redis_6 = is_only_file});
+    return external_replica_.MoveTo({.phase = SourceOffset::kLoading,
+                                     .point = {.offset = static_cast<uint64_t>(std::ftell(&file))},
+                                     .from_redis_6 = is_only_file});
   }
 
   absl::Status Replay(std::FILE& file, bool may_be_torn) {
     CommandStream stream;
     std::vector<char> block(1 << 20);
-    while (const size_t size =
-               std::fread(block.data(), 1, block.size(), &file)) {
+    while (const size_t size = std::fread(block.data(), 1, block.size(), &file)) {
       stream.Append({block.data(), size});
       absl::Status status = ApplyWholeUnits(stream);
-      if (status.ok() && options_.on_progress)
-        status = options_.on_progress({.bytes = offset()});
+      if (status.ok() && options_.on_progress) status = options_.on_progress({.bytes = offset()});
       if (!status.ok()) return status;
     }
     if (std::ferror(&file)) return absl::DataLossError("it cannot be read");
     if (!stream.is_within_unit()) return absl::OkStatus();
-    if (!may_be_torn)
-      return absl::DataLossError("it ends within a command or a transaction");
+    if (!may_be_torn) return absl::DataLossError("it ends within a command or a transaction");
     report_.torn_bytes = std::ftell(&file) - offset();
     return absl::OkStatus();
   }
@@ -105,10 +94,9 @@ class AofLoader {
     }
     const absl::Status applied = replayer_.Apply(std::move(singles));
     if (absl::IsUnimplemented(applied))
-      return absl::UnimplementedError(
-          absl::StrCat(applied.message(),
-                       ". Send Redis BGREWRITEAOF, so that its files hold data "
-                       "in place of commands"));
+      return absl::UnimplementedError(absl::StrCat(
+          applied.message(),
+          ". Send Redis BGREWRITEAOF, so that its files hold data in place of commands"));
     return applied.ok() ? unit.status() : applied;
   }
 
@@ -121,14 +109,12 @@ class AofLoader {
 }  // namespace
 }  // namespace redis
 
-absl::StatusOr<AofReport> LoadAof(Node& node, const std::string& path,
-                                  const AofOptions& options) {
+absl::StatusOr<AofReport> LoadAof(Node& node, const std::string& path, const AofOptions& options) {
   const auto files = redis::ListAofFiles(path);
   if (!files.ok()) return files.status();
   const auto present = redis::SourceOffset::Of(node);
   if (!present.ok()) return present.status();
-  if (present->phase == redis::SourceOffset::kFollowing ||
-      !present->source.empty())
+  if (present->phase == redis::SourceOffset::kFollowing || !present->source.empty())
     return absl::FailedPreconditionError("the store follows another system");
   redis::ExternalReplica external_replica(node, *present, {});
   if (absl::Status s = external_replica.BeginLoading(); !s.ok()) return s;

@@ -20,15 +20,13 @@ constexpr size_t kUnitsPerRecord = 64;
 absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
   std::string command = words[0].substr(0, 64);
   if (words.size() > 1) command += " " + words[1].substr(0, 128);
-  return absl::UnimplementedError(
-      Concat({"cannot replay ", Quoted(command), ": ", why}));
+  return absl::UnimplementedError(Concat({"cannot replay ", Quoted(command), ": ", why}));
 }
 
 }  // namespace
 
 CommandReplayer::CommandReplayer(ExternalReplica& external_replica)
-    : external_replica_(external_replica),
-      service_(&external_replica.node(), {}) {
+    : external_replica_(external_replica), service_(&external_replica.node(), {}) {
   AddAllCommands(service_.commands());
   // Redis has run them, and this build may have no Lua.
   AddLibraryCommands(service_.commands(), /*check=*/nullptr);
@@ -47,10 +45,8 @@ absl::Status CommandReplayer::Apply(std::vector<Unit> units) {
 absl::Status CommandReplayer::ApplyTranslated(std::span<const Unit> units) {
   const auto run_all = [&](Transaction& data, SourceOffset& next) {
     if (next.database < 0 || next.database >= service_.limits().databases)
-      return CannotReplay({"SELECT", std::to_string(next.database)},
-                          "there is no such database");
-    Context context{
-        .service = service_, .database = next.database, .data = &data};
+      return CannotReplay({"SELECT", std::to_string(next.database)}, "there is no such database");
+    Context context{.service = service_, .database = next.database, .data = &data};
     for (const Unit& unit : units) {
       for (const CommandWords& words : unit.commands) {
         if (absl::Status s = Run(words, context); !s.ok()) return s;
@@ -74,23 +70,18 @@ absl::Status CommandReplayer::ApplyTranslated(std::span<const Unit> units) {
 absl::Status CommandReplayer::Run(const CommandWords& words, Context& context) {
   const std::vector<std::string_view> arguments(words.begin(), words.end());
   Unresolved ignored;
-  const RedisCommand* const command =
-      service_.commands().Resolve(arguments, ignored);
-  const bool is_message =
-      command != nullptr && command->has(kPubSub) && command->is_data();
+  const RedisCommand* const command = service_.commands().Resolve(arguments, ignored);
+  const bool is_message = command != nullptr && command->has(kPubSub) && command->is_data();
   if (command == nullptr || command->has(kRecipe) ||
       !(command->has(kWrite) || is_message || command->name == "select"))
     return CannotReplay(words, "Vigil has no such write command");
-  const auto read = [&](const CommandWords& each) {
-    return Read(each, context);
-  };
+  const auto read = [&](const CommandWords& each) { return Read(each, context); };
   if (IsAmbiguous(words, external_replica_.source_offset().from_redis_6, read))
     return CannotReplay(words, "the data do not determine its result");
   std::string text;
   Reply reply(text, 2, /*bytes_max=*/0);
   Call(context, *command, arguments, reply).Run();
-  if (!context.effects.abort_error.empty())
-    return CannotReplay(words, context.effects.abort_error);
+  if (!context.effects.abort_error.empty()) return CannotReplay(words, context.effects.abort_error);
   // A message that is too long for Vigil changes no data.
   if (!text.starts_with('-') || is_message) return absl::OkStatus();
   return CannotReplay(words, text.substr(1, text.size() - 3));
@@ -99,19 +90,15 @@ absl::Status CommandReplayer::Run(const CommandWords& words, Context& context) {
 Response CommandReplayer::Read(const CommandWords& words, Context& context) {
   const std::vector<std::string_view> arguments(words.begin(), words.end());
   Unresolved ignored;
-  const RedisCommand* const command =
-      service_.commands().Resolve(arguments, ignored);
+  const RedisCommand* const command = service_.commands().Resolve(arguments, ignored);
   if (command == nullptr) return {.is_error = true};
-  constexpr size_t kBytesMax =
-      256 << 20;  // a longer reply is cut, and so is an error
+  constexpr size_t kBytesMax = 256 << 20;  // a longer reply is cut, and so is an error
   std::string text;
   Reply reply(text, 2, kBytesMax);
   Call(context, *command, arguments, reply).Run();
   ResponseParser parser(kBytesMax);
   parser.Append(text);
-  return parser.Next()
-      .value_or(std::nullopt)
-      .value_or(Response{.is_error = true});
+  return parser.Next().value_or(std::nullopt).value_or(Response{.is_error = true});
 }
 
 }  // namespace vigil::redis

@@ -18,19 +18,16 @@ absl::StatusOr<std::optional<Unit>> CommandStream::Next() {
   constexpr size_t kUnitBytesMax = 1 << 30;  // Redis' client-query-buffer-limit
   while (read_ < input_.size()) {
     const std::string_view rest = std::string_view(input_).substr(read_);
-    if (unit_.bytes + words_ * sizeof(std::string) + rest.size() +
-            parser_.memory_bytes() >
+    if (unit_.bytes + words_ * sizeof(std::string) + rest.size() + parser_.memory_bytes() >
         kUnitBytesMax)
       return absl::DataLossError("a command or transaction exceeds 1 GiB");
     // The parser takes a time stamp, or an empty line, for an inline command.
     const bool is_command = rest[0] == '*';
     if (!is_command && rest[0] != '#' && rest[0] != '\n')
-      return absl::DataLossError("expected a command, and found " +
-                                 Quoted(rest.substr(0, 1)));
+      return absl::DataLossError("expected a command, and found " + Quoted(rest.substr(0, 1)));
     const RequestParser::Result parsed = parser_.Parse(rest, {});
     if (parsed == RequestParser::Result::kIncomplete) break;
-    if (parsed == RequestParser::Result::kError)
-      return absl::DataLossError(parser_.error());
+    if (parsed == RequestParser::Result::kError) return absl::DataLossError(parser_.error());
     read_ += parser_.consumed();
     unit_.bytes += parser_.consumed();
     const Arguments words = parser_.arguments();
@@ -49,8 +46,7 @@ absl::StatusOr<std::optional<Unit>> CommandStream::Next() {
 }
 
 // A line is pairs of words: "file appendonly.aof.2.base.rdb seq 2 type b".
-absl::StatusOr<std::vector<std::string>> ParseAofManifest(
-    std::string_view text) {
+absl::StatusOr<std::vector<std::string>> ParseAofManifest(std::string_view text) {
   std::vector<std::string> files;
   bool has_base = false;
   int64_t last_increment = 0;
@@ -60,8 +56,7 @@ absl::StatusOr<std::vector<std::string>> ParseAofManifest(
     if (line.empty() || line.starts_with('#')) continue;
     const auto words = SplitWords(line);
     std::map<std::string, std::string> fields;
-    for (size_t i = 1; words && i < words->size(); i += 2)
-      fields[(*words)[i - 1]] = (*words)[i];
+    for (size_t i = 1; words && i < words->size(); i += 2) fields[(*words)[i - 1]] = (*words)[i];
     const std::string& name = fields["file"];
     const int64_t sequence = ParseInteger(fields["seq"]).value_or(0);
     const bool is_local = !name.empty() && name.find('/') == std::string::npos;
@@ -71,8 +66,7 @@ absl::StatusOr<std::vector<std::string>> ParseAofManifest(
       last_increment = sequence;
       files.push_back(name);
     } else if (fields["type"] != "h") {  // history, which the base replaces
-      return absl::DataLossError(
-          absl::StrCat("line ", number, " of the manifest is malformed"));
+      return absl::DataLossError(absl::StrCat("line ", number, " of the manifest is malformed"));
     }
   }
   if (files.empty()) return absl::DataLossError("the manifest names no file");

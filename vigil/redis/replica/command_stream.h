@@ -21,7 +21,7 @@ using CommandWords = std::vector<std::string>;
 // One command, or those between MULTI and EXEC.
 struct Unit {
   std::vector<CommandWords> commands = {};  // none of them is empty
-  uint64_t bytes = 0;  // of the stream, since the unit before
+  uint64_t bytes = 0;                       // of the stream, since the unit before
 
   bool operator==(const Unit&) const = default;
 };
@@ -47,8 +47,7 @@ class CommandStream {
 
 // The names of the files to load, in order: the base, and then the increments. All are in
 // the manifest's own directory. kDataLoss: it is malformed, or names none.
-absl::StatusOr<std::vector<std::string>> ParseAofManifest(
-    std::string_view text);
+absl::StatusOr<std::vector<std::string>> ParseAofManifest(std::string_view text);
 
 }  // namespace vigil::redis
 

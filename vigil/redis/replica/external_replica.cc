@@ -12,8 +12,7 @@ namespace vigil::redis {
 SourceOffset SourceOffset::In(Transaction& data) {
   const ExternalReplicaState state = GetExternalReplica(data);
   SourceOffset source_offset{state.phase};
-  if (state.phase != kOff)
-    internal::TupleReader(state.position).Read(source_offset);
+  if (state.phase != kOff) internal::TupleReader(state.position).Read(source_offset);
   return source_offset;
 }
 
@@ -38,8 +37,8 @@ absl::Status CheckEmpty(Node& node, Transaction& data) {
   for (int i = Hooks(node).limits().databases; i-- > 0;) {
     if (data.KeyCount({i}) != 0)
       return absl::FailedPreconditionError(
-          "this store has keys of its own, which a copy of Redis' data would "
-          "replace; flush it first");
+          "this store has keys of its own, which a copy of Redis' data would replace; flush it "
+          "first");
   }
   return absl::OkStatus();
 }
@@ -50,8 +49,7 @@ absl::Status DeleteCopy(Transaction& data) {
 }
 
 absl::Status ExternalReplica::Write(
-    absl::FunctionRef<absl::Status(Transaction&, SourceOffset&)> body,
-    Ack ack) {
+    absl::FunctionRef<absl::Status(Transaction&, SourceOffset&)> body, Ack ack) {
   SourceOffset next;
   ++stamp_;
   const auto write = [&](Transaction& data) {
@@ -63,12 +61,10 @@ absl::Status ExternalReplica::Write(
     return status.ok() ? next.StoreIn(data) : status;
   };
   while (!cancel_.stop_requested()) {
-    const absl::Status status =
-        Hooks(node_).UpdateFromSource(write, {.ack = ack}).status();
+    const absl::Status status = Hooks(node_).UpdateFromSource(write, {.ack = ack}).status();
     if (status.ok()) source_offset_ = next;
     if (ReasonOf(status) != Reason::kBackPressure) return status;
-    absl::SleepFor(
-        absl::Milliseconds(10));  // some bounds refuse without waiting
+    absl::SleepFor(absl::Milliseconds(10));  // some bounds refuse without waiting
   }
   return absl::CancelledError("cancelled");
 }

@@ -32,7 +32,7 @@ struct SourceOffset {
   std::string source = {};      // "host:port"; empty: files
   ReplicationPoint point = {};  // without an id, it takes a full sync to go on
   int database = 0;             // that the stream has selected
-  uint64_t stamp = 0;  // so that no two writes leave the same source offset
+  uint64_t stamp = 0;           // so that no two writes leave the same source offset
   // Redis has data that this copy could not take. Only a full sync resets it.
   bool stopped = false;
   bool from_redis_6 = false;
@@ -43,8 +43,8 @@ struct SourceOffset {
   static absl::StatusOr<SourceOffset> Of(Node& node);
 
   static auto Members(auto& self) {
-    return std::tie(self.source, self.point.id, self.point.offset,
-                    self.database, self.stamp, self.stopped, self.from_redis_6);
+    return std::tie(self.source, self.point.id, self.point.offset, self.database, self.stamp,
+                    self.stopped, self.from_redis_6);
   }
   bool operator==(const SourceOffset&) const = default;
 };
@@ -57,9 +57,7 @@ absl::Status DeleteCopy(Transaction& data);
 class ExternalReplica {
  public:
   ExternalReplica(Node& target, SourceOffset present, std::stop_token cancel)
-      : node_(target),
-        source_offset_(std::move(present)),
-        cancel_(std::move(cancel)) {}
+      : node_(target), source_offset_(std::move(present)), cancel_(std::move(cancel)) {}
 
   bool is_cancelled() const { return cancel_.stop_requested(); }
   Node& node() const { return node_; }
@@ -67,9 +65,8 @@ class ExternalReplica {
 
   // One transaction, in which `body` may change the source offset. It waits out back-pressure.
   // kAborted: somebody else has moved the source offset.
-  absl::Status Write(
-      absl::FunctionRef<absl::Status(Transaction&, SourceOffset&)> body,
-      Ack ack = Ack::kMemory);
+  absl::Status Write(absl::FunctionRef<absl::Status(Transaction&, SourceOffset&)> body,
+                     Ack ack = Ack::kMemory);
   absl::Status MoveTo(const SourceOffset& to);
   // Empties the store, which then refuses reads until the phase is changed.
   absl::Status BeginLoading();

@@ -60,8 +60,7 @@ class MasterLink {
   using OnUnsupported = std::function<void(const RdbUnsupported&)>;
 
   MasterLink(RespClient& redis, ExternalReplica& external_replica,
-             const RedisFollowerOptions& options, Report report,
-             OnUnsupported on_unsupported)
+             const RedisFollowerOptions& options, Report report, OnUnsupported on_unsupported)
       : redis_(redis),
         external_replica_(external_replica),
         report_(std::move(report)),
@@ -73,14 +72,12 @@ class MasterLink {
   //   kOutOfRange     the stream cannot take the store any further, but a snapshot can
   //   kUnimplemented  the store cannot take the snapshot, so no further attempt would help
   absl::Status Run() {
-    constexpr absl::Duration kSilenceMax =
-        absl::Minutes(1);  // Redis' repl-timeout
+    constexpr absl::Duration kSilenceMax = absl::Minutes(1);  // Redis' repl-timeout
     absl::Status status = redis_.Send(psync_.FirstRequest());
     for (absl::Duration silence; status.ok();) {
       const absl::StatusOr<std::string_view> bytes = redis_.ReadBytes();
       if (!bytes.ok()) return bytes.status();
-      silence =
-          bytes->empty() ? silence + redis_.timeout() : absl::ZeroDuration();
+      silence = bytes->empty() ? silence + redis_.timeout() : absl::ZeroDuration();
       if (silence >= kSilenceMax)
         return absl::UnavailableError("Redis has been silent for a minute");
       status = Take(psync_.Receive(*bytes));
@@ -95,8 +92,7 @@ class MasterLink {
       if (absl::Status s = Start(*step.start, step.is_full); !s.ok()) return s;
     }
     const absl::Status applied = replayer_.Apply(std::move(step.units));
-    if (absl::IsUnimplemented(applied) ||
-        ReasonOf(applied) == Reason::kTooLarge)
+    if (absl::IsUnimplemented(applied) || ReasonOf(applied) == Reason::kTooLarge)
       return absl::OutOfRangeError(applied.message());
     if (!applied.ok()) return applied;
     if (!step.status.ok() && psync_.is_streaming())
@@ -104,8 +100,7 @@ class MasterLink {
     if (!step.status.ok()) return step.status;
     // After each read, which also answers REPLCONF GETACK.
     if (psync_.is_streaming())
-      step.request += Psync::Acknowledgement(
-          external_replica_.source_offset().point.offset);
+      step.request += Psync::Acknowledgement(external_replica_.source_offset().point.offset);
     return redis_.Send(step.request);
   }
 
@@ -113,14 +108,12 @@ class MasterLink {
     if (bytes.empty()) return absl::OkStatus();
     if (snapshot_ == nullptr) {
       report_("receiving a snapshot", false);
-      std::filesystem::path folder =
-          external_replica_.node().admin().GetOptions().data_dir;
+      std::filesystem::path folder = external_replica_.node().admin().GetOptions().data_dir;
       if (std::error_code unused; folder.empty())
         folder = std::filesystem::temp_directory_path(unused);
       std::string path = folder / "redis-snapshot-XXXXXX";
       Descriptor file(mkostemp(path.data(), O_CLOEXEC));
-      if (file.get() >= 0 && unlink(path.c_str()) == 0)
-        snapshot_.reset(fdopen(file.get(), "w+"));
+      if (file.get() >= 0 && unlink(path.c_str()) == 0) snapshot_.reset(fdopen(file.get(), "w+"));
       if (snapshot_ == nullptr) return SystemError(path);
       file.Release();
     }
@@ -137,8 +130,7 @@ class MasterLink {
     options.on_progress = [this, is_alive = true](const RdbProgress&) mutable {
       // Redis takes an empty line for a sign of life. If it has died, the copy matters all the more.
       is_alive = is_alive && redis_.Send("\n").ok();
-      return external_replica_.is_cancelled() ? absl::CancelledError("")
-                                              : absl::OkStatus();
+      return external_replica_.is_cancelled() ? absl::CancelledError("") : absl::OkStatus();
     };
     const absl::Status checked = external_replica_.LoadRdb(*file, options);
     // Each attempt costs Redis a fork.
@@ -148,9 +140,7 @@ class MasterLink {
     if (absl::Status s = external_replica_.BeginLoading(); !s.ok()) return s;
     const absl::Status loaded =
         external_replica_.LoadRdb(*file, {.on_progress = options.on_progress});
-    return absl::IsInvalidArgument(loaded)
-               ? absl::UnimplementedError(loaded.message())
-               : loaded;
+    return absl::IsInvalidArgument(loaded) ? absl::UnimplementedError(loaded.message()) : loaded;
   }
 
   absl::Status Start(const ReplicationPoint& point, bool is_full) {
@@ -162,9 +152,9 @@ class MasterLink {
     next.point = point;
     const absl::Status moved = external_replica_.MoveTo(next);
     if (moved.ok())
-      report_(absl::StrCat(is_full ? "loaded the snapshot" : "resumed",
-                           " at offset ", point.offset),
-              true);
+      report_(
+          absl::StrCat(is_full ? "loaded the snapshot" : "resumed", " at offset ", point.offset),
+          true);
     return moved;
   }
 
@@ -190,8 +180,7 @@ class Follower final : public RedisFollower {
 
   absl::Status Follow(const std::string& source) override {
     if (!Endpoint::Parse(source))
-      return absl::InvalidArgumentError("source is '" + source +
-                                        "'; allowed: host:port");
+      return absl::InvalidArgumentError("source is '" + source + "'; allowed: host:port");
     return Change([&](Transaction& data) {
       SourceOffset source_offset = SourceOffset::In(data);
       if (source_offset.phase == SourceOffset::kOff) {
@@ -206,8 +195,7 @@ class Follower final : public RedisFollower {
   absl::Status Promote() override {
     return Change([](Transaction& data) {
       const SourceOffset source_offset = SourceOffset::In(data);
-      if (source_offset.phase != SourceOffset::kLoading &&
-          !source_offset.stopped)
+      if (source_offset.phase != SourceOffset::kLoading && !source_offset.stopped)
         return SourceOffset().StoreIn(data);
       return absl::FailedPreconditionError(
           "the copy of Redis' data is incomplete until a full sync succeeds");
@@ -220,27 +208,23 @@ class Follower final : public RedisFollower {
   }
 
   RedisFollowerStatus status() const override {
-    const SourceOffset source_offset =
-        SourceOffset::Of(node_).value_or(SourceOffset());
+    const SourceOffset source_offset = SourceOffset::Of(node_).value_or(SourceOffset());
     if (source_offset.source.empty()) return {};
     const MutexLock lock(mutex_);
     return {.source = source_offset.source,
             .has_copy = source_offset.phase == SourceOffset::kFollowing,
             .offset = source_offset.point.offset,
             .linked = !unlinked_at_,
-            .unlinked_for = unlinked_at_ ? clock_.Mono() - *unlinked_at_
-                                         : absl::ZeroDuration(),
+            .unlinked_for = unlinked_at_ ? clock_.Mono() - *unlinked_at_ : absl::ZeroDuration(),
             .error = error_,
             .stopped = source_offset.stopped || NeedsFullSync(error_)};
   }
 
  private:
   absl::Status Change(Transaction::Body body) {
-    const Ack ack = node_.admin().GetOptions().data_dir.empty()
-                        ? Ack::kQuorum
-                        : Ack::kQuorumDurable;
-    absl::Status changed =
-        Hooks(node_).UpdateFromSource(body, {.ack = ack}).status();
+    const Ack ack =
+        node_.admin().GetOptions().data_dir.empty() ? Ack::kQuorum : Ack::kQuorumDurable;
+    absl::Status changed = Hooks(node_).UpdateFromSource(body, {.ack = ack}).status();
     // After a time-out it may be applied, too.
     if (!absl::IsFailedPrecondition(changed)) changed.Update(Restart());
     return changed;
@@ -263,8 +247,7 @@ class Follower final : public RedisFollower {
 
   // The first call only tells the present role. If it comes late, it must not break a link.
   void OnRole(const RoleView& role) {
-    if (const MutexLock lock(mutex_);
-        !std::exchange(told_role_, true) && role == role_of_run_)
+    if (const MutexLock lock(mutex_); !std::exchange(told_role_, true) && role == role_of_run_)
       return;
     Restart().IgnoreError();
   }
@@ -279,21 +262,18 @@ class Follower final : public RedisFollower {
   std::optional<absl::StatusOr<SourceOffset>> ToFollow() const {
     if (node_.role().role != NodeRole::kMaster) return std::nullopt;
     absl::StatusOr<SourceOffset> source_offset = SourceOffset::Of(node_);
-    if (source_offset.ok() && source_offset->source.empty())
-      return std::nullopt;
+    if (source_offset.ok() && source_offset->source.empty()) return std::nullopt;
     return source_offset;
   }
 
   void Run(const std::stop_token& run) {
     absl::Duration resync_pause = kFollowPeriod;
-    for (uint64_t seen = cancelled_.Seen(); !run.stop_requested();
-         seen = cancelled_.Seen()) {
+    for (uint64_t seen = cancelled_.Seen(); !run.stop_requested(); seen = cancelled_.Seen()) {
       const auto source_offset = ToFollow();
       if (!source_offset) return;
       const MonoTime began = clock_.Mono();
-      const absl::Status ended = source_offset->ok()
-                                     ? RunLink(**source_offset, run)
-                                     : source_offset->status();
+      const absl::Status ended =
+          source_offset->ok() ? RunLink(**source_offset, run) : source_offset->status();
       const auto report = [&](const std::string& next) {
         Report(run, absl::StrCat(ended.message(), "; ", next), false, ended);
       };
@@ -301,8 +281,7 @@ class Follower final : public RedisFollower {
       if (clock_.Mono() - began > kStableLinkTime) resync_pause = kFollowPeriod;
       absl::Duration pause = kFollowPeriod;
       if (absl::IsOutOfRange(ended)) {
-        pause = std::exchange(resync_pause,
-                              std::min(2 * resync_pause, kResyncPauseMax));
+        pause = std::exchange(resync_pause, std::min(2 * resync_pause, kResyncPauseMax));
         report("a full sync follows in " + absl::FormatDuration(pause));
       } else if (source_offset->ok()) {
         report("trying again");
@@ -311,12 +290,10 @@ class Follower final : public RedisFollower {
     }
   }
 
-  absl::Status RunLink(const SourceOffset& source_offset,
-                       const std::stop_token& run) try {
+  absl::Status RunLink(const SourceOffset& source_offset, const std::stop_token& run) try {
     const RedisFollowerOptions options = GetOptions();
-    auto source = RespClient::Open(
-        Endpoint::Parse(source_offset.source).value_or(Endpoint{}),
-        {options.user, options.password, options.tls}, {kFollowPeriod});
+    auto source = RespClient::Open(Endpoint::Parse(source_offset.source).value_or(Endpoint{}),
+                                   {options.user, options.password, options.tls}, {kFollowPeriod});
     if (!source.ok()) return source.status();
     const std::stop_callback interrupt(run, [&] { source->Interrupt(); });
     ExternalReplica external_replica(node_, source_offset, run);
@@ -326,8 +303,7 @@ class Follower final : public RedisFollower {
     const auto warn = [this](const RdbUnsupported& part) {
       Log(LogSeverity::kWarning, "not supported: " + part.ToString());
     };
-    const absl::Status ended =
-        MasterLink(*source, external_replica, options, report, warn).Run();
+    const absl::Status ended = MasterLink(*source, external_replica, options, report, warn).Run();
     if (!NeedsFullSync(ended)) return ended;
     SourceOffset last = external_replica.source_offset();
     last.point.id.clear();
@@ -350,17 +326,14 @@ class Follower final : public RedisFollower {
 
   void Log(LogSeverity severity, const std::string& news) const {
     try {
-      if (const auto logger = GetOptions().logger)
-        logger(severity, "Following Redis: " + news);
+      if (const auto logger = GetOptions().logger) logger(severity, "Following Redis: " + news);
     } catch (...) {
       // As with Options::logger, the line is dropped.
     }
   }
 
-  void SetLink(bool linked, const absl::Status& error)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    unlinked_at_ = linked ? std::nullopt
-                          : std::optional(unlinked_at_.value_or(clock_.Mono()));
+  void SetLink(bool linked, const absl::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    unlinked_at_ = linked ? std::nullopt : std::optional(unlinked_at_.value_or(clock_.Mono()));
     error_ = error;
   }
 
@@ -387,8 +360,8 @@ class Follower final : public RedisFollower {
 }  // namespace
 }  // namespace redis
 
-std::unique_ptr<RedisFollower> RedisFollower::Attach(
-    Node& node, const RedisFollowerOptions& options) {
+std::unique_ptr<RedisFollower> RedisFollower::Attach(Node& node,
+                                                     const RedisFollowerOptions& options) {
   return std::make_unique<redis::Follower>(node, options);
 }
 

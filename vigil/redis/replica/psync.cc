@@ -17,9 +17,7 @@ constexpr size_t kPsyncLineBytesMax = 4096;
 
 Psync::Psync(ReplicationPoint from, const std::string& own_host, int own_port)
     : start_(std::move(from)) {
-  const auto ask = [this](const CommandWords& words) {
-    requests_.push_back(EncodeRequest(words));
-  };
+  const auto ask = [this](const CommandWords& words) { requests_.push_back(EncodeRequest(words)); };
   ask({"REPLCONF", "listening-port", std::to_string(own_port)});
   if (!own_host.empty()) ask({"REPLCONF", "ip-address", own_host});
   ask({"REPLCONF", "capa", "eof", "capa", "psync2"});
@@ -50,8 +48,7 @@ Psync::Step Psync::Receive(std::string_view bytes) {
 bool Psync::ReadLine(Step& step) {
   // While the master prepares a snapshot, it sends empty lines.
   input_.erase(0, input_.find_first_not_of('\n'));
-  const size_t end =
-      std::string_view(input_).substr(0, kPsyncLineBytesMax).find("\r\n");
+  const size_t end = std::string_view(input_).substr(0, kPsyncLineBytesMax).find("\r\n");
   if (end == std::string::npos) {
     if (input_.size() >= kPsyncLineBytesMax)
       step.status = absl::DataLossError("the answer is not in Redis' protocol");
@@ -64,12 +61,9 @@ bool Psync::ReadLine(Step& step) {
     step.request += requests_[++answered_];
     if (answered_ + 1 == requests_.size()) state_ = State::kAsking;
   } else if (line.starts_with('-')) {
-    step.status =
-        absl::UnavailableError("PSYNC was refused: " + Quoted(line.substr(1)));
-  } else if (!(state_ == State::kAsking ? OnAnswer(line, step)
-                                        : OnSnapshotHeader(line))) {
-    step.status =
-        absl::DataLossError("unexpected answer to PSYNC: " + Quoted(line));
+    step.status = absl::UnavailableError("PSYNC was refused: " + Quoted(line.substr(1)));
+  } else if (!(state_ == State::kAsking ? OnAnswer(line, step) : OnSnapshotHeader(line))) {
+    step.status = absl::DataLossError("unexpected answer to PSYNC: " + Quoted(line));
   }
   return true;
 }
@@ -103,12 +97,10 @@ bool Psync::OnSnapshotHeader(std::string_view line) {
 }
 
 bool Psync::ReadSnapshot(Step& step) {
-  const uint64_t end =
-      end_mark_.empty() ? snapshot_bytes_left_ : input_.find(end_mark_);
+  const uint64_t end = end_mark_.empty() ? snapshot_bytes_left_ : input_.find(end_mark_);
   const bool is_last = end <= input_.size();
   // The last bytes may be the beginning of the mark.
-  const size_t size =
-      is_last ? end : input_.size() - std::min(input_.size(), end_mark_.size());
+  const size_t size = is_last ? end : input_.size() - std::min(input_.size(), end_mark_.size());
   step.snapshot.append(input_, 0, size);
   input_.erase(0, is_last ? size + end_mark_.size() : size);
   if (end_mark_.empty()) snapshot_bytes_left_ -= size;

@@ -56,13 +56,7 @@ class Psync {
   static std::string Acknowledgement(uint64_t offset);
 
  private:
-  enum class State {
-    kGreeting,
-    kAsking,
-    kAwaitingSnapshot,
-    kInSnapshot,
-    kStreaming
-  };
+  enum class State { kGreeting, kAsking, kAwaitingSnapshot, kInSnapshot, kStreaming };
 
   // These return false if they need more bytes.
   bool ReadLine(Step& step);

@@ -12,10 +12,8 @@
 namespace vigil::redis {
 namespace {
 
-bool IsOneOf(std::string_view word,
-             std::initializer_list<std::string_view> keywords) {
-  return std::ranges::any_of(
-      keywords, [&](std::string_view each) { return Is(word, each); });
+bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> keywords) {
+  return std::ranges::any_of(keywords, [&](std::string_view each) { return Is(word, each); });
 }
 
 // --- Redis replicates a command only if it had an effect. So its conditions held, and can be dropped.
@@ -60,8 +58,7 @@ void DropFieldConditions(CommandWords& words) {
     if (IsOneOf(words[i], {"nx", "xx", "fnx", "fxx"})) {
       words.erase(words.begin() + i);
     } else if (Is(words[i++], "fields") && i < words.size()) {
-      i += 1 + 2 * std::clamp<int64_t>(ParseInteger(words[i]).value_or(0), 0,
-                                       INT32_MAX);
+      i += 1 + 2 * std::clamp<int64_t>(ParseInteger(words[i]).value_or(0), 0, INT32_MAX);
     }
   }
 }
@@ -69,9 +66,8 @@ void DropFieldConditions(CommandWords& words) {
 // RESTORE key time payload ... ABSTTL would leave out a key whose time is over, which a later
 // command may still prolong.
 std::vector<CommandWords> TranslateRestore(CommandWords words) {
-  const bool is_absolute =
-      std::any_of(words.begin() + 4, words.end(),
-                  [](const std::string& word) { return Is(word, "absttl"); });
+  const bool is_absolute = std::any_of(words.begin() + 4, words.end(),
+                                       [](const std::string& word) { return Is(word, "absttl"); });
   std::vector<CommandWords> commands(1);
   if (is_absolute && words[2] != "0")
     commands.push_back({"pexpireat", words[1], std::exchange(words[2], "0")});
@@ -83,8 +79,7 @@ std::vector<CommandWords> TranslateRestore(CommandWords words) {
 
 // Far enough from the limit that one can add to it.
 int64_t ClampedInteger(const std::string& word, int64_t least) {
-  return std::clamp<int64_t>(ParseInteger(word).value_or(0), least,
-                             INT64_MAX / 4);
+  return std::clamp<int64_t>(ParseInteger(word).value_or(0), least, INT64_MAX / 4);
 }
 
 // SORT breaks ties by the elements, except with both ALPHA and BY.
@@ -105,18 +100,16 @@ bool SortsEqualWeights(const CommandWords& sort, ReadCommand read) {
   }
   if (!as_text || by.find('*') == by.npos) return false;
   // Of the result, and of its two neighbours.
-  const Response weights =
-      read({"sort_ro", sort[1], "by", by, "get", by, "alpha", order, "limit",
-            std::to_string(offset - 1),
-            std::to_string(count < 0 ? count : (offset > 0) + count + 1)});
-  return weights.is_error ||
-         std::ranges::adjacent_find(weights.words) != weights.words.end();
+  const Response weights = read({"sort_ro", sort[1], "by", by, "get", by, "alpha", order, "limit",
+                                 std::to_string(offset - 1),
+                                 std::to_string(count < 0 ? count : (offset > 0) + count + 1)});
+  return weights.is_error || std::ranges::adjacent_find(weights.words) != weights.words.end();
 }
 
 // Whether COUNT leaves out a place that Redis may have preferred. The options of `store` begin
 // at `i`. `search` is the beginning of the command that only reads.
-bool CutsAmongEqualPlaces(const CommandWords& store, size_t i,
-                          CommandWords search, ReadCommand read) {
+bool CutsAmongEqualPlaces(const CommandWords& store, size_t i, CommandWords search,
+                          ReadCommand read) {
   size_t count = 0;
   bool any = false;
   for (; i < store.size(); ++i) {
@@ -143,8 +136,7 @@ bool CutsAmongEqualPlaces(const CommandWords& store, size_t i,
 bool HasSeveralScores(const std::string& key, ReadCommand read) {
   const Response first = read({"zrange", key, "0", "0", "withscores"});
   const Response last = read({"zrange", key, "-1", "-1", "withscores"});
-  if (first.words.size() != 2 || last.words.size() != 2)
-    return first.is_error || last.is_error;
+  if (first.words.size() != 2 || last.words.size() != 2) return first.is_error || last.is_error;
   return first.words[1] != last.words[1];
 }
 
@@ -153,15 +145,13 @@ bool HasSeveralScores(const std::string& key, ReadCommand read) {
 std::vector<CommandWords> Translate(CommandWords words) {
   // Scripts arrive as their effects. PFCOUNT has only filled a cache.
   // The last two concern only what XADD IDMP remembers.
-  if (IsOneOf(words[0], {"ping", "replconf", "script", "pfcount", "xcfgset",
-                         "xidmprecord"}))
+  if (IsOneOf(words[0], {"ping", "replconf", "script", "pfcount", "xcfgset", "xidmprecord"}))
     return {};
   if (words.size() >= 4) {
     if (Is(words[0], "restore")) return TranslateRestore(std::move(words));
     if (Is(words[0], "set")) DropSetComparison(words);
     if (Is(words[0], "hsetex")) DropFieldConditions(words);
-    if (IsOneOf(words[0], {"xadd", "xtrim"}) && !DropStreamOptions(words))
-      return {};
+    if (IsOneOf(words[0], {"xadd", "xtrim"}) && !DropStreamOptions(words)) return {};
     if (Is(words[0], "hgetdel")) {  // key FIELDS count field ...
       words[0] = "hdel";
       words.erase(words.begin() + 2, words.begin() + 4);
@@ -172,16 +162,14 @@ std::vector<CommandWords> Translate(CommandWords words) {
   return one;
 }
 
-bool IsAmbiguous(const CommandWords& write, bool from_redis_6,
-                 ReadCommand read) {
+bool IsAmbiguous(const CommandWords& write, bool from_redis_6, ReadCommand read) {
   if (write.size() < 4) return false;
   const std::string& name = write[0];
   if (Is(name, "sort")) return SortsEqualWeights(write, read);
   if (Is(name, "geosearchstore"))
     return CutsAmongEqualPlaces(write, 3, {"geosearch", write[2]}, read);
   if (Is(name, "georadius") || Is(name, "georadiusbymember"))
-    return CutsAmongEqualPlaces(write, 3, {name + "_ro", write[1], write[2]},
-                                read);
+    return CutsAmongEqualPlaces(write, 3, {name + "_ro", write[1], write[2]}, read);
   // Redis 6 keeps a deleted entry pending when it is claimed. Later versions, and Vigil, drop it.
   if (from_redis_6 && Is(name, "xclaim") && write.size() > 5) {
     const std::string& id = write[5];
@@ -190,9 +178,8 @@ bool IsAmbiguous(const CommandWords& write, bool from_redis_6,
   }
   if (Is(name, "zremrangebylex")) return HasSeveralScores(write[1], read);
   return Is(name, "zrangestore") &&
-         std::any_of(
-             write.begin() + 3, write.end(),
-             [](const std::string& word) { return Is(word, "bylex"); }) &&
+         std::any_of(write.begin() + 3, write.end(),
+                     [](const std::string& word) { return Is(word, "bylex"); }) &&
          HasSeveralScores(write[2], read);
 }
 

@@ -21,8 +21,7 @@ using ReadCommand = absl::FunctionRef<Response(const CommandWords&)>;
 // Whether the data do not determine the result of `write`. Redis' result then depends on its
 // hash seed, its encodings or its C library, so no replay can be trusted.
 // True also if a read fails. REQUIRES: `write` is not empty.
-bool IsAmbiguous(const CommandWords& write, bool from_redis_6,
-                 ReadCommand read);
+bool IsAmbiguous(const CommandWords& write, bool from_redis_6, ReadCommand read);
 
 }  // namespace vigil::redis
 

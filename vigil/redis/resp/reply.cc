@@ -8,15 +8,13 @@
 namespace vigil::redis {
 namespace {
 
-constexpr size_t kNumberLineBytesMax =
-    24;  // the type, a sign, 19 digits, CR LF
+constexpr size_t kNumberLineBytesMax = 24;  // the type, a sign, 19 digits, CR LF
 
 // These two return the end of what they have stored.
 char* StoreLineEnd(char* out) { return std::copy_n("\r\n", 2, out); }
 [[gnu::flatten]] char* StoreHeader(char type, int64_t number, char* out) {
   *out = type;
-  return StoreLineEnd(
-      std::to_chars(out + 1, out + kNumberLineBytesMax - 2, number).ptr);
+  return StoreLineEnd(std::to_chars(out + 1, out + kNumberLineBytesMax - 2, number).ptr);
 }
 
 }  // namespace
@@ -26,15 +24,13 @@ void Reply::Line(char type, std::string_view text) {
   const auto begin = static_cast<std::ptrdiff_t>(out_.size());
   out_.append(text);
   std::replace_if(
-      out_.begin() + begin, out_.end(),
-      [](char c) { return c == '\r' || c == '\n'; }, ' ');
+      out_.begin() + begin, out_.end(), [](char c) { return c == '\r' || c == '\n'; }, ' ');
   out_.append("\r\n");
 }
 
 void Reply::Header(char type, int64_t number) {
   char line[kNumberLineBytesMax];
-  out_.append(line,
-              static_cast<size_t>(StoreHeader(type, number, line) - line));
+  out_.append(line, static_cast<size_t>(StoreHeader(type, number, line) - line));
 }
 
 void Reply::Bulk(std::string_view bytes) {

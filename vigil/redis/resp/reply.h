@@ -75,9 +75,7 @@ class Reply {
   // To take back what was written since size() was asked.
   size_t size() const { return out_.size(); }
   void Truncate(size_t size) { out_.resize(size); }
-  std::string_view Since(size_t size) const {
-    return std::string_view(out_).substr(size);
-  }
+  std::string_view Since(size_t size) const { return std::string_view(out_).substr(size); }
 
  private:
   void Line(char type, std::string_view text);

@@ -27,8 +27,7 @@ struct HeaderLine {
 HeaderLine ReadAnyHeaderLine(std::string_view rest) {
   const size_t end = rest.substr(0, kLineBytesMax).find('\r');
   if (end == std::string_view::npos || end + 1 == rest.size()) return {};
-  return {end + 2,
-          end == 0 ? std::nullopt : ParseInteger(rest.substr(1, end - 1))};
+  return {end + 2, end == 0 ? std::nullopt : ParseInteger(rest.substr(1, end - 1))};
 }
 
 // Nearly all have a few digits, which are read in one pass and cannot overflow. It does not
@@ -49,8 +48,7 @@ inline HeaderLine ReadHeaderLine(std::string_view rest) {
 
 }  // namespace
 
-RequestParser::Result RequestParser::Parse(std::string_view input,
-                                           const RequestLimits& limits,
+RequestParser::Result RequestParser::Parse(std::string_view input, const RequestLimits& limits,
                                            size_t commands_max) {
   if (words_.capacity() > kArgumentsKept) words_ = decltype(words_)();
   words_.clear();
@@ -68,8 +66,7 @@ RequestParser::Result RequestParser::Parse(std::string_view input,
   do {
     const size_t first_word = words_.size();
     Progress at;
-    if (const Result result = ParseArray(input, limits, at);
-        result != Result::kComplete) {
+    if (const Result result = ParseArray(input, limits, at); result != Result::kComplete) {
       if (!run_.empty()) break;
       partial_ = at;
       return result;
@@ -83,8 +80,7 @@ RequestParser::Result RequestParser::Parse(std::string_view input,
 RequestParser::Result RequestParser::ParseInline(std::string_view input) {
   const size_t end = input.substr(0, kLineBytesMax + 1).find('\n');
   if (end == std::string_view::npos) {
-    return input.size() > kLineBytesMax ? Fail("too big inline request")
-                                        : Result::kIncomplete;
+    return input.size() > kLineBytesMax ? Fail("too big inline request") : Result::kIncomplete;
   }
   auto words = SplitWords(input.substr(0, end));
   if (!words) return Fail("unbalanced quotes in request");
@@ -94,8 +90,7 @@ RequestParser::Result RequestParser::ParseInline(std::string_view input) {
   return Result::kComplete;
 }
 
-RequestParser::Result RequestParser::ParseArray(std::string_view input,
-                                                const RequestLimits& limits,
+RequestParser::Result RequestParser::ParseArray(std::string_view input, const RequestLimits& limits,
                                                 Progress& at) {
   if (at.bytes == 0) {
     const auto [header, count] = ReadHeaderLine(input);
@@ -107,21 +102,16 @@ RequestParser::Result RequestParser::ParseArray(std::string_view input,
       return Fail("invalid multibulk length");
     if (!limits.authenticated && *count > kUnauthenticatedArgumentsMax)
       return Fail("unauthenticated multibulk length");
-    at = {.bytes = header,
-          .announced = *count > 0 ? static_cast<size_t>(*count) : 0};
+    at = {.bytes = header, .announced = *count > 0 ? static_cast<size_t>(*count) : 0};
   }
   for (; at.words < at.announced; ++at.words) {
-    const std::string_view rest(input.data() + at.bytes,
-                                input.size() - at.bytes);
+    const std::string_view rest(input.data() + at.bytes, input.size() - at.bytes);
     const auto [header, announced] = ReadHeaderLine(rest);
     if (header == 0) {
-      return rest.size() > kLineBytesMax ? Fail("too big bulk count string")
-                                         : Result::kIncomplete;
+      return rest.size() > kLineBytesMax ? Fail("too big bulk count string") : Result::kIncomplete;
     }
-    if (rest[0] != '$')
-      return Fail(std::string("expected '$', got '") + rest[0] + "'");
-    if (!announced || *announced < 0 ||
-        static_cast<size_t>(*announced) > limits.max_bulk_bytes)
+    if (rest[0] != '$') return Fail(std::string("expected '$', got '") + rest[0] + "'");
+    if (!announced || *announced < 0 || static_cast<size_t>(*announced) > limits.max_bulk_bytes)
       return Fail("invalid bulk length");
     if (!limits.authenticated && *announced > kUnauthenticatedBulkBytesMax)
       return Fail("unauthenticated bulk length");

@@ -32,8 +32,7 @@ class RequestParser {
   // Parses the command at the front of `input`; and with it a *run* of up to `commands_max`,
   // as far as they are complete and valid. After kIncomplete, `input` must begin with the
   // same bytes, which may have moved. After kError the rest of the input has no meaning.
-  Result Parse(std::string_view input, const RequestLimits& limits,
-               size_t commands_max = 1);
+  Result Parse(std::string_view input, const RequestLimits& limits, size_t commands_max = 1);
   // Goes on to the next command of the run; false if there is none.
   bool Next() { return ++present_ < run_.size(); }
   // Forgets the run. Call it before its input may move.
@@ -45,9 +44,7 @@ class RequestParser {
   size_t consumed() const { return run_[present_].bytes; }
   // Of the command so many behind that one; none beyond the run.
   Arguments Ahead(size_t commands) const {
-    return present_ + commands < run_.size()
-               ? ArgumentsOf(run_[present_ + commands])
-               : Arguments();
+    return present_ + commands < run_.size() ? ArgumentsOf(run_[present_ + commands]) : Arguments();
   }
   // After kError: Redis' reply.
   const std::string& error() const { return error_; }
@@ -71,8 +68,7 @@ class RequestParser {
   }
   Result ParseInline(std::string_view input);
   // Goes on from `at`, and adds to words_.
-  Result ParseArray(std::string_view input, const RequestLimits& limits,
-                    Progress& at);
+  Result ParseArray(std::string_view input, const RequestLimits& limits, Progress& at);
   Result Fail(std::string_view what);
 
   Progress partial_;  // of the command that was incomplete

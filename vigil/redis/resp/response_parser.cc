@@ -21,9 +21,7 @@ void ResponseParser::Append(std::string_view bytes) {
 
 absl::StatusOr<std::optional<Response>> ResponseParser::Next() {
   constexpr size_t kHeaderBytesMax = 64 << 10;
-  const auto bad = [] {
-    return absl::DataLossError("the reply is malformed or too large");
-  };
+  const auto bad = [] { return absl::DataLossError("the reply is malformed or too large"); };
   for (; missing_ > 0; --missing_) {
     const std::string_view rest = std::string_view(input_).substr(read_);
     size_t end = rest.substr(0, kHeaderBytesMax).find("\r\n", 1);

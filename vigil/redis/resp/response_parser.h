@@ -18,8 +18,7 @@ std::string EncodeRequest(const std::vector<std::string>& words);
 // A reply, with its arrays flattened.
 struct Response {
   std::vector<std::string> words = {};  // a null is an empty one
-  size_t last_array =
-      0;  // where in `words` the array that was opened last begins
+  size_t last_array = 0;                // where in `words` the array that was opened last begins
   bool is_error = false;
 
   std::string text() const { return words.empty() ? "" : words[0]; }
@@ -28,8 +27,7 @@ struct Response {
 
 class ResponseParser {
  public:
-  explicit ResponseParser(size_t response_bytes_max)
-      : bytes_max_(response_bytes_max) {}
+  explicit ResponseParser(size_t response_bytes_max) : bytes_max_(response_bytes_max) {}
 
   void Append(std::string_view bytes);
   // nullopt: more bytes are needed. kDataLoss: the reply is malformed or too large.

@@ -15,16 +15,13 @@ namespace {
 constexpr std::string_view kEscapeLetters = "nrtba";
 constexpr std::string_view kEscapedBytes = "\n\r\t\b\a";
 
-bool IsSpace(char c) {
-  return absl::ascii_isspace(static_cast<unsigned char>(c));
-}
+bool IsSpace(char c) { return absl::ascii_isspace(static_cast<unsigned char>(c)); }
 
 // Takes the escape sequence at the front of `rest`, which follows a backslash.
 char TakeEscape(std::string_view& rest) {
   if (unsigned char byte = 0;
       rest.size() >= 3 && rest[0] == 'x' &&
-      std::from_chars(rest.data() + 1, rest.data() + 3, byte, 16).ptr ==
-          rest.data() + 3) {
+      std::from_chars(rest.data() + 1, rest.data() + 3, byte, 16).ptr == rest.data() + 3) {
     rest.remove_prefix(3);
     return static_cast<char>(byte);
   }
@@ -50,8 +47,7 @@ std::optional<std::string> TakeWord(std::string_view& rest) {
     } else if (c == quote) {
       if (!rest.empty() && !IsSpace(rest[0])) return std::nullopt;
       return word;
-    } else if (c == '\\' && !rest.empty() &&
-               (quote == '"' || rest[0] == '\'')) {
+    } else if (c == '\\' && !rest.empty() && (quote == '"' || rest[0] == '\'')) {
       word.push_back(TakeEscape(rest));
     } else {
       word.push_back(c);
@@ -95,18 +91,15 @@ std::string FormatDouble(double value) {
 }
 
 bool Is(std::string_view word, std::string_view keyword) {
-  return std::equal(
-      word.begin(), word.end(), keyword.begin(), keyword.end(),
-      [](char a, char b) {
-        return absl::ascii_tolower(static_cast<unsigned char>(a)) == b;
-      });
+  return std::equal(word.begin(), word.end(), keyword.begin(), keyword.end(), [](char a, char b) {
+    return absl::ascii_tolower(static_cast<unsigned char>(a)) == b;
+  });
 }
 
 bool IsSecret(std::string_view guess, std::string_view secret) {
   size_t difference = guess.size() ^ secret.size();
   for (size_t i = 0; i < guess.size(); ++i)
-    difference |=
-        static_cast<unsigned char>(guess[i] ^ secret[i % secret.size()]);
+    difference |= static_cast<unsigned char>(guess[i] ^ secret[i % secret.size()]);
   return difference == 0;
 }
 
@@ -137,8 +130,7 @@ std::string Quoted(std::string_view bytes) {
     const auto byte = static_cast<unsigned char>(c);
     if (c == '"' || c == '\\') {
       text += {'\\', c};
-    } else if (const size_t known = kEscapedBytes.find(c);
-               known != std::string_view::npos) {
+    } else if (const size_t known = kEscapedBytes.find(c); known != std::string_view::npos) {
       text += {'\\', kEscapeLetters[known]};
     } else if (absl::ascii_isprint(byte)) {
       text += c;

@@ -46,10 +46,8 @@ AckBatch::~AckBatch() {
 
 void AckBatch::Add(const OutputBuffer::Write& write, Done done) {
   if (waits_.empty()) loop_->Schedule([this] { EndTurn(); });
-  auto found = std::ranges::find_if(
-      waits_, [&](const auto& each) { return each->Covers(write); });
-  if (found == waits_.end())
-    found = waits_.insert(found, std::make_shared<SharedWait>());
+  auto found = std::ranges::find_if(waits_, [&](const auto& each) { return each->Covers(write); });
+  if (found == waits_.end()) found = waits_.insert(found, std::make_shared<SharedWait>());
   SharedWait& wait = **found;
   if (write.receipt.index >= wait.last.receipt.index) wait.last = write;
   wait.waiters.push_back(std::move(done));
@@ -77,8 +75,7 @@ absl::Status AckBatch::Begin(const std::shared_ptr<SharedWait>& wait) {
     loop->Schedule([wait, status] { wait->End(status); });
   };
   return Hooks(*service_.node())
-      .WaitInline(wait->last.receipt, wait->last.ack,
-                  service_.options()->write_timeout, ended);
+      .WaitInline(wait->last.receipt, wait->last.ack, service_.options()->write_timeout, ended);
 }
 
 }  // namespace vigil::redis

@@ -16,15 +16,12 @@ void AckWait::Ask(absl::Time now) {
   asked_ = output_.last().receipt;
 }
 
-void AckWait::OnAnswer(const absl::Status& status, absl::Time now,
-                       bool input_ended) {
+void AckWait::OnAnswer(const absl::Status& status, absl::Time now, bool input_ended) {
   // A command that was under way may have added its reply.
   if (output_.last().receipt != asked_) return Ask(now);
-  const bool undecided = absl::IsDeadlineExceeded(status) ||
-                         absl::IsUnavailable(status) ||
+  const bool undecided = absl::IsDeadlineExceeded(status) || absl::IsUnavailable(status) ||
                          absl::IsResourceExhausted(status);
-  if (undecided &&
-      output_.last().if_missed == OutputBuffer::IfMissed::kWaitOn &&
+  if (undecided && output_.last().if_missed == OutputBuffer::IfMissed::kWaitOn &&
       (!input_ended || now < since_ + kAckOvertime)) {
     ask_again_at_ = now + kAckRetryPause;
     return;

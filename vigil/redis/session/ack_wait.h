@@ -26,14 +26,11 @@ class AckWait {
   void AskIfDue(absl::Time now) {
     if (output_.held() && (!active_ || ask_again_at_ <= now)) Ask(now);
   }
-  std::optional<OutputBuffer::Write> TakeRequest() {
-    return std::exchange(request_, std::nullopt);
-  }
+  std::optional<OutputBuffer::Write> TakeRequest() { return std::exchange(request_, std::nullopt); }
   void SetAnswer(const absl::Status& status) { answer_ = status; }
   // Acts on the answer, if one has come. `input_ended`: the client may be gone.
   void TakeAnswer(absl::Time now, bool input_ended) {
-    if (answer_)
-      OnAnswer(*std::exchange(answer_, std::nullopt), now, input_ended);
+    if (answer_) OnAnswer(*std::exchange(answer_, std::nullopt), now, input_ended);
   }
 
   bool active() const { return active_; }

@@ -13,23 +13,21 @@
 
 namespace vigil::redis {
 
-std::string CommandRefusal(ClientConnection& client,
-                           const RedisCommand& command, Arguments arguments);
+std::string CommandRefusal(ClientConnection& client, const RedisCommand& command,
+                           Arguments arguments);
 // The end of the CLIENT PAUSE that holds the command back, if one does.
-std::optional<absl::Time> PausedUntil(ClientConnection& client,
-                                      const RedisCommand& command,
+std::optional<absl::Time> PausedUntil(ClientConnection& client, const RedisCommand& command,
                                       Arguments arguments);
 // The part of CommandRefusal that is about the user's rights.
 std::string RightsRefusal(ClientConnection& client, const RedisCommand& command,
                           Arguments arguments);
 // Before EXEC: refuses the queued commands to which the user has lost the right since.
 void RecheckQueue(ClientConnection& client);
-void LogScriptDenials(ClientConnection& client,
-                      const Context::Effects& effects);
+void LogScriptDenials(ClientConnection& client, const Context::Effects& effects);
 
 // If it fails, the client stays who it was. `command` is AUTH or HELLO, for the log.
-bool LogIn(ClientConnection& client, std::string_view command,
-           std::string_view user, std::string_view password);
+bool LogIn(ClientConnection& client, std::string_view command, std::string_view user,
+           std::string_view password);
 
 }  // namespace vigil::redis
 

@@ -8,9 +8,8 @@
 namespace vigil::redis {
 
 void BlockedClient::Begin(const RedisCommand& command, Arguments arguments) {
-  command_ = std::make_unique<BlockingCommand>(
-      client_.service(), client_.mailbox(), command, arguments,
-      client_.state().database);
+  command_ = std::make_unique<BlockingCommand>(client_.service(), client_.mailbox(), command,
+                                               arguments, client_.state().database);
   unblock_.reset();
 }
 
@@ -21,8 +20,7 @@ bool BlockedClient::WaitOrEnd() {
     std::exchange(command_, nullptr)->RewordError(reply, completion_.begin());
     return false;
   }
-  const absl::Time deadline =
-      command_->Wait(*std::move(request), NewProxy(), client_.now());
+  const absl::Time deadline = command_->Wait(*std::move(request), NewProxy(), client_.now());
   suspension_.Defer(deadline, &Reply::NullArray);
   return true;
 }
@@ -31,15 +29,13 @@ WriteReply BlockedClient::Retry() {
   Service& service = client_.service();
   service.ready_clients().Serve();
   if (unblock_) return Unblock(*unblock_);
-  const absl::Time pause_end =
-      service.clients().PausedUntil(command_->command().has(kWrite));
+  const absl::Time pause_end = service.clients().PausedUntil(command_->command().has(kWrite));
   const bool paused = pause_end > client_.now();
   suspension_.WakeAt(paused ? pause_end : absl::InfiniteFuture());
   client_.TakeChanges(/*of_users=*/true);
   if (command_->has_news()) {
     if (WriteReply served = Recall()) return served;
-    if (!paused && MayRun() &&
-        command_->TakeTurn(client_.options().forward_writes))
+    if (!paused && MayRun() && command_->TakeTurn(client_.options().forward_writes))
       return [this](Reply& reply) { RunAgain(reply); };
   }
   command_->Delegate(NewProxy());
@@ -79,8 +75,7 @@ bool BlockedClient::MayRun() const {
 
 std::optional<BlockingCommand::Proxy> BlockedClient::NewProxy() const {
   if (!MayRun()) return std::nullopt;
-  return BlockingCommand::Proxy{client_.NewJob(), client_.run_mode(),
-                                client_.state().login};
+  return BlockingCommand::Proxy{client_.NewJob(), client_.run_mode(), client_.state().login};
 }
 
 }  // namespace vigil::redis

@@ -25,8 +25,8 @@ namespace vigil::redis {
 
 class BlockedClient {
  public:
-  BlockedClient(ClientConnection& client, Suspension& suspension,
-                Completion& completion, JobRunner& jobs, Pipeline& pipeline)
+  BlockedClient(ClientConnection& client, Suspension& suspension, Completion& completion,
+                JobRunner& jobs, Pipeline& pipeline)
       : client_(client),
         suspension_(suspension),
         completion_(completion),

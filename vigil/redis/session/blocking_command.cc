@@ -20,8 +20,8 @@ BlockingCommand::~BlockingCommand() {
   });
 }
 
-absl::Time BlockingCommand::Wait(Context::Effects::Block block,
-                                 std::optional<Proxy> proxy, absl::Time now) {
+absl::Time BlockingCommand::Wait(Context::Effects::Block block, std::optional<Proxy> proxy,
+                                 absl::Time now) {
   if (!block.again.empty()) words_ = std::move(block.again);
   arguments_.assign(words_.begin(), words_.end());
   service_.ready_clients().Exclusively([&] {
@@ -77,9 +77,8 @@ bool BlockingCommand::RunByProxy() {
   if (!IsWorthARun(proxy_->mode.forward)) return true;
   OwnedRun job = proxy_->job;
   job.queue.Add(command_, arguments_);
-  std::optional<RunResult> result =
-      RunNow(job.context, job.MakePlan(), proxy_->mode,
-             [&] { job.Run(CommandQueue::Values::kBorrowed); });
+  std::optional<RunResult> result = RunNow(job.context, job.MakePlan(), proxy_->mode,
+                                           [&] { job.Run(CommandQueue::Values::kBorrowed); });
   if (result && !job.context.effects.block)
     served_.emplace(Served{std::move(job), *std::move(result)});
   return result.has_value();
@@ -90,12 +89,10 @@ bool BlockingCommand::TakeTurn(bool forwards) {
 }
 
 bool BlockingCommand::IsWorthARun(bool forwards) const {
-  const bool demoted = command_.has(kWrite) && !forwards &&
-                       node_.role().role != NodeRole::kMaster;
+  const bool demoted = command_.has(kWrite) && !forwards && node_.role().role != NodeRole::kMaster;
   // As in Redis, only a consumer group minds if its key is deleted or gets another type.
   return demoted || reads_group() ||
-         std::ranges::any_of(AwaitedKeys(),
-                             std::bind_front(&BlockingCommand::HasType, this));
+         std::ranges::any_of(AwaitedKeys(), std::bind_front(&BlockingCommand::HasType, this));
 }
 
 void BlockingCommand::RewordError(Reply& reply, size_t begin) const {
@@ -106,23 +103,20 @@ void BlockingCommand::RewordError(Reply& reply, size_t begin) const {
 
 ValueType BlockingCommand::type() const {
   if (command_.category == "list") return ValueType::kList;
-  return command_.category == "stream" ? ValueType::kStream
-                                       : ValueType::kSortedSet;
+  return command_.category == "stream" ? ValueType::kStream : ValueType::kSortedSet;
 }
 
 std::vector<KeyName> BlockingCommand::AwaitedKeys() const {
   std::vector<KeyName> keys;
-  command_.ForEachKey(arguments_, [&](std::string_view key) {
-    keys.emplace_back(key, KeyOptions{database_});
-  });
+  command_.ForEachKey(arguments_,
+                      [&](std::string_view key) { keys.emplace_back(key, KeyOptions{database_}); });
   if (command_.name == "blmove" || command_.name == "brpoplpush")
     keys.pop_back();  // the destination
   return keys;
 }
 
 std::string BlockingCommand::Queue() const {
-  if (type() != ValueType::kStream)
-    return type() == ValueType::kList ? "list" : "zset";
+  if (type() != ValueType::kStream) return type() == ValueType::kList ? "list" : "zset";
   std::string queue;
   for (size_t i = 1; i + 1 < words_.size() && !Is(words_[i], "streams"); ++i) {
     if (!Is(words_[i], "group")) continue;

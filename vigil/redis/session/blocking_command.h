@@ -26,8 +26,7 @@
 namespace vigil::redis {
 
 inline constexpr std::string_view kDemotedError =
-    "UNBLOCKED force unblock from blocking operation, instance state changed "
-    "(master -> replica?)";
+    "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";
 
 class BlockingCommand final : private ReadyClients::Waiter {
  public:
@@ -42,9 +41,8 @@ class BlockingCommand final : private ReadyClients::Waiter {
     RunResult result;
   };
 
-  BlockingCommand(Service& service, Mailbox& mailbox,
-                  const RedisCommand& command, Arguments arguments,
-                  int database)
+  BlockingCommand(Service& service, Mailbox& mailbox, const RedisCommand& command,
+                  Arguments arguments, int database)
       : service_(service),
         node_(*service.node()),
         mailbox_(mailbox),
@@ -55,8 +53,7 @@ class BlockingCommand final : private ReadyClients::Waiter {
 
   // Grants what the last run has asked for, and returns when the waiting ends. The mailbox is
   // woken at each turn.
-  absl::Time Wait(Context::Effects::Block block, std::optional<Proxy> proxy,
-                  absl::Time now);
+  absl::Time Wait(Context::Effects::Block block, std::optional<Proxy> proxy, absl::Time now);
   bool has_waited() const { return deadline_.has_value(); }
   // Some errors have other words for a client that has waited. The reply is from `begin` on.
   void RewordError(Reply& reply, size_t begin) const;

@@ -16,9 +16,9 @@ namespace {
 constexpr size_t kUnauthenticatedOutputBytesMax = 64 << 10;
 
 constexpr std::string_view kProtectedModeError =
-    "DENIED Redis is running in protected mode: it has no password, and so "
-    "accepts only clients on its own machine. Set a password (requirepass), "
-    "or, if no stranger can reach this port, turn protected-mode off.";
+    "DENIED Redis is running in protected mode: it has no password, and so accepts only clients on "
+    "its own machine. Set a password (requirepass), or, if no stranger can reach this port, turn "
+    "protected-mode off.";
 
 // Empty: none. It may evict a stranger to make room.
 std::string_view ConnectionRefusal(const ClientConnection& client) {
@@ -26,11 +26,9 @@ std::string_view ConnectionRefusal(const ClientConnection& client) {
   Clients& clients = client.service().clients();
   // Where nobody has to authenticate, a silent client is as good as a new one.
   const bool may_evict = client.needs_auth() || options.tls_port;
-  if (clients.size() > options.max_clients &&
-      !(may_evict && clients.EvictStranger()))
+  if (clients.size() > options.max_clients && !(may_evict && clients.EvictStranger()))
     return kMaxClientsError;
-  if (options.protected_mode && client.user().nopass() &&
-      !client.mailbox().peer().is_local)
+  if (options.protected_mode && client.user().nopass() && !client.mailbox().peer().is_local)
     return kProtectedModeError;
   return {};
 }
@@ -38,8 +36,7 @@ std::string_view ConnectionRefusal(const ClientConnection& client) {
 bool MayKeepSubscriptions(const SessionState& state) {
   for (const ChannelKind topic : {kChannel, kPattern, kShardChannel}) {
     for (const std::string& name : state.subscriptions[topic]) {
-      if (!state.login.user->AllowsChannel(name, topic == kPattern))
-        return false;
+      if (!state.login.user->AllowsChannel(name, topic == kPattern)) return false;
     }
   }
   return true;
@@ -47,12 +44,11 @@ bool MayKeepSubscriptions(const SessionState& state) {
 
 }  // namespace
 
-ClientConnection::ClientConnection(Service& service, Peer peer,
-                                   std::function<void()> wake, absl::Time now,
-                                   const Handoff* from)
+ClientConnection::ClientConnection(Service& service, Peer peer, std::function<void()> wake,
+                                   absl::Time now, const Handoff* from)
     : service_(service),
-      mailbox_(service.clients().Add(
-          std::move(peer), from ? std::optional(from->id) : std::nullopt)),
+      mailbox_(
+          service.clients().Add(std::move(peer), from ? std::optional(from->id) : std::nullopt)),
       options_version_(service.options_version()),
       options_(service.options()),
       now_(now) {
@@ -74,8 +70,7 @@ ClientConnection::~ClientConnection() {
 }
 
 void ClientConnection::Admit() {
-  if (const std::string_view refusal = ConnectionRefusal(*this);
-      !refusal.empty()) {
+  if (const std::string_view refusal = ConnectionRefusal(*this); !refusal.empty()) {
     // It is no stranger: it has no place that it could give to another.
     NewReply().Error(refusal);
     CloseAfterReply();
@@ -86,9 +81,9 @@ void ClientConnection::Admit() {
 }
 
 bool ClientConnection::CanHandOff() const {
-  return service_.hands_off() && is_open() && !input_ended_ &&
-         !mailbox_->interrupted() && !output_.held() && !needs_auth() &&
-         service_.users().IsCurrent(state_.login) && state_.is_portable();
+  return service_.hands_off() && is_open() && !input_ended_ && !mailbox_->interrupted() &&
+         !output_.held() && !needs_auth() && service_.users().IsCurrent(state_.login) &&
+         state_.is_portable();
 }
 
 Handoff ClientConnection::HandOff() {
@@ -131,8 +126,7 @@ void ClientConnection::RenewOptions() {
 }
 
 void ClientConnection::RenewLogin() {
-  if (service_.users().Renew(state_.login) && MayKeepSubscriptions(state_))
-    return;
+  if (service_.users().Renew(state_.login) && MayKeepSubscriptions(state_)) return;
   // A subscriber must not get what was pushed since.
   if (state_.is_subscriber()) {
     Close();
@@ -167,14 +161,11 @@ Context ClientConnection::NewContext() const {
 Ack ClientConnection::AckFor(uint32_t flags) const {
   // A port whose ack is a number has chosen that in place of a quorum. A vigil-server with
   // such a write-ack is in the available mode, and would refuse a quorum.
-  if ((flags & kRecipe) == 0 || options_->ack.level() == Ack::kReplicas)
-    return ack();
+  if ((flags & kRecipe) == 0 || options_->ack.level() == Ack::kReplicas) return ack();
   // As CacheOptions::ack: an invalidation waits for a quorum only if the group's mode has one.
-  if ((flags & kNeedsQuorum) == 0 &&
-      service_.node()->admin().GetOptions().sentinel.takeover_after)
+  if ((flags & kNeedsQuorum) == 0 && service_.node()->admin().GetOptions().sentinel.takeover_after)
     return ack();
-  return internal::Resolve(state_.ack.value_or(Ack::kDefault), options_->ack,
-                           internal::kRecipeAck);
+  return internal::Resolve(state_.ack.value_or(Ack::kDefault), options_->ack, internal::kRecipeAck);
 }
 
 RunMode ClientConnection::run_mode(Ack ack) const {
@@ -184,15 +175,13 @@ RunMode ClientConnection::run_mode(Ack ack) const {
 }
 
 OwnedRun ClientConnection::NewJob(CommandQueue queue, bool is_exec) const {
-  return {std::move(queue), NewContext(), is_exec, state_.protocol,
-          max_output_bytes()};
+  return {std::move(queue), NewContext(), is_exec, state_.protocol, max_output_bytes()};
 }
 
 void ClientConnection::SetTime(absl::Time now) {
   now_ = now;
   // It has sent or read something since the info was published.
-  if (input_.bytes().size() != info_.input_bytes ||
-      output_.size() < info_.output_bytes)
+  if (input_.bytes().size() != info_.input_bytes || output_.size() < info_.output_bytes)
     NoteActivity();
 }
 
@@ -204,8 +193,7 @@ void ClientConnection::PublishInfo(bool blocked, bool paused) {
   info_.channels = state_.subscriptions[kChannel].size();
   info_.patterns = state_.subscriptions[kPattern].size();
   info_.shard_channels = state_.subscriptions[kShardChannel].size();
-  info_.queued =
-      state_.in_multi ? static_cast<int64_t>(state_.queue.size()) : -1;
+  info_.queued = state_.in_multi ? static_cast<int64_t>(state_.queue.size()) : -1;
   info_.input_bytes = input_.bytes().size();
   info_.output_bytes = output_.size();
   info_.blocked = blocked;
@@ -219,9 +207,8 @@ void ClientConnection::PublishInfo(bool blocked, bool paused) {
 
 size_t ClientConnection::max_output_bytes() const {
   if (needs_auth()) return kUnauthenticatedOutputBytesMax;
-  const size_t limit = state_.has_subscriber_limits()
-                           ? options_->max_subscriber_output_bytes
-                           : options_->max_output_bytes;
+  const size_t limit = state_.has_subscriber_limits() ? options_->max_subscriber_output_bytes
+                                                      : options_->max_output_bytes;
   return limit == 0 ? SIZE_MAX : limit;
 }
 
@@ -231,9 +218,8 @@ void ClientConnection::EnforceLimits(size_t parser_bytes, Waits waits) {
     Overflowed(Counter::kInputLimitDisconnections,
                "its input is over the limit (client-query-buffer-limit)");
   }
-  const auto& soft_limit = state_.has_subscriber_limits()
-                               ? options_->subscriber_output_soft_limit
-                               : options_->output_soft_limit;
+  const auto& soft_limit = state_.has_subscriber_limits() ? options_->subscriber_output_soft_limit
+                                                          : options_->output_soft_limit;
   if (output_.WatchSoftLimit(soft_limit, now_) < now_) OutputOverflowed();
   if (silence_deadline(waits) <= now_) Close();
 }
@@ -242,8 +228,7 @@ absl::Time ClientConnection::silence_deadline(Waits waits) const {
   absl::Time deadline = absl::InfiniteFuture();
   // CLIENT PAUSE holds back AUTH, too.
   if (waits.for_command) return deadline;
-  if (stranger_ && needs_auth())
-    deadline = info_.connected_at + options_->auth_timeout;
+  if (stranger_ && needs_auth()) deadline = info_.connected_at + options_->auth_timeout;
   if (options_->idle_timeout == absl::ZeroDuration() || waits.for_ack ||
       state_.has_subscriber_limits())
     return deadline;
@@ -251,9 +236,8 @@ absl::Time ClientConnection::silence_deadline(Waits waits) const {
 }
 
 void ClientConnection::OutputOverflowed() {
-  Overflowed(
-      Counter::kOutputLimitDisconnections,
-      "its unread replies are over the limit (client-output-buffer-limit)");
+  Overflowed(Counter::kOutputLimitDisconnections,
+             "its unread replies are over the limit (client-output-buffer-limit)");
 }
 
 void ClientConnection::Overflowed(Counter counter, std::string_view why) {
@@ -264,8 +248,7 @@ void ClientConnection::Overflowed(Counter counter, std::string_view why) {
 void ClientConnection::Disconnect(std::string_view why) {
   if (std::exchange(phase_, Phase::kClosed) == Phase::kClosed) return;
   service_.Log(LogSeverity::kWarning,
-               Concat({"the Redis client ", mailbox_->peer().address,
-                       " is disconnected: ", why}));
+               Concat({"the Redis client ", mailbox_->peer().address, " is disconnected: ", why}));
 }
 
 }  // namespace vigil::redis

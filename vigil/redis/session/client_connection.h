@@ -31,8 +31,8 @@ class ClientConnection {
  public:
   // Enters the client among those of `service`, or is closing with the reason as its output.
   // `from`: what its session in another service has left, if it had one.
-  ClientConnection(Service& service, Peer peer, std::function<void()> wake,
-                   absl::Time now, const Handoff* from);
+  ClientConnection(Service& service, Peer peer, std::function<void()> wake, absl::Time now,
+                   const Handoff* from);
   ~ClientConnection();
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
@@ -73,9 +73,7 @@ class ClientConnection {
 
   // --- What its commands run with.
 
-  Reply NewReply() {
-    return Reply(output_.tail(), state_.protocol, max_output_bytes());
-  }
+  Reply NewReply() { return Reply(output_.tail(), state_.protocol, max_output_bytes()); }
   Context NewContext() const;
   RunMode run_mode() const { return run_mode(ack()); }
   RunMode run_mode(Ack ack) const;
@@ -86,9 +84,7 @@ class ClientConnection {
 
   void SetTime(absl::Time now);
   void NoteActivity() { info_.active_at = now_; }
-  void NoteCommand(const RedisCommand* command) {
-    info_.last_command = command;
-  }
+  void NoteCommand(const RedisCommand* command) { info_.last_command = command; }
   // While one of its commands runs, a client is neither blocked nor paused.
   void PublishInfo(bool blocked = false, bool paused = false);
 
@@ -123,8 +119,7 @@ class ClientConnection {
   void Disconnect(std::string_view why);
   bool is_open() const { return phase_ == Phase::kOpen; }
   bool done() const {
-    return phase_ == Phase::kClosed ||
-           (phase_ == Phase::kClosing && output_.size() == 0);
+    return phase_ == Phase::kClosed || (phase_ == Phase::kClosing && output_.size() == 0);
   }
   // Whether the service hands its clients off, and this one would notice nothing.
   bool CanHandOff() const;

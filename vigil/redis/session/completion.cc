@@ -7,11 +7,9 @@
 
 namespace vigil::redis {
 
-void Completion::Commit(const Context& context, const RunResult& result,
-                        const RunMode& mode) {
+void Completion::Commit(const Context& context, const RunResult& result, const RunMode& mode) {
   const CommitResult& applied = result.applied;
-  if (applied.changed || applied.pending)
-    NoteWrite(applied, result.one_write, mode);
+  if (applied.changed || applied.pending) NoteWrite(applied, result.one_write, mode);
   const Context::Effects& effects = context.effects;
   block_ = effects.block;
   if (!effects.denials.empty()) LogScriptDenials(client_, effects);
@@ -22,8 +20,7 @@ void Completion::Commit(const Context& context, const RunResult& result,
   if (!effects.monitor_lines.empty()) TellMonitors(effects.monitor_lines);
 }
 
-void Completion::NoteWrite(const CommitResult& applied, bool one_write,
-                           const RunMode& mode) {
+void Completion::NoteWrite(const CommitResult& applied, bool one_write, const RunMode& mode) {
   using IfMissed = OutputBuffer::IfMissed;
   if (applied.changed) client_.state().last_write = applied.receipt;
   if (applied.pending || (applied.changed && mode.manual_flush))
@@ -33,33 +30,28 @@ void Completion::NoteWrite(const CommitResult& applied, bool one_write,
                                        : IfMissed::kWaitOn};
 }
 
-void Completion::Record(const RedisCommand& command, Arguments arguments,
-                        int database, int64_t nanoseconds,
-                        std::string_view reply) {
+void Completion::Record(const RedisCommand& command, Arguments arguments, int database,
+                        int64_t nanoseconds, std::string_view reply) {
   if (has_blocked_) return;
   ClientConnection& client = client_;
   Service& service = client.service();
   service.statistics().AddCall(command, nanoseconds, reply.starts_with('-'));
   if (const absl::Duration took = absl::Nanoseconds(nanoseconds);
-      took >= client.options().slow_log_threshold &&
-      !command.has(kSkipSlowLog)) {
-    service.statistics().slow_log().Add(
-        {0, client.now(), took, Abridged(command, arguments),
-         client.mailbox().peer().address, client.state().name},
-        client.options().slow_log_length);
+      took >= client.options().slow_log_threshold && !command.has(kSkipSlowLog)) {
+    service.statistics().slow_log().Add({0, client.now(), took, Abridged(command, arguments),
+                                         client.mailbox().peer().address, client.state().name},
+                                        client.options().slow_log_length);
   }
   if (service.clients().monitored() && !command.has(kAdmin)) {
     const Peer& peer = client.mailbox().peer();
     const std::string source =
-        peer.is_unix ? "unix:" + peer.address.substr(0, peer.address.rfind(':'))
-                     : peer.address;
+        peer.is_unix ? "unix:" + peer.address.substr(0, peer.address.rfind(':')) : peer.address;
     TellMonitors(MonitorLine(database, source, command, arguments));
   }
 }
 
 void Completion::TellMonitors(std::string_view lines) {
-  client_.service().clients().TellMonitors(
-      lines, client_.options().max_subscriber_output_bytes);
+  client_.service().clients().TellMonitors(lines, client_.options().max_subscriber_output_bytes);
 }
 
 std::optional<Context::Effects::Block> Completion::TakeBack() {
@@ -75,8 +67,7 @@ void Completion::End() {
   std::string& tail = client_.output().tail();
   Replies& replies = client_.state().replies;
   if (tail.size() > begin_ && tail[begin_] == '-')
-    client_.service().statistics().AddError(
-        std::string_view(tail).substr(begin_));
+    client_.service().statistics().AddError(std::string_view(tail).substr(begin_));
   if (replies != Replies::kOn) {
     tail.resize(begin_);
     if (replies == Replies::kSkip) replies = Replies::kOn;

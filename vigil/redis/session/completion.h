@@ -29,14 +29,12 @@ class Completion {
   size_t begin() const { return begin_; }
 
   // The command's transaction has counted.
-  void Commit(const Context& context, const RunResult& result,
-              const RunMode& mode);
+  void Commit(const Context& context, const RunResult& result, const RunMode& mode);
   // The part of Commit for a command that has no effect but its write.
-  void NoteWrite(const CommitResult& applied, bool one_write,
-                 const RunMode& mode);
+  void NoteWrite(const CommitResult& applied, bool one_write, const RunMode& mode);
   // For the statistics, SLOWLOG and MONITOR. Of a command that blocks, only the first run counts.
-  void Record(const RedisCommand& command, Arguments arguments, int database,
-              int64_t nanoseconds, std::string_view reply);
+  void Record(const RedisCommand& command, Arguments arguments, int database, int64_t nanoseconds,
+              std::string_view reply);
 
   // If the command has asked to wait (Call::Block): drops its reply, and returns the request.
   std::optional<Context::Effects::Block> TakeBack();

@@ -31,8 +31,7 @@ class InputBuffer {
       if (begin_ != 0) std::memmove(bytes_.get(), bytes_.get() + begin_, size);
       begin_ = 0;
       end_ = size;
-      if (oversized || capacity_ < size + read_bytes_)
-        Resize(2 * size + read_bytes_);
+      if (oversized || capacity_ < size + read_bytes_) Resize(2 * size + read_bytes_);
     }
     return {bytes_.get() + end_, read_bytes_};
   }
@@ -42,9 +41,7 @@ class InputBuffer {
     if (size == read_bytes_) read_bytes_ = std::min(4 * size, kReadBytesMax);
   }
 
-  std::string_view bytes() const {
-    return {bytes_.get() + begin_, end_ - begin_};
-  }
+  std::string_view bytes() const { return {bytes_.get() + begin_, end_ - begin_}; }
   void Consume(size_t size) { begin_ += size; }
 
  private:

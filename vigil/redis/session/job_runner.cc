@@ -24,8 +24,8 @@ std::string ExecAbortError(std::string_view cause) {
 void JobRunner::Exec(Reply& reply) {
   SessionState& state = client_.state();
   RecheckQueue(client_);
-  const auto job = std::make_shared<OwnedRun>(
-      client_.NewJob(std::move(state.queue), /*is_exec=*/true));
+  const auto job =
+      std::make_shared<OwnedRun>(client_.NewJob(std::move(state.queue), /*is_exec=*/true));
   state.EndMulti();
   // A job and the writes beside it go together.
   for (const CommandQueue::Entry& entry : job->queue.entries()) {
@@ -42,8 +42,7 @@ void JobRunner::Exec(Reply& reply) {
   if (state.freshness && (plan.flags & kReadOnly || RunsScript(plan)))
     return ReadOnWorker(job, reply);
   const std::optional<RunResult> result =
-      RunNow(job->context, plan, ModeOf(*job),
-             [&] { job->Run(CommandQueue::Values::kBorrowed); });
+      RunNow(job->context, plan, ModeOf(*job), [&] { job->Run(CommandQueue::Values::kBorrowed); });
   if (result) {
     Finish(*job, *result, reply);
   } else {
@@ -55,8 +54,7 @@ void JobRunner::RunElsewhere(std::shared_ptr<OwnedRun> job, Reply& reply) {
   if (!client_.options().forward_writes ||
       client_.service().node()->role().role == NodeRole::kMaster)
     return RunOnWorker(job, reply);
-  auto answered = [this, job, resume = suspension_.Delegate()](
-                      absl::StatusOr<CallResult> called) {
+  auto answered = [this, job, resume = suspension_.Delegate()](absl::StatusOr<CallResult> called) {
     resume([this, job, answer = std::move(called)](Reply& later) {
       const std::optional<RunResult> result = TakeAnswer(*job, answer);
       if (result) {
@@ -66,20 +64,19 @@ void JobRunner::RunElsewhere(std::shared_ptr<OwnedRun> job, Reply& reply) {
       }
     });
   };
-  forwarded_ = Forward(*job, ModeOf(*job).ack, client_.options().write_timeout,
-                       std::move(answered));
+  forwarded_ =
+      Forward(*job, ModeOf(*job).ack, client_.options().write_timeout, std::move(answered));
   if (!forwarded_) RunOnWorker(job, reply);
 }
 
 void JobRunner::RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
   // `this` is used only by what is returned, which runs only if the session is there.
-  suspension_.Offload(reply, [this, job, ack = ModeOf(*job).ack,
-                              timeout = client_.options().write_timeout] {
-    const RunResult result =
-        RunWaiting(job->context, job->MakePlan(), ack, timeout,
-                   [&] { job->Run(CommandQueue::Values::kBorrowed); });
-    return [this, job, result](Reply& later) { Finish(*job, result, later); };
-  });
+  suspension_.Offload(
+      reply, [this, job, ack = ModeOf(*job).ack, timeout = client_.options().write_timeout] {
+        const RunResult result = RunWaiting(job->context, job->MakePlan(), ack, timeout,
+                                            [&] { job->Run(CommandQueue::Values::kBorrowed); });
+        return [this, job, result](Reply& later) { Finish(*job, result, later); };
+      });
 }
 
 void JobRunner::ReadFresh(const RedisCommand& command, Arguments arguments) {
@@ -93,14 +90,13 @@ void JobRunner::ReadOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
   // A fresh read may run twice, and may fail when it has run.
   if ((job->MakePlan().flags & (kWrite | kMayWrite)) != 0)
     return Finish(*job,
-                  {"ERR with CLIENT FRESHNESS, a script or transaction that "
-                   "reads must be read-only, as EVAL_RO is"},
+                  {"ERR with CLIENT FRESHNESS, a script or transaction that reads must be "
+                   "read-only, as EVAL_RO is"},
                   reply);
   suspension_.Offload(reply, [this, job, freshness = *client_.state().freshness,
                               timeout = client_.options().write_timeout] {
-    RunResult result =
-        RunFresh(job->context, job->MakePlan(), freshness, timeout,
-                 [&] { job->Run(CommandQueue::Values::kBorrowed); });
+    RunResult result = RunFresh(job->context, job->MakePlan(), freshness, timeout,
+                                [&] { job->Run(CommandQueue::Values::kBorrowed); });
     if (result.error.empty() && job->context.effects.block && !job->is_exec)
       result = {"ERR with CLIENT FRESHNESS, a read cannot block"};
     return [this, job, result](Reply& later) { Finish(*job, result, later); };
@@ -110,9 +106,8 @@ void JobRunner::ReadOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
 void JobRunner::Finish(OwnedRun& job, const RunResult& result, Reply& reply) {
   if (!result.error.empty()) {
     // EXECABORT would say that nothing was applied.
-    return reply.Error(job.is_exec && !result.outcome_unknown
-                           ? ExecAbortError(result.error)
-                           : result.error);
+    return reply.Error(job.is_exec && !result.outcome_unknown ? ExecAbortError(result.error)
+                                                              : result.error);
   }
   completion_.Commit(job.context, result, ModeOf(job));
   if (job.queue.watched_key_changed()) return reply.NullArray();
@@ -120,15 +115,14 @@ void JobRunner::Finish(OwnedRun& job, const RunResult& result, Reply& reply) {
   SessionState& state = client_.state();
   is_finishing_ = true;
   job.context.session = &session_;
-  job.queue.Finish(
-      job.context, reply,
-      [&](const RedisCommand& command, Arguments arguments, int database,
-          int64_t nanoseconds, std::string_view written) {
-        state.database = database;
-        completion_.Record(command, arguments, database, nanoseconds, written);
-        if (job.is_exec && written.starts_with('-'))
-          client_.service().statistics().AddError(written);
-      });
+  job.queue.Finish(job.context, reply,
+                   [&](const RedisCommand& command, Arguments arguments, int database,
+                       int64_t nanoseconds, std::string_view written) {
+                     state.database = database;
+                     completion_.Record(command, arguments, database, nanoseconds, written);
+                     if (job.is_exec && written.starts_with('-'))
+                       client_.service().statistics().AddError(written);
+                   });
   is_finishing_ = false;
   if (job.is_exec && state.tracking) state.tracking->excepted = false;
 }

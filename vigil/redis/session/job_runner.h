@@ -32,10 +32,7 @@ class JobRunner {
   // `session` is only handed to commands.
   JobRunner(Session& session, ClientConnection& client, Suspension& suspension,
             Completion& completion)
-      : session_(session),
-        client_(client),
-        suspension_(suspension),
-        completion_(completion) {}
+      : session_(session), client_(client), suspension_(suspension), completion_(completion) {}
   ~JobRunner() {
     if (forwarded_) forwarded_->Cancel();
   }

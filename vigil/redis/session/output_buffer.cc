@@ -12,8 +12,7 @@ namespace {
 constexpr size_t kOutputBytesKept = 128 << 10;
 
 constexpr std::string_view kUnacknowledgedReply =
-    "-TIMEOUT the write was applied, but has not reached its Ack; it may be "
-    "lost";
+    "-TIMEOUT the write was applied, but has not reached its Ack; it may be lost";
 
 }  // namespace
 
@@ -35,9 +34,8 @@ void OutputBuffer::Release(bool reached) {
       replaced.append(tail_, copied, reply.begin - copied);
       replaced.append(kUnacknowledgedReply);
       if (reply.if_missed == IfMissed::kWaitOn) {
-        replaced +=
-            ". Its reply was: " + absl::CHexEscape(tail_.substr(
-                                      reply.begin, reply.end - reply.begin));
+        replaced += ". Its reply was: " +
+                    absl::CHexEscape(tail_.substr(reply.begin, reply.end - reply.begin));
       }
       replaced.append("\r\n");
       copied = reply.end;

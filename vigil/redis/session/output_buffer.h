@@ -43,8 +43,7 @@ class OutputBuffer {
   void Hold(size_t begin, const Write& write);
   // Whether one wait can cover a further write.
   bool CanHold(Ack ack) const {
-    return !held() ||
-           (last_.ack == ack && last_.if_missed != IfMissed::kWaitOn);
+    return !held() || (last_.ack == ack && last_.if_missed != IfMissed::kWaitOn);
   }
   bool held() const { return !holds_.empty(); }
   // What to wait for. REQUIRES: held().
@@ -54,8 +53,7 @@ class OutputBuffer {
   void Release(bool reached);
 
   // Returns when the client will have been over `limit` for too long, unless it reads.
-  absl::Time WatchSoftLimit(const RedisServerOptions::SoftLimit& limit,
-                            absl::Time now) {
+  absl::Time WatchSoftLimit(const RedisServerOptions::SoftLimit& limit, absl::Time now) {
     const bool over = limit.bytes != 0 && size() > limit.bytes;
     over_since_ = over ? std::min(over_since_, now) : absl::InfiniteFuture();
     return soft_deadline_ = over_since_ + limit.time;

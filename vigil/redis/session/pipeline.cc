@@ -11,9 +11,9 @@ namespace vigil::redis {
 Pipeline::Result Pipeline::Parse() {
   // A stranger's limits may end with any command.
   const bool trusted = !client_.needs_auth();
-  const Result result = parser_.Parse(
-      client_.input().bytes(), {client_.options().max_bulk_bytes, trusted},
-      trusted ? CommandRun::kCommandsMax : 1);
+  const Result result =
+      parser_.Parse(client_.input().bytes(), {client_.options().max_bulk_bytes, trusted},
+                    trusted ? CommandRun::kCommandsMax : 1);
   if (result == Result::kComplete) stopwatch_.Lap();
   return result;
 }
@@ -21,12 +21,10 @@ Pipeline::Result Pipeline::Parse() {
 void Pipeline::Execute(const RedisCommand& command, Arguments arguments) {
   int& database = client_.state().database;
   if (command.is_data()) {
-    if (client_.state().freshness && !command.has(kWrite | kPubSub))
-        [[unlikely]]
+    if (client_.state().freshness && !command.has(kWrite | kPubSub)) [[unlikely]]
       return jobs_.ReadFresh(command, arguments);
     run_.Begin(command, arguments, database, client_.service());
-    if (MayShareLocks())
-      run_.Extend(parser_, database, client_.service(), client_.user());
+    if (MayShareLocks()) run_.Extend(parser_, database, client_.service(), client_.user());
     return ExecuteRun();
   }
   Reply reply = client_.NewReply();
@@ -53,24 +51,22 @@ void Pipeline::ExecuteRun() {
   bool is_repeated = false;
   // Blocked clients come before the present command, which has not run.
   bool yields = false;
-  const std::optional<RunResult> result =
-      RunNow(context, run_.plan(), mode, [&] {
-        if (is_repeated) reply.Truncate(completion_.begin());
-        while (!yields) {
-          Call(context, run_.command(), run_.arguments(), reply).Run();
-          if (is_repeated || !GoesOn(context, mode, reply)) break;
-          yields = service.ready_clients().any();
-        }
-        is_repeated = true;
-      });
+  const std::optional<RunResult> result = RunNow(context, run_.plan(), mode, [&] {
+    if (is_repeated) reply.Truncate(completion_.begin());
+    while (!yields) {
+      Call(context, run_.command(), run_.arguments(), reply).Run();
+      if (is_repeated || !GoesOn(context, mode, reply)) break;
+      yields = service.ready_clients().any();
+    }
+    is_repeated = true;
+  });
   const RedisCommand& command = run_.command();
   const Arguments arguments = run_.arguments();
   const int database = client_.state().database;
   const bool failed = !result || !result->error.empty();
   if (failed) reply.Truncate(completion_.begin());
   // The keys of the other commands were locked, too, so they could not be evicted for it.
-  if (yields ||
-      (result && failed && !result->outcome_unknown && !run_.is_single())) {
+  if (yields || (result && failed && !result->outcome_unknown && !run_.is_single())) {
     service.ready_clients().Serve();
     run_.Begin(command, arguments, database, service);
     return ExecuteRun();
@@ -87,8 +83,7 @@ void Pipeline::ExecuteRun() {
 }
 
 // Ends the present command of the run within its locks, if it can.
-bool Pipeline::GoesOn(const Context& context, const RunMode& mode,
-                      Reply& reply) {
+bool Pipeline::GoesOn(const Context& context, const RunMode& mode, Reply& reply) {
   ClientConnection& client = client_;
   Completion& completion = completion_;
   const RedisCommand& command = run_.command();
@@ -104,8 +99,8 @@ bool Pipeline::GoesOn(const Context& context, const RunMode& mode,
     completion.NoteWrite(*applied, /*one_write=*/true, mode);
   }
   const int64_t nanoseconds = stopwatch_.Lap();
-  completion.Record(command, run_.arguments(), client.state().database,
-                    nanoseconds, reply.Since(completion.begin()));
+  completion.Record(command, run_.arguments(), client.state().database, nanoseconds,
+                    reply.Since(completion.begin()));
   completion.End();
   completion.Begin();
   Consume();

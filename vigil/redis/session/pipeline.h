@@ -24,12 +24,8 @@ class Pipeline {
   using Result = RequestParser::Result;
 
   // `session` is only handed to commands.
-  Pipeline(Session& session, ClientConnection& client, Completion& completion,
-           JobRunner& jobs)
-      : session_(session),
-        client_(client),
-        completion_(completion),
-        jobs_(jobs) {}
+  Pipeline(Session& session, ClientConnection& client, Completion& completion, JobRunner& jobs)
+      : session_(session), client_(client), completion_(completion), jobs_(jobs) {}
 
   // Goes on to the next command. After kComplete it has arguments(), after kError an error().
   Result Next() { return parser_.Next() ? Result::kComplete : Parse(); }

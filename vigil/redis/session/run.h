@@ -28,8 +28,7 @@ class CommandRun {
   // What fits the first-level cache, with the values and the replies.
   static constexpr size_t kCommandsMax = 32;
 
-  void Begin(const RedisCommand& first, Arguments arguments, int database,
-             const Service& service) {
+  void Begin(const RedisCommand& first, Arguments arguments, int database, const Service& service) {
     // Adapts to how far the last one has come, if that was planned as long as it could be.
     if (!is_last()) {
       length_max_ = present_ + 1;
@@ -45,12 +44,10 @@ class CommandRun {
     nanoseconds_ = 0;
   }
   // Adds those that follow in `parser`, as far as they are sure to be admitted.
-  void Extend(const RequestParser& parser, int database, Service& service,
-              const acl::User& user) {
+  void Extend(const RequestParser& parser, int database, Service& service, const acl::User& user) {
     const RedisCommand* command = commands_[0];
     if (parser.Ahead(1).empty() || !SharesLocks(*command)) return;
-    for (std::string_view name = arguments_[0]; length_ < length_max_;
-         ++length_) {
+    for (std::string_view name = arguments_[0]; length_ < length_max_; ++length_) {
       const Arguments words = parser.Ahead(length_);
       if (words.empty()) break;
       if (words[0] != name) {
@@ -62,9 +59,8 @@ class CommandRun {
       if (!command->Accepts(words.size()) ||
           (!user.allows_everything() && CheckRights(user, *command, words)))
         break;
-      command->keys.fixed.ForEach(words, [&](std::string_view key) {
-        plan_.keys.emplace_back(key, KeyOptions{database});
-      });
+      command->keys.fixed.ForEach(
+          words, [&](std::string_view key) { plan_.keys.emplace_back(key, KeyOptions{database}); });
       plan_.flags |= command->flags;
       commands_[length_] = command;
     }
@@ -86,10 +82,8 @@ class CommandRun {
 
  private:
   static bool SharesLocks(const RedisCommand& command) {
-    return command.is_data() &&
-           !command.has(kAllKeys | kMayWrite | kBlocking | kPubSub | kStale) &&
-           command.keys.search == KeySpec::Search::kNone &&
-           !command.is_subcommand();
+    return command.is_data() && !command.has(kAllKeys | kMayWrite | kBlocking | kPubSub | kStale) &&
+           command.keys.search == KeySpec::Search::kNone && !command.is_subcommand();
   }
 
   Plan plan_;

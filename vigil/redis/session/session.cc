@@ -21,8 +21,7 @@ void Session::Run(absl::Time now) {
   BeginWaits();
   client_.EnforceLimits(pipeline_.memory_bytes(), waits());
   if (!client_.is_open()) blocked_.Abandon();
-  client_.PublishInfo(suspension_.is_deferred() || blocked_.has_waited(),
-                      suspension_.is_paused());
+  client_.PublishInfo(suspension_.is_deferred() || blocked_.has_waited(), suspension_.is_paused());
 }
 
 void Session::TakeMail() {
@@ -34,9 +33,7 @@ void Session::TakeMail() {
 }
 
 // An invalidation must not overtake the reply with the value that it is about.
-bool Session::MayPush() const {
-  return client_.is_open() && !suspension_.is_on_worker();
-}
+bool Session::MayPush() const { return client_.is_open() && !suspension_.is_on_worker(); }
 
 void Session::FlushPushed() {
   if (may_wait()) output().tail().append(mailbox().TakePushed());
@@ -59,8 +56,7 @@ bool Session::RunNextCommand() {
   const size_t max_output_bytes = client_.max_output_bytes();
   client_.CheckOutput(max_output_bytes);
   if (!client_.is_open() || ack_wait_.active() || suspension_.active() ||
-      (output().held() &&
-       !output().CanHold(client_.AckFor(state().queue.flags()))) ||
+      (output().held() && !output().CanHold(client_.AckFor(state().queue.flags()))) ||
       service().draining())
     return false;
   switch (pipeline_.Next()) {
@@ -87,8 +83,7 @@ void Session::Dispatch(Arguments arguments) {
   if (command == nullptr) {
     // A web page can make a browser send commands in the body of a request.
     if (Is(arguments[0], "post") || Is(arguments[0], "host:"))
-      return client_.Disconnect(
-          "it speaks HTTP, perhaps for a cross-protocol attack");
+      return client_.Disconnect("it speaks HTTP, perhaps for a cross-protocol attack");
     return Reject(service().commands().Find(arguments[0]), why.error);
   }
   const std::string refusal = CommandRefusal(client_, *command, arguments);
@@ -102,14 +97,12 @@ void Session::Dispatch(Arguments arguments) {
     state().queue.Add(*command, arguments);
     client_.NewReply().Status("QUEUED");
   } else {
-    if (command->has(kBlocking) && command->is_data())
-      blocked_.Begin(*command, arguments);
+    if (command->has(kBlocking) && command->is_data()) blocked_.Begin(*command, arguments);
     pipeline_.Execute(*command, arguments);
     // SUBSCRIBE and its kin answer with pushes, which CLIENT REPLY does not silence.
     if (command->has(kPubSub) && command->has(kSubscribed)) completion_.Begin();
   }
-  if (state().tracking && !state().in_multi &&
-      !command->name.starts_with("client|"))
+  if (state().tracking && !state().in_multi && !command->name.starts_with("client|"))
     state().tracking->excepted = false;
   EndReply();
 }
@@ -156,13 +149,11 @@ void Session::BeginWaits() {
 bool Session::wants_input() const {
   if (!client_.is_open() || client_.input_ended()) return false;
   // Back-pressure. A wait without a bound reads on, to notice that the client left.
-  return !is_busy() ||
-         client_.input().bytes().size() < InputBuffer::kReadBytesMax;
+  return !is_busy() || client_.input().bytes().size() < InputBuffer::kReadBytesMax;
 }
 
 absl::Time Session::deadline() const {
-  return std::min({suspension_.deadline(), ack_wait_.deadline(),
-                   client_.deadline(waits())});
+  return std::min({suspension_.deadline(), ack_wait_.deadline(), client_.deadline(waits())});
 }
 
 // Here, because dispatch/ does not know what a session holds.

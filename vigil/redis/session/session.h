@@ -42,8 +42,8 @@ class Session {
   // `wake` asks for a call of Run(); see Mailbox::SetWake. A client that is not
   // admitted (max_clients, protected mode) has its error in output(), and is done.
   // `from`: what HandOff() has returned in another service.
-  Session(Service& service, Peer peer, std::function<void()> wake,
-          absl::Time now, const Handoff* from = nullptr)
+  Session(Service& service, Peer peer, std::function<void()> wake, absl::Time now,
+          const Handoff* from = nullptr)
       : client_(service, std::move(peer), std::move(wake), now, from) {}
   // The end of a part may bring mail.
   ~Session() { mailbox().SetWake(nullptr); }
@@ -58,9 +58,7 @@ class Session {
   void Run(absl::Time now);
   // After each Run(): the write for whose Ack the replies have begun to wait, if any.
   // Answer it by EndAckWait() and another Run().
-  std::optional<OutputBuffer::Write> TakeAckRequest() {
-    return ack_wait_.TakeRequest();
-  }
+  std::optional<OutputBuffer::Write> TakeAckRequest() { return ack_wait_.TakeRequest(); }
   void EndAckWait(const absl::Status& status) { ack_wait_.SetAnswer(status); }
   // The client will send no more. Run() then finishes what it has sent.
   void EndInput() { client_.EndInput(); }
@@ -70,9 +68,7 @@ class Session {
   // When Run() is due even if nothing happens.
   absl::Time deadline() const;
   // After Service::Drain with kHandOff: whether the client can go on in another service.
-  bool CanHandOff() const {
-    return !is_busy() && !suspension_.active() && client_.CanHandOff();
-  }
+  bool CanHandOff() const { return !is_busy() && !suspension_.active() && client_.CanHandOff(); }
   // REQUIRES: CanHandOff(). Nothing but the destructor may follow.
   Handoff HandOff() { return client_.HandOff(); }
 
@@ -133,17 +129,14 @@ class Session {
 
   bool MayPush() const;
   // Whether something is under way that ends within a bounded time.
-  bool is_busy() const {
-    return ack_wait_.active() || suspension_.is_on_worker();
-  }
+  bool is_busy() const { return ack_wait_.active() || suspension_.is_on_worker(); }
   ClientConnection::Waits waits() const {
     return {.for_command = suspension_.active(), .for_ack = ack_wait_.active()};
   }
 
   ClientConnection client_;
   AckWait ack_wait_{client_.output()};
-  Suspension suspension_{client_,
-                         [this](const WriteReply& write) { Resume(write); }};
+  Suspension suspension_{client_, [this](const WriteReply& write) { Resume(write); }};
   Completion completion_{client_};
   JobRunner jobs_{*this, client_, suspension_, completion_};
   Pipeline pipeline_{*this, client_, completion_, jobs_};

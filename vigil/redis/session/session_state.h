@@ -28,8 +28,8 @@ struct SessionState {
   int database = 0;
   int protocol = 2;
   Login login;
-  std::optional<Ack> ack;  // else that of the options
-  Receipt last_write;      // for WAIT and CLIENT RECEIPT; index 0: none
+  std::optional<Ack> ack;              // else that of the options
+  Receipt last_write;                  // for WAIT and CLIENT RECEIPT; index 0: none
   std::optional<Freshness> freshness;  // of its reads; never kLocal
   Replies replies = Replies::kOn;
   bool monitor = false;
@@ -53,13 +53,12 @@ struct SessionState {
   }
   // Whether it means the same on another node: nothing in it waits for news of this one.
   bool is_portable() const {
-    return !has_subscriber_limits() && !tracking && !in_multi &&
-           queue.watched().empty() && cache_reads.empty();
+    return !has_subscriber_limits() && !tracking && !in_multi && queue.watched().empty() &&
+           cache_reads.empty();
   }
   bool has_subscriber_limits() const { return is_subscriber() || monitor; }
   bool is_subscriber() const {
-    return !subscriptions[kChannel].empty() ||
-           !subscriptions[kPattern].empty() ||
+    return !subscriptions[kChannel].empty() || !subscriptions[kPattern].empty() ||
            !subscriptions[kShardChannel].empty();
   }
 };

@@ -8,8 +8,7 @@ namespace vigil::redis {
 
 Suspension::Answer Suspension::Begin(Wait wait) {
   wait_ = std::move(wait);
-  return [this, mailbox = client_.shared_mailbox(),
-          number = ++number_](WriteReply write) {
+  return [this, mailbox = client_.shared_mailbox(), number = ++number_](WriteReply write) {
     // A task runs only while its session, and so this object, exists.
     mailbox->Post([this, number, reply = std::move(write)](Session&) {
       if (number_ == number) resume_(reply);
@@ -17,16 +16,14 @@ Suspension::Answer Suspension::Begin(Wait wait) {
   };
 }
 
-Suspension::Answer Suspension::Defer(absl::Time deadline,
-                                     WriteReply on_timeout) {
+Suspension::Answer Suspension::Defer(absl::Time deadline, WriteReply on_timeout) {
   if (!on_timeout) deadline = absl::InfiniteFuture();
   return Begin({Kind::kDeferred, deadline, std::move(on_timeout)});
 }
 
 void Suspension::Offload(Reply& reply, std::function<WriteReply()> work) {
   const absl::Status started = client_.service().workers().TryPost(
-      [run = std::move(work), answer = Delegate(),
-       mailbox = client_.shared_mailbox()] {
+      [run = std::move(work), answer = Delegate(), mailbox = client_.shared_mailbox()] {
         try {
           answer(run());
         } catch (const std::exception&) {  // no memory
@@ -40,9 +37,7 @@ void Suspension::Offload(Reply& reply, std::function<WriteReply()> work) {
 
 WriteReply Suspension::Interrupt(bool with_error) {
   if (!wait_.on_timeout || !with_error) return wait_.on_timeout;
-  return [](Reply& reply) {
-    reply.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
-  };
+  return [](Reply& reply) { reply.Error("UNBLOCKED client unblocked via CLIENT UNBLOCK"); };
 }
 
 }  // namespace vigil::redis

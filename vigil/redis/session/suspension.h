@@ -51,17 +51,13 @@ class Suspension {
   bool has_timed_out() const { return wait_.deadline <= client_.now(); }
 
   // Until the wait ends, Check() calls `check`, which returns when it is due again.
-  void SetCheck(std::function<absl::Time()> check) {
-    wait_.check = std::move(check);
-  }
+  void SetCheck(std::function<absl::Time()> check) { wait_.check = std::move(check); }
   void Check() {
     if (wait_.check) wait_.check_at = wait_.check();
   }
   void WakeAt(absl::Time time) { wait_.check_at = time; }
   // When Session::Run is due.
-  absl::Time deadline() const {
-    return std::min(wait_.deadline, wait_.check_at);
-  }
+  absl::Time deadline() const { return std::min(wait_.deadline, wait_.check_at); }
 
   bool active() const { return wait_.kind != Kind::kNone; }
   bool is_deferred() const { return wait_.kind == Kind::kDeferred; }

@@ -16,8 +16,7 @@
 namespace vigil::redis {
 
 inline constexpr std::string_view kNotNegatableError =
-    "ERR value is out of range, value must between -9223372036854775807 and "
-    "9223372036854775807";
+    "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807";
 
 // Replies with the number that a handle has returned, or its error. True: it is above 0.
 template <typename T>
@@ -51,8 +50,8 @@ void ReplyOptionalBulks(Reply& reply, const auto& values) {
 }
 
 // Runs `store`, which replaces `key` and returns its new size. Replies and notifies.
-void StoreResult(Call& call, EventClass type, std::string_view event,
-                 std::string_view key, auto store) {
+void StoreResult(Call& call, EventClass type, std::string_view event, std::string_view key,
+                 auto store) {
   const bool existed = call.Inspect(key).has_value();
   const auto size = store();
   if (ReplyCount(call, size)) {
@@ -75,22 +74,18 @@ inline constexpr TimeUnit kUnixMilliseconds{1, false};
 const TimeUnit* UnitNamed(std::string_view word);
 
 // Argument `i`, which must be at least `min`, as a time.
-std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit,
-                                      int64_t min);
+std::optional<absl::Time> ParseExpiry(Call& call, size_t i, TimeUnit unit, int64_t min);
 
 // Argument `i`, an integer. REQUIRES: min >= 0.
-std::optional<uint64_t> ParseAtLeast(Call& call, size_t i, int64_t min,
-                                     std::string_view error);
+std::optional<uint64_t> ParseAtLeast(Call& call, size_t i, int64_t min, std::string_view error);
 
 // Argument `i`. It may be infinite.
-std::optional<double> ParseDouble(
-    Call& call, size_t i,
-    std::string_view error = "ERR value is not a valid float");
+std::optional<double> ParseDouble(Call& call, size_t i,
+                                  std::string_view error = "ERR value is not a valid float");
 
 // Sets the flags that are named from argument `i` on. Returns the index of the next argument.
-size_t ParseFlags(
-    const Call& call, size_t i,
-    std::initializer_list<std::pair<std::string_view, bool*>> flags);
+size_t ParseFlags(const Call& call, size_t i,
+                  std::initializer_list<std::pair<std::string_view, bool*>> flags);
 
 // "key [count]"; without a count, 1.
 std::optional<uint64_t> ParsePopCount(Call& call);
@@ -106,15 +101,13 @@ struct MultiPop {
   uint64_t count = 1;
   std::optional<absl::Duration> timeout = {};  // if the command is kBlocking
 };
-std::optional<MultiPop> ParseMultiPop(Call& call, std::string_view front,
-                                      std::string_view back);
+std::optional<MultiPop> ParseMultiPop(Call& call, std::string_view front, std::string_view back);
 
 // After a key was given this expiry: `expire`, `persist`, or `del` if it is past.
 void NotifyExpiry(Call& call, std::string_view key, absl::Time at);
 
 // After a removal from a collection: `event`, and `del` if that was the last element.
-void NotifyRemoval(Call& call, EventClass type, std::string_view event,
-                   std::string_view key);
+void NotifyRemoval(Call& call, EventClass type, std::string_view event, std::string_view key);
 
 // As TYPE answers, in the order of ValueType.
 inline constexpr std::string_view kTypeNames[] = {"string", "list", "set",

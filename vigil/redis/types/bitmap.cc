@@ -22,8 +22,7 @@ std::optional<uint64_t> ParseBitOffset(Call& call, size_t i, int width = 0) {
   const bool in_fields = width > 0 && call[i].starts_with('#');
   const int64_t unit = in_fields ? width : 1;
   const int64_t number = ParseInteger(call[i].substr(in_fields)).value_or(-1);
-  if (number >= 0 && number < kBitsMax && number * unit < kBitsMax)
-    return number * unit;
+  if (number >= 0 && number < kBitsMax && number * unit < kBitsMax) return number * unit;
   return Refuse(call, "ERR bit offset is not an integer or out of range");
 }
 
@@ -55,12 +54,9 @@ std::optional<bool> ParseCountsBits(Call& call, size_t i) {
 }
 
 void BitCount(Call& call) {
-  if (call.size() == 3 || call.size() > 5)
-    return call.reply.Error(kSyntaxError);
+  if (call.size() == 3 || call.size() > 5) return call.reply.Error(kSyntaxError);
   std::optional<int64_t> start = 0, end = -1;
-  if (call.size() > 2 &&
-      (!(start = call.Integer(2)) || !(end = call.Integer(3))))
-    return;
+  if (call.size() > 2 && (!(start = call.Integer(2)) || !(end = call.Integer(3)))) return;
   const auto bits = ParseCountsBits(call, 4);
   if (!bits || !CheckString(call, call.Inspect(call[1]))) return;
   if (*start < 0 && *end < 0 && *start > *end) return call.reply.Integer(0);
@@ -71,8 +67,7 @@ void BitCount(Call& call) {
 void BitPos(Call& call) {
   const auto number = call.Integer(2);
   if (!number) return;
-  if (*number != 0 && *number != 1)
-    return call.reply.Error("ERR The bit argument must be 1 or 0.");
+  if (*number != 0 && *number != 1) return call.reply.Error("ERR The bit argument must be 1 or 0.");
   const bool wanted = *number == 1;
   if (call.size() > 6) return call.reply.Error(kSyntaxError);
   std::optional<int64_t> start = 0, end;
@@ -82,9 +77,8 @@ void BitPos(Call& call) {
   const auto key = call.Inspect(call[1]);
   if (!key) return call.reply.Integer(wanted ? -1 : 0);
   if (!CheckString(call, key)) return;
-  const auto found = call.data()
-                         .Bitmap({call[1], {call.database()}})
-                         .Find(wanted, {*start, end, *bits});
+  const auto found =
+      call.data().Bitmap({call[1], {call.database()}}).Find(wanted, {*start, end, *bits});
   if (CheckUnlessMissing(call, found))
     call.reply.Integer(found.ok() ? static_cast<int64_t>(*found) : -1);
 }
@@ -95,8 +89,7 @@ void BitOp(Call& call) {
   if (!Is(how, "and") && !Is(how, "or") && !Is(how, "xor") && !Is(how, "not"))
     return call.reply.Error(kSyntaxError);
   if (Is(how, "not") && sources.size() != 1)
-    return call.reply.Error(
-        "ERR BITOP NOT must be called with a single source key.");
+    return call.reply.Error("ERR BITOP NOT must be called with a single source key.");
   const auto bitmap = call.data().Bitmap(call.Key(2));
   StoreResult(call, EventClass::kString, "set", call[2], [&] {
     return Is(how, "and")   ? bitmap.StoreAnd(sources)
@@ -110,14 +103,12 @@ void BitOp(Call& call) {
 bool ParseBitField(Call& call, size_t i, BitField& field) {
   const std::string_view type = call[i + 1];
   field.is_signed = type.starts_with('i');
-  const int64_t width = field.is_signed || type.starts_with('u')
-                            ? ParseInteger(type.substr(1)).value_or(0)
-                            : 0;
+  const int64_t width =
+      field.is_signed || type.starts_with('u') ? ParseInteger(type.substr(1)).value_or(0) : 0;
   if (width < 1 || width > (field.is_signed ? 64 : 63))
-    return Reject(
-        call,
-        "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 "
-        "is not supported but i64 is.");
+    return Reject(call,
+                  "ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not "
+                  "supported but i64 is.");
   field.width = static_cast<int>(width);
   const auto offset = ParseBitOffset(call, i + 2, field.width);
   if (!offset) return false;
@@ -174,8 +165,7 @@ void BitFields(Call& call) {
   uint64_t written_bits = 0;
   for (const BitField& field : *fields) {
     if (field.action != BitField::Action::kGet)
-      written_bits = std::max(
-          written_bits, field.offset + static_cast<uint64_t>(field.width));
+      written_bits = std::max(written_bits, field.offset + static_cast<uint64_t>(field.width));
   }
   if (written_bits == 0) return GetBitFields(call, *fields);
   if (call.command.has(kReadOnly))
@@ -183,8 +173,7 @@ void BitFields(Call& call) {
   if (!CheckLength(call, 0, (written_bits + 7) / 8)) return;
   const auto results = call.data().Bitmap(call.Key(1)).UpdateFields(*fields);
   if (!call.Check(results)) return;
-  if (results->value.changed)
-    call.Notify(EventClass::kString, "setbit", call[1]);
+  if (results->value.changed) call.Notify(EventClass::kString, "setbit", call[1]);
   call.reply.Array(fields->size());
   for (const std::optional<int64_t>& number : results->value.numbers) {
     if (number) {
@@ -198,16 +187,15 @@ void BitFields(Call& call) {
 }  // namespace
 
 void AddBitmapCommands(CommandTable& table) {
-  table.Add("bitmap",
-            {
-                {"bitcount", -2, kReadOnly, BitCount, kKey},
-                {"bitfield", -2, kGrows, BitFields, kKey},
-                {"bitfield_ro", -2, kReadOnly | kFast, BitFields, kKey},
-                {"bitop", -4, kGrows, BitOp, {2, -1, 1}},
-                {"bitpos", -3, kReadOnly, BitPos, kKey},
-                {"getbit", 3, kReadOnly | kFast, GetBit, kKey},
-                {"setbit", 4, kGrows, SetBit, kKey},
-            });
+  table.Add("bitmap", {
+                          {"bitcount", -2, kReadOnly, BitCount, kKey},
+                          {"bitfield", -2, kGrows, BitFields, kKey},
+                          {"bitfield_ro", -2, kReadOnly | kFast, BitFields, kKey},
+                          {"bitop", -4, kGrows, BitOp, {2, -1, 1}},
+                          {"bitpos", -3, kReadOnly, BitPos, kKey},
+                          {"getbit", 3, kReadOnly | kFast, GetBit, kKey},
+                          {"setbit", 4, kGrows, SetBit, kKey},
+                      });
 }
 
 }  // namespace vigil::redis

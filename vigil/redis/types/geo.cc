@@ -21,8 +21,7 @@ std::optional<GeoPoint> GeoParsePoint(Call& call, size_t i) {
   const auto latitude = longitude ? ParseDouble(call, i + 1) : std::nullopt;
   if (!latitude) return std::nullopt;
   if (const GeoPoint point{*longitude, *latitude}; point.valid()) return point;
-  return Refuse(call, Sprintf("ERR invalid longitude,latitude pair %f,%f",
-                              *longitude, *latitude));
+  return Refuse(call, Sprintf("ERR invalid longitude,latitude pair %f,%f", *longitude, *latitude));
 }
 
 // In meters.
@@ -31,8 +30,7 @@ std::optional<double> GeoParseUnit(Call& call, size_t i) {
   if (Is(call[i], "km")) return 1000;
   if (Is(call[i], "ft")) return 0.3048;
   if (Is(call[i], "mi")) return 1609.34;
-  return Refuse(call,
-                "ERR unsupported unit provided. please use M, KM, FT, MI");
+  return Refuse(call, "ERR unsupported unit provided. please use M, KM, FT, MI");
 }
 
 void GeoReplyPoint(Call& call, const GeoPoint& point) {
@@ -41,9 +39,7 @@ void GeoReplyPoint(Call& call, const GeoPoint& point) {
   call.reply.Double(point.latitude);
 }
 
-void GeoReplyDistance(Call& call, double distance) {
-  call.reply.Bulk(Sprintf("%.4f", distance));
-}
+void GeoReplyDistance(Call& call, double distance) { call.reply.Bulk(Sprintf("%.4f", distance)); }
 
 void GeoAdd(Call& call) {
   bool nx = false, xx = false, ch = false;
@@ -66,8 +62,7 @@ void GeoAdd(Call& call) {
 }
 
 void GeoPos(Call& call) {
-  const auto points =
-      call.data().Geo(call.Key(1)).Positions(call.arguments.subspan(2));
+  const auto points = call.data().Geo(call.Key(1)).Positions(call.arguments.subspan(2));
   if (!call.Check(points)) return;
   call.reply.Array(points->size());
   for (const auto& point : *points) {
@@ -80,8 +75,7 @@ void GeoPos(Call& call) {
 }
 
 void GeoHash(Call& call) {
-  const auto hashes =
-      call.data().Geo(call.Key(1)).Geohashes(call.arguments.subspan(2));
+  const auto hashes = call.data().Geo(call.Key(1)).Geohashes(call.arguments.subspan(2));
   if (call.Check(hashes)) ReplyOptionalBulks(call.reply, *hashes);
 }
 
@@ -103,8 +97,7 @@ enum class GeoSyntax { kRadius, kRadiusByMember, kSearch };
 // One run of any of the six searches. A method that returns false has replied with an error.
 class GeoSearchCommand {
  public:
-  GeoSearchCommand(Call& call, GeoSyntax syntax)
-      : call_(call), syntax_(syntax) {
+  GeoSearchCommand(Call& call, GeoSyntax syntax) : call_(call), syntax_(syntax) {
     if (is_search() && call.command.has(kWrite)) destination_ = call[next_++];
     source_ = call.Key(next_++);
   }
@@ -114,34 +107,27 @@ class GeoSearchCommand {
     if (!call_.Check(size)) return;
     source_exists_ = *size > 0;
     if (!Parse() || !Validate()) return;
-    if (query_.count != UINT64_MAX && !query_.any &&
-        query_.order == GeoOrder::kUnsorted)
+    if (query_.count != UINT64_MAX && !query_.any && query_.order == GeoOrder::kUnsorted)
       query_.order = GeoOrder::kNearestFirst;
     if (!destination_) return ReplyMatches();
-    const auto destination =
-        call_.data().Geo({*destination_, {call_.database()}});
-    StoreResult(
-        call_, EventClass::kSortedSet,
-        is_search() ? "geosearchstore" : "georadiusstore", *destination_,
-        [&] { return destination.StoreSearch(source_.name, query_, store_); });
+    const auto destination = call_.data().Geo({*destination_, {call_.database()}});
+    StoreResult(call_, EventClass::kSortedSet, is_search() ? "geosearchstore" : "georadiusstore",
+                *destination_,
+                [&] { return destination.StoreSearch(source_.name, query_, store_); });
   }
 
  private:
   bool is_search() const { return syntax_ == GeoSyntax::kSearch; }
-  size_t details() const {
-    return size_t{with_distance_} + with_hash_ + with_position_;
-  }
+  size_t details() const { return size_t{with_distance_} + with_hash_ + with_position_; }
 
   bool Take(std::string_view keyword, size_t operands = 0) {
-    const bool found =
-        next_ + operands < call_.size() && Is(call_[next_], keyword);
+    const bool found = next_ + operands < call_.size() && Is(call_[next_], keyword);
     next_ += found;
     return found;
   }
 
   bool Parse() {
-    if (syntax_ == GeoSyntax::kRadius && !(ParseCenter() && ParseRadius()))
-      return false;
+    if (syntax_ == GeoSyntax::kRadius && !(ParseCenter() && ParseRadius())) return false;
     if (syntax_ == GeoSyntax::kRadiusByMember) {
       if (!source_exists_) {  // Redis does not look at these three arguments then
         query_ = {.member = "", .radius = 0};
@@ -176,8 +162,7 @@ class GeoSearchCommand {
       query_.order = GeoOrder::kFarthestFirst;
     } else if (writes && is_search() && Take("storedist")) {
       store_.distances = true;
-    } else if (writes && !is_search() &&
-               (Take("store", 1) || Take("storedist", 1))) {
+    } else if (writes && !is_search() && (Take("store", 1) || Take("storedist", 1))) {
       store_.distances = Is(call_[next_ - 1], "storedist");
       destination_ = call_[next_++];
     } else {
@@ -197,15 +182,13 @@ class GeoSearchCommand {
     if (!source_exists_) return true;
     const auto score = call_.data().SortedSet(source_).Score(*query_.member);
     return CheckUnlessMissing(call_, score) &&
-           (score.ok() ||
-            Reject(call_, "ERR could not decode requested zset member"));
+           (score.ok() || Reject(call_, "ERR could not decode requested zset member"));
   }
 
   bool ParseRadius() {
     query_.radius = ParseDouble(call_, next_++, "ERR need numeric radius");
     if (!query_.radius) return false;
-    if (*query_.radius < 0)
-      return Reject(call_, "ERR radius cannot be negative");
+    if (*query_.radius < 0) return Reject(call_, "ERR radius cannot be negative");
     return ParseUnit();
   }
 
@@ -214,8 +197,7 @@ class GeoSearchCommand {
     if (!width) return false;
     const auto height = ParseDouble(call_, next_++, "ERR need numeric height");
     if (!height) return false;
-    if (*width < 0 || *height < 0)
-      return Reject(call_, "ERR height or width cannot be negative");
+    if (*width < 0 || *height < 0) return Reject(call_, "ERR height or width cannot be negative");
     query_.box = {*width, *height};
     return ParseUnit();
   }
@@ -234,18 +216,14 @@ class GeoSearchCommand {
 
   bool Validate() {
     if (destination_ && details() > 0)
-      return Reject(
-          call_,
-          Concat({"ERR ",
-                  is_search() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS",
-                  " is not compatible with WITHDIST, WITHHASH and WITHCOORD "
-                  "options"}));
+      return Reject(call_,
+                    Concat({"ERR ", is_search() ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS",
+                            " is not compatible with WITHDIST, WITHHASH and WITHCOORD options"}));
     const auto lacks = [&](std::string_view options) {
-      return Reject(call_, Concat({"ERR exactly one of ", options,
-                                   " can be specified for ", call_[0]}));
+      return Reject(call_,
+                    Concat({"ERR exactly one of ", options, " can be specified for ", call_[0]}));
     };
-    if (!query_.center && !query_.member)
-      return lacks("FROMMEMBER or FROMLONLAT");
+    if (!query_.center && !query_.member) return lacks("FROMMEMBER or FROMLONLAT");
     if (!query_.radius && !query_.box) return lacks("BYRADIUS and BYBOX");
     if (query_.any && query_.count == UINT64_MAX)
       return Reject(call_, "ERR the ANY argument requires COUNT argument");
@@ -285,22 +263,19 @@ void GeoSearch(Call& call) {
 
 void AddGeoCommands(CommandTable& table) {
   using enum GeoSyntax;
-  table.Add("geo",
-            {
-                {"geoadd", -5, kGrows, GeoAdd, kKey},
-                {"geodist", -4, kReadOnly, GeoDist, kKey},
-                {"geohash", -2, kReadOnly, GeoHash, kKey},
-                {"geopos", -2, kReadOnly, GeoPos, kKey},
-                {"georadius", -6, kGrows, GeoSearch<kRadius>,
-                 KeySpec::StoreOption(6)},
-                {"georadius_ro", -6, kReadOnly, GeoSearch<kRadius>, kKey},
-                {"georadiusbymember", -5, kGrows, GeoSearch<kRadiusByMember>,
-                 KeySpec::StoreOption(5)},
-                {"georadiusbymember_ro", -5, kReadOnly,
-                 GeoSearch<kRadiusByMember>, kKey},
-                {"geosearch", -7, kReadOnly, GeoSearch<kSearch>, kKey},
-                {"geosearchstore", -8, kGrows, GeoSearch<kSearch>, kTwoKeys},
-            });
+  table.Add("geo", {
+                       {"geoadd", -5, kGrows, GeoAdd, kKey},
+                       {"geodist", -4, kReadOnly, GeoDist, kKey},
+                       {"geohash", -2, kReadOnly, GeoHash, kKey},
+                       {"geopos", -2, kReadOnly, GeoPos, kKey},
+                       {"georadius", -6, kGrows, GeoSearch<kRadius>, KeySpec::StoreOption(6)},
+                       {"georadius_ro", -6, kReadOnly, GeoSearch<kRadius>, kKey},
+                       {"georadiusbymember", -5, kGrows, GeoSearch<kRadiusByMember>,
+                        KeySpec::StoreOption(5)},
+                       {"georadiusbymember_ro", -5, kReadOnly, GeoSearch<kRadiusByMember>, kKey},
+                       {"geosearch", -7, kReadOnly, GeoSearch<kSearch>, kKey},
+                       {"geosearchstore", -8, kGrows, GeoSearch<kSearch>, kTwoKeys},
+                   });
 }
 
 }  // namespace vigil::redis

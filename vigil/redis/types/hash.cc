@@ -19,11 +19,9 @@ HashHandle<> HashOf(Call& call) { return call.data().Hash(call.Key(1)); }
 
 template <bool replies_ok>
 void HSet(Call& call) {
-  if (call.size() % 2 != 0)
-    return call.reply.Error(WrongArityError(call.command.name));
+  if (call.size() % 2 != 0) return call.reply.Error(WrongArityError(call.command.name));
   absl::InlinedVector<std::pair<std::string_view, std::string_view>, 8> fields;
-  for (size_t i = 2; i < call.size(); i += 2)
-    fields.emplace_back(call[i], call[i + 1]);
+  for (size_t i = 2; i < call.size(); i += 2) fields.emplace_back(call[i], call[i + 1]);
   const auto added = HashOf(call).SetMany(fields);
   if (!call.Check(added)) return;
   call.Notify(EventClass::kHash, "hset", call[1]);
@@ -35,8 +33,7 @@ void HSet(Call& call) {
 }
 
 void HSetNx(Call& call) {
-  if (ReplyCount(call,
-                 HashOf(call).Set(call[2], call[3], {.only_if_absent = true})))
+  if (ReplyCount(call, HashOf(call).Set(call[2], call[3], {.only_if_absent = true})))
     call.Notify(EventClass::kHash, "hset", call[1]);
 }
 
@@ -61,8 +58,7 @@ void HIncrBy(Call& call) {
 void HIncrByFloat(Call& call) {
   const auto delta = ParseDecimal(call[3]);
   if (!delta) return call.reply.Error("ERR value is not a valid float");
-  if (std::isinf(*delta))
-    return call.reply.Error("ERR value is NaN or Infinity");
+  if (std::isinf(*delta)) return call.reply.Error("ERR value is NaN or Infinity");
   const auto sum = HashOf(call).IncrementDecimal(call[2], call[3]);
   if (ReasonOf(sum.status()) == Reason::kNotAFloat)
     return call.reply.Error("ERR hash value is not a float");
@@ -93,8 +89,7 @@ void HLen(Call& call) { ReplyCount(call, HashOf(call).Size()); }
 
 void HStrlen(Call& call) {
   const auto size = HashOf(call).ValueSize(call[2]);
-  if (CheckUnlessMissing(call, size))
-    call.reply.Integer(static_cast<int64_t>(size.value_or(0)));
+  if (CheckUnlessMissing(call, size)) call.reply.Integer(static_cast<int64_t>(size.value_or(0)));
 }
 
 void ReplyHashEntries(Call& call, absl::Span<const HashHandle<>::Entry> entries,
@@ -125,8 +120,7 @@ void HVals(Call& call) {
 void HScan(Call& call) {
   const auto scan = ParseScan(call, ValueType::kHash);
   if (!scan) return;
-  if (scan->no_values)
-    return ReplyScanOfNames(call, HashOf(call).ScanFields(*scan));
+  if (scan->no_values) return ReplyScanOfNames(call, HashOf(call).ScanFields(*scan));
   const auto page = HashOf(call).Scan(*scan);
   if (!call.Check(page)) return;
   BeginScanReply(call, page->cursor);
@@ -137,8 +131,7 @@ void HScan(Call& call) {
 void HRandField(Call& call) {
   const auto sample = ParseSample(call, "withvalues");
   if (!sample) return;
-  if (call.size() < 4)
-    return ReplySampleOfNames(call, HashOf(call).SampleFields(*sample));
+  if (call.size() < 4) return ReplySampleOfNames(call, HashOf(call).SampleFields(*sample));
   const auto entries = HashOf(call).Sample(*sample);
   if (!call.Check(entries)) return;
   const bool nested = call.reply.protocol() == 3;

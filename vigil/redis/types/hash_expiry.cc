@@ -15,16 +15,13 @@
 namespace vigil::redis {
 namespace {
 
-std::optional<absl::Time> ParseFieldExpiry(Call& call, size_t i,
-                                           TimeUnit unit) {
-  constexpr int64_t kLatestMs =
-      (int64_t{1} << 46) - 1;  // Redis has 46 bits for it
+std::optional<absl::Time> ParseFieldExpiry(Call& call, size_t i, TimeUnit unit) {
+  constexpr int64_t kLatestMs = (int64_t{1} << 46) - 1;  // Redis has 46 bits for it
   if (ParseInteger(call[i]).value_or(0) < 0)
     return Refuse(call, "ERR invalid expire time, must be >= 0");
   const std::optional<absl::Time> at = ParseExpiry(call, i, unit, 0);
   if (at > absl::FromUnixMillis(kLatestMs))
-    return Refuse(
-        call, "ERR invalid expire time in '" + call.command.name + "' command");
+    return Refuse(call, "ERR invalid expire time in '" + call.command.name + "' command");
   return at;
 }
 
@@ -42,16 +39,11 @@ std::optional<FieldsToExpire> ParseFieldsToExpire(Call& call) {
       if (!parsed.fields.empty())
         return Refuse(call, "ERR FIELDS keyword specified multiple times");
       if (i + 2 >= call.size())
-        return Refuse(
-            call,
-            "ERR FIELDS requires at least numfields and one field argument");
-      const auto count =
-          static_cast<size_t>(ParseInteger(call[++i]).value_or(0));
+        return Refuse(call, "ERR FIELDS requires at least numfields and one field argument");
+      const auto count = static_cast<size_t>(ParseInteger(call[++i]).value_or(0));
       if (count == 0 || count > INT32_MAX)
-        return Refuse(call,
-                      "ERR Parameter `numFields` should be greater than 0");
-      if (i + count >= call.size())
-        return Refuse(call, "ERR wrong number of arguments");
+        return Refuse(call, "ERR Parameter `numFields` should be greater than 0");
+      if (i + count >= call.size()) return Refuse(call, "ERR wrong number of arguments");
       parsed.fields = call.arguments.subspan(i + 1, count);
       i += count;
       continue;
@@ -61,8 +53,7 @@ std::optional<FieldsToExpire> ParseFieldsToExpire(Call& call) {
                           : Is(call[i], "gt") ? ExpireIf::kGreater
                           : Is(call[i], "lt") ? ExpireIf::kLess
                                               : ExpireIf::kAlways;
-    if (when == ExpireIf::kAlways)
-      return Refuse(call, Concat({"ERR unknown argument: ", call[i]}));
+    if (when == ExpireIf::kAlways) return Refuse(call, Concat({"ERR unknown argument: ", call[i]}));
     conflict |= parsed.when != ExpireIf::kAlways && parsed.when != when;
     parsed.when = when;
   }
@@ -75,16 +66,11 @@ std::optional<FieldsToExpire> ParseFieldsToExpire(Call& call) {
 std::optional<Arguments> ParseFieldList(Call& call, const HashHandle<>& hash) {
   if (!call.Check(hash.Size())) return std::nullopt;
   if (!Is(call[2], "fields"))
-    return Refuse(call,
-                  "ERR Mandatory argument FIELDS is missing or not at the "
-                  "right position");
+    return Refuse(call, "ERR Mandatory argument FIELDS is missing or not at the right position");
   const int64_t count = ParseInteger(call[3]).value_or(0);
-  if (count < 1)
-    return Refuse(call, "ERR Number of fields must be a positive integer");
+  if (count < 1) return Refuse(call, "ERR Number of fields must be a positive integer");
   if (static_cast<size_t>(count) != call.size() - 4)
-    return Refuse(
-        call,
-        "ERR The `numfields` parameter must match the number of arguments");
+    return Refuse(call, "ERR The `numfields` parameter must match the number of arguments");
   return call.arguments.subspan(4);
 }
 
@@ -97,12 +83,11 @@ void NotifyFieldExpiries(Call& call, const std::vector<FieldExpiry>& results,
     NotifyRemoval(call, EventClass::kHash, "hdel", call[1]);
 }
 
-void ReplyFieldExpiries(Call& call, const std::vector<FieldExpiry>& results,
-                        std::string_view event, int unchanged) {
+void ReplyFieldExpiries(Call& call, const std::vector<FieldExpiry>& results, std::string_view event,
+                        int unchanged) {
   call.reply.Array(results.size());
   for (const FieldExpiry each : results)
-    call.reply.Integer(
-        each == FieldExpiry::kUnchanged ? unchanged : static_cast<int>(each));
+    call.reply.Integer(each == FieldExpiry::kUnchanged ? unchanged : static_cast<int>(each));
   NotifyFieldExpiries(call, results, event);
 }
 
@@ -114,10 +99,8 @@ void HExpire(Call& call) {
   if (!at) return;
   const auto parsed = ParseFieldsToExpire(call);
   if (!parsed) return;
-  const auto results =
-      hash.ExpireAt(parsed->fields, *at, {.when = parsed->when});
-  if (call.Check(results))
-    ReplyFieldExpiries(call, results->value, "hexpire", 0);
+  const auto results = hash.ExpireAt(parsed->fields, *at, {.when = parsed->when});
+  if (call.Check(results)) ReplyFieldExpiries(call, results->value, "hexpire", 0);
 }
 
 void HPersist(Call& call) {
@@ -125,8 +108,7 @@ void HPersist(Call& call) {
   const auto fields = ParseFieldList(call, hash);
   if (!fields) return;
   const auto results = hash.Persist(*fields);
-  if (call.Check(results))
-    ReplyFieldExpiries(call, results->value, "hpersist", -1);
+  if (call.Check(results)) ReplyFieldExpiries(call, results->value, "hpersist", -1);
 }
 
 // Unlike TTL, it rounds up.
@@ -141,10 +123,9 @@ void HTtl(Call& call) {
   const absl::Duration step = absl::Milliseconds(unit.milliseconds);
   call.reply.Array(times->size());
   for (const std::optional<absl::Time>& at : *times) {
-    call.reply.Integer(!at ? -2
-                       : at == absl::InfiniteFuture()
-                           ? -1
-                           : absl::Ceil(*at - base, step) / step);
+    call.reply.Integer(!at                            ? -2
+                       : at == absl::InfiniteFuture() ? -1
+                                                      : absl::Ceil(*at - base, step) / step);
   }
 }
 
@@ -158,14 +139,11 @@ struct FieldsWithExpiry {
 
 // "FIELDS count ..." at argument `i`, which becomes the last of them.
 bool ParseCountedFields(Call& call, size_t& i, size_t width, Arguments& words) {
-  if (!words.empty())
-    return Reject(call, "ERR FIELDS keyword specified multiple times");
+  if (!words.empty()) return Reject(call, "ERR FIELDS keyword specified multiple times");
   if (++i == call.size()) return Reject(call, "ERR wrong number of arguments");
   const auto count = static_cast<size_t>(ParseInteger(call[i]).value_or(0));
-  if (count == 0 || count > INT32_MAX)
-    return Reject(call, "ERR invalid number of fields");
-  if (i + count * width >= call.size())
-    return Reject(call, "ERR wrong number of arguments");
+  if (count == 0 || count > INT32_MAX) return Reject(call, "ERR invalid number of fields");
+  if (i + count * width >= call.size()) return Reject(call, "ERR wrong number of arguments");
   words = call.arguments.subspan(i + 1, count * width);
   i += words.size();
   return true;
@@ -177,19 +155,16 @@ std::optional<FieldsWithExpiry> ParseFieldsWithExpiry(Call& call, bool is_set) {
     const std::string_view word = call[i];
     const TimeUnit* const unit = UnitNamed(word);
     if (Is(word, "fields")) {
-      if (!ParseCountedFields(call, i, is_set ? 2 : 1, parsed.words))
-        return std::nullopt;
+      if (!ParseCountedFields(call, i, is_set ? 2 : 1, parsed.words)) return std::nullopt;
     } else if (is_set && (Is(word, "fnx") || Is(word, "fxx"))) {
       if (parsed.when != When::kAlways)
-        return Refuse(call,
-                      "ERR Only one of FXX or FNX arguments can be specified");
+        return Refuse(call, "ERR Only one of FXX or FNX arguments can be specified");
       parsed.when = Is(word, "fnx") ? When::kIfAbsent : When::kIfPresent;
     } else if (!unit && !Is(word, is_set ? "keepttl" : "persist")) {
       return Refuse(call, Concat({"ERR unknown argument: ", word}));
     } else if (parsed.at || parsed.keep_ttl) {
       return Refuse(call, Concat({"ERR Only one of EX, PX, EXAT, PXAT or ",
-                                  is_set ? "KEEPTTL" : "PERSIST",
-                                  " arguments can be specified"}));
+                                  is_set ? "KEEPTTL" : "PERSIST", " arguments can be specified"}));
     } else if (unit) {
       if (++i == call.size()) return Refuse(call, "ERR missing expire time");
       parsed.at = ParseFieldExpiry(call, i, *unit);
@@ -216,11 +191,9 @@ void HSetEx(Call& call) {
     if (parsed->when == When::kAlways) continue;
     const auto exists = hash.Contains(fields.back());
     if (!call.Check(exists)) return;
-    if (*exists != (parsed->when == When::kIfPresent))
-      return call.reply.Integer(0);
+    if (*exists != (parsed->when == When::kIfPresent)) return call.reply.Integer(0);
   }
-  if (!call.Check(hash.SetMany(entries, {.keep_ttl = parsed->keep_ttl})))
-    return;
+  if (!call.Check(hash.SetMany(entries, {.keep_ttl = parsed->keep_ttl}))) return;
   call.Notify(EventClass::kHash, "hset", call[1]);
   call.reply.Integer(1);
   if (!parsed->at) return;
@@ -244,9 +217,8 @@ void HGetEx(Call& call) {
     for (size_t i = 0; i < values->size(); ++i) {
       if (results->value[i] == FieldExpiry::kNoSuchField) (*values)[i].reset();
     }
-    NotifyFieldExpiries(
-        call, results->value,
-        parsed->at == absl::InfiniteFuture() ? "hpersist" : "hexpire");
+    NotifyFieldExpiries(call, results->value,
+                        parsed->at == absl::InfiniteFuture() ? "hpersist" : "hexpire");
   }
   ReplyOptionalBulks(call.reply, *values);
 }
@@ -258,31 +230,27 @@ void HGetDel(Call& call) {
   const auto values = hash.PopMany(*fields);
   if (!call.Check(values)) return;
   ReplyOptionalBulks(call.reply, values->value);
-  if (std::ranges::any_of(values->value,
-                          [](const auto& value) { return value.has_value(); }))
+  if (std::ranges::any_of(values->value, [](const auto& value) { return value.has_value(); }))
     NotifyRemoval(call, EventClass::kHash, "hdel", call[1]);
 }
 
 }  // namespace
 
 void AddHashExpiryCommands(CommandTable& table) {
-  table.Add(
-      "hash",
-      {
-          {"hexpire", -6, kWrite | kFast, HExpire<kSeconds>, kKey},
-          {"hexpireat", -6, kWrite | kFast, HExpire<kUnixSeconds>, kKey},
-          {"hexpiretime", -5, kReadOnly | kFast, HTtl<kUnixSeconds>, kKey},
-          {"hgetdel", -5, kWrite | kFast, HGetDel, kKey},
-          {"hgetex", -5, kWrite | kFast, HGetEx, kKey},
-          {"hpersist", -5, kWrite | kFast, HPersist, kKey},
-          {"hpexpire", -6, kWrite | kFast, HExpire<kMilliseconds>, kKey},
-          {"hpexpireat", -6, kWrite | kFast, HExpire<kUnixMilliseconds>, kKey},
-          {"hpexpiretime", -5, kReadOnly | kFast, HTtl<kUnixMilliseconds>,
-           kKey},
-          {"hpttl", -5, kReadOnly | kFast, HTtl<kMilliseconds>, kKey},
-          {"hsetex", -6, kGrows | kFast, HSetEx, kKey},
-          {"httl", -5, kReadOnly | kFast, HTtl<kSeconds>, kKey},
-      });
+  table.Add("hash", {
+                        {"hexpire", -6, kWrite | kFast, HExpire<kSeconds>, kKey},
+                        {"hexpireat", -6, kWrite | kFast, HExpire<kUnixSeconds>, kKey},
+                        {"hexpiretime", -5, kReadOnly | kFast, HTtl<kUnixSeconds>, kKey},
+                        {"hgetdel", -5, kWrite | kFast, HGetDel, kKey},
+                        {"hgetex", -5, kWrite | kFast, HGetEx, kKey},
+                        {"hpersist", -5, kWrite | kFast, HPersist, kKey},
+                        {"hpexpire", -6, kWrite | kFast, HExpire<kMilliseconds>, kKey},
+                        {"hpexpireat", -6, kWrite | kFast, HExpire<kUnixMilliseconds>, kKey},
+                        {"hpexpiretime", -5, kReadOnly | kFast, HTtl<kUnixMilliseconds>, kKey},
+                        {"hpttl", -5, kReadOnly | kFast, HTtl<kMilliseconds>, kKey},
+                        {"hsetex", -6, kGrows | kFast, HSetEx, kKey},
+                        {"httl", -5, kReadOnly | kFast, HTtl<kSeconds>, kKey},
+                    });
 }
 
 }  // namespace vigil::redis

@@ -13,16 +13,13 @@ namespace {
 
 // As Call::Check, with Redis' codes for the two errors of this type.
 bool CheckHyperLogLog(Call& call, const absl::Status& status) {
-  const bool foreign =
-      absl::IsInvalidArgument(status) && ReasonOf(status) == Reason::kNone;
+  const bool foreign = absl::IsInvalidArgument(status) && ReasonOf(status) == Reason::kNone;
   if (!foreign && !absl::IsOutOfRange(status)) return call.Check(status);
-  return Reject(call, absl::StrCat(foreign ? "WRONGTYPE " : "INVALIDOBJ ",
-                                   status.message()));
+  return Reject(call, absl::StrCat(foreign ? "WRONGTYPE " : "INVALIDOBJ ", status.message()));
 }
 
 void PfAdd(Call& call) {
-  const auto changed =
-      call.data().HyperLogLog(call.Key(1)).AddMany(call.arguments.subspan(2));
+  const auto changed = call.data().HyperLogLog(call.Key(1)).AddMany(call.arguments.subspan(2));
   if (!CheckHyperLogLog(call, changed.status())) return;
   if (changed->value) call.Notify(EventClass::kString, "pfadd", call[1]);
   call.reply.Integer(changed->value);
@@ -30,15 +27,12 @@ void PfAdd(Call& call) {
 
 void PfCount(Call& call) {
   for (size_t i = 2; i < call.size(); ++i) call.Key(i);  // for tracking
-  const auto count =
-      call.data().HyperLogLog(call.Key(1)).Count(call.arguments.subspan(2));
-  if (CheckHyperLogLog(call, count.status()))
-    call.reply.Integer(static_cast<int64_t>(*count));
+  const auto count = call.data().HyperLogLog(call.Key(1)).Count(call.arguments.subspan(2));
+  if (CheckHyperLogLog(call, count.status())) call.reply.Integer(static_cast<int64_t>(*count));
 }
 
 void PfMerge(Call& call) {
-  const auto merged =
-      call.data().HyperLogLog(call.Key(1)).Merge(call.arguments.subspan(2));
+  const auto merged = call.data().HyperLogLog(call.Key(1)).Merge(call.arguments.subspan(2));
   if (!CheckHyperLogLog(call, merged.status())) return;
   call.Notify(EventClass::kString, "pfadd", call[1]);
   call.reply.Ok();

@@ -42,8 +42,7 @@ void Type(Call& call) {
 }
 
 void SetExpiry(Call& call, absl::Time at, ExpireIf when) {
-  const auto set = call.data().ExpireAt(
-      call[1], at, {.when = when, .database = call.database()});
+  const auto set = call.data().ExpireAt(call[1], at, {.when = when, .database = call.database()});
   if (!call.Check(set)) return;
   if (set->applied) NotifyExpiry(call, call[1], at);
   call.reply.Integer(set->applied);
@@ -52,24 +51,18 @@ void SetExpiry(Call& call, absl::Time at, ExpireIf when) {
 template <const TimeUnit& unit>
 void Expire(Call& call) {
   bool nx = false, xx = false, gt = false, lt = false;
-  const size_t end =
-      ParseFlags(call, 3, {{"nx", &nx}, {"xx", &xx}, {"gt", &gt}, {"lt", &lt}});
-  if (end < call.size())
-    return call.reply.Error(Concat({"ERR Unsupported option ", call[end]}));
+  const size_t end = ParseFlags(call, 3, {{"nx", &nx}, {"xx", &xx}, {"gt", &gt}, {"lt", &lt}});
+  if (end < call.size()) return call.reply.Error(Concat({"ERR Unsupported option ", call[end]}));
   if (nx && (xx || gt || lt)) {
-    return call.reply.Error(
-        "ERR NX and XX, GT or LT options at the same time are not compatible");
+    return call.reply.Error("ERR NX and XX, GT or LT options at the same time are not compatible");
   }
   if (gt && lt)
-    return call.reply.Error(
-        "ERR GT and LT options at the same time are not compatible");
-  const auto at =
-      ParseExpiry(call, 2, unit, std::numeric_limits<int64_t>::min());
+    return call.reply.Error("ERR GT and LT options at the same time are not compatible");
+  const auto at = ParseExpiry(call, 2, unit, std::numeric_limits<int64_t>::min());
   if (!at) return;
   const auto key = call.Inspect(call[1]);
   // A write takes one condition, and XX may come with another.
-  if (!key || (xx && key->expires_at == absl::InfiniteFuture()))
-    return call.reply.Integer(0);
+  if (!key || (xx && key->expires_at == absl::InfiniteFuture())) return call.reply.Integer(0);
   SetExpiry(call, *at,
             nx   ? ExpireIf::kNoExpiry
             : gt ? ExpireIf::kGreater
@@ -87,20 +80,16 @@ void Ttl(Call& call) {
   const auto key = call.Inspect(call[1]);
   if (!key) return call.reply.Integer(-2);
   if (key->expires_at == absl::InfiniteFuture()) return call.reply.Integer(-1);
-  const int64_t base =
-      unit.relative ? absl::ToUnixMillis(call.data().now()) : 0;
-  const int64_t ms =
-      std::max<int64_t>(absl::ToUnixMillis(key->expires_at) - base, 0);
-  call.reply.Integer(ms / unit.milliseconds +
-                     (2 * (ms % unit.milliseconds) >= unit.milliseconds));
+  const int64_t base = unit.relative ? absl::ToUnixMillis(call.data().now()) : 0;
+  const int64_t ms = std::max<int64_t>(absl::ToUnixMillis(key->expires_at) - base, 0);
+  call.reply.Integer(ms / unit.milliseconds + (2 * (ms % unit.milliseconds) >= unit.milliseconds));
 }
 
 template <bool if_absent>
 void Rename(Call& call) {
   if (!call.Inspect(call[1])) return call.reply.Error("ERR no such key");
   const auto renamed = call.data().Rename(
-      call[1], call[2],
-      {.only_if_absent = if_absent, .database = call.database()});
+      call[1], call[2], {.only_if_absent = if_absent, .database = call.database()});
   if (!call.Check(renamed)) return;
   if (renamed->applied && call[1] != call[2]) {
     call.Notify(EventClass::kNew, "new", call[2]);
@@ -136,8 +125,7 @@ void Copy(Call& call) {
 void Move(Call& call) {
   const auto database = call.Database(2);
   if (!database) return;
-  const auto moved =
-      call.data().Key(call.Key(1)).MoveTo(call[1], {.database = database});
+  const auto moved = call.data().Key(call.Key(1)).MoveTo(call[1], {.database = database});
   if (!ReplyCount(call, moved)) return;
   call.Notify(EventClass::kNew, "new", call[1], *database);
   call.Notify(EventClass::kGeneric, "move_from", call[1]);
@@ -155,9 +143,8 @@ bool CheckUsageHint(Call& call, size_t i, bool frequency) {
   const auto hint = call.Integer(i);
   if (!hint) return false;
   if (*hint >= 0 && (!frequency || *hint <= 255)) return true;
-  return Reject(call, frequency
-                          ? "ERR Invalid FREQ value, must be >= 0 and <= 255"
-                          : "ERR Invalid IDLETIME value, must be >= 0");
+  return Reject(call, frequency ? "ERR Invalid FREQ value, must be >= 0 and <= 255"
+                                : "ERR Invalid IDLETIME value, must be >= 0");
 }
 
 void Restore(Call& call) {
@@ -170,8 +157,8 @@ void Restore(Call& call) {
       options.replace = true;
     } else if (Is(call[i], "absttl")) {
       base = absl::UnixEpoch();
-    } else if ((!frequency && !Is(call[i], "idletime")) ||
-               i + 1 == call.size() || by_frequency == !frequency) {
+    } else if ((!frequency && !Is(call[i], "idletime")) || i + 1 == call.size() ||
+               by_frequency == !frequency) {
       return call.reply.Error(kSyntaxError);
     } else if (!CheckUsageHint(call, ++i, by_frequency.emplace(frequency))) {
       return;
@@ -187,18 +174,16 @@ void Restore(Call& call) {
   // To write the key and delete it again would be a change for WATCH.
   const bool only_checks = !existed && options.expires_at < call.data().now();
   rdb::Visitor nobody;
-  const absl::Status restored =
-      only_checks ? rdb::ReadPayload(call[3], {}, nobody)
-                  : RestoreKey(call.data(), call.Key(1), call[3], options);
-  if (absl::IsDataLoss(restored))
-    return call.reply.Error("ERR " + std::string(restored.message()));
+  const absl::Status restored = only_checks
+                                    ? rdb::ReadPayload(call[3], {}, nobody)
+                                    : RestoreKey(call.data(), call.Key(1), call[3], options);
+  if (absl::IsDataLoss(restored)) return call.reply.Error("ERR " + std::string(restored.message()));
   if (!restored.ok()) return call.Abort(ErrorOf(restored));
   if (call.Inspect(call[1])) {
     call.Notify(EventClass::kNew, "new", call[1]);
     call.Notify(EventClass::kGeneric, "restore", call[1]);
   } else if (!only_checks) {
-    call.Notify(existed ? EventClass::kGeneric : EventClass::kSilent, "del",
-                call[1]);
+    call.Notify(existed ? EventClass::kGeneric : EventClass::kSilent, "del", call[1]);
   }
   call.reply.Ok();
 }
@@ -206,30 +191,28 @@ void Restore(Call& call) {
 }  // namespace
 
 void AddKeyCommands(CommandTable& table) {
-  table.Add(
-      "keyspace",
-      {
-          {"copy", -3, kGrows, Copy, KeySpec::Copy()},
-          {"move", 3, kWrite | kFast, Move, KeySpec::Move()},
-          {"del", -2, kWrite, Del, kEachKey},
-          {"dump", 2, kReadOnly, Dump, kKey},
-          {"restore", -4, kGrows | kDangerous, Restore, kKey},
-          {"exists", -2, kReadOnly | kFast, Exists<false>, kEachKey},
-          {"expire", -3, kWrite | kFast, Expire<kSeconds>, kKey},
-          {"expireat", -3, kWrite | kFast, Expire<kUnixSeconds>, kKey},
-          {"expiretime", 2, kReadOnly | kFast, Ttl<kUnixSeconds>, kKey},
-          {"persist", 2, kWrite | kFast, Persist, kKey},
-          {"pexpire", -3, kWrite | kFast, Expire<kMilliseconds>, kKey},
-          {"pexpireat", -3, kWrite | kFast, Expire<kUnixMilliseconds>, kKey},
-          {"pexpiretime", 2, kReadOnly | kFast, Ttl<kUnixMilliseconds>, kKey},
-          {"pttl", 2, kReadOnly | kFast, Ttl<kMilliseconds>, kKey},
-          {"rename", 3, kWrite, Rename<false>, kTwoKeys},
-          {"renamenx", 3, kWrite | kFast, Rename<true>, kTwoKeys},
-          {"touch", -2, kReadOnly | kFast, Exists<true>, kEachKey},
-          {"ttl", 2, kReadOnly | kFast, Ttl<kSeconds>, kKey},
-          {"type", 2, kReadOnly | kFast, Type, kKey},
-          {"unlink", -2, kWrite | kFast, Del, kEachKey},
-      });
+  table.Add("keyspace", {
+                            {"copy", -3, kGrows, Copy, KeySpec::Copy()},
+                            {"move", 3, kWrite | kFast, Move, KeySpec::Move()},
+                            {"del", -2, kWrite, Del, kEachKey},
+                            {"dump", 2, kReadOnly, Dump, kKey},
+                            {"restore", -4, kGrows | kDangerous, Restore, kKey},
+                            {"exists", -2, kReadOnly | kFast, Exists<false>, kEachKey},
+                            {"expire", -3, kWrite | kFast, Expire<kSeconds>, kKey},
+                            {"expireat", -3, kWrite | kFast, Expire<kUnixSeconds>, kKey},
+                            {"expiretime", 2, kReadOnly | kFast, Ttl<kUnixSeconds>, kKey},
+                            {"persist", 2, kWrite | kFast, Persist, kKey},
+                            {"pexpire", -3, kWrite | kFast, Expire<kMilliseconds>, kKey},
+                            {"pexpireat", -3, kWrite | kFast, Expire<kUnixMilliseconds>, kKey},
+                            {"pexpiretime", 2, kReadOnly | kFast, Ttl<kUnixMilliseconds>, kKey},
+                            {"pttl", 2, kReadOnly | kFast, Ttl<kMilliseconds>, kKey},
+                            {"rename", 3, kWrite, Rename<false>, kTwoKeys},
+                            {"renamenx", 3, kWrite | kFast, Rename<true>, kTwoKeys},
+                            {"touch", -2, kReadOnly | kFast, Exists<true>, kEachKey},
+                            {"ttl", 2, kReadOnly | kFast, Ttl<kSeconds>, kKey},
+                            {"type", 2, kReadOnly | kFast, Type, kKey},
+                            {"unlink", -2, kWrite | kFast, Del, kEachKey},
+                        });
 }
 
 }  // namespace vigil::redis

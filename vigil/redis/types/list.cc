@@ -13,9 +13,7 @@
 namespace vigil::redis {
 namespace {
 
-ListHandle<> ListAt(Call& call, size_t i) {
-  return call.data().List(call.Key(i));
-}
+ListHandle<> ListAt(Call& call, size_t i) { return call.data().List(call.Key(i)); }
 
 std::optional<ListEnd> ParseListEnd(Call& call, size_t i) {
   if (Is(call[i], "left")) return ListEnd::kFront;
@@ -27,20 +25,17 @@ std::optional<ListEnd> ParseListEnd(Call& call, size_t i) {
 struct ListDistance {
   explicit ListDistance(int64_t number)
       : from(number < 0 ? ListEnd::kBack : ListEnd::kFront),
-        steps(number < 0 ? -static_cast<uint64_t>(number)
-                         : static_cast<uint64_t>(number)) {}
+        steps(number < 0 ? -static_cast<uint64_t>(number) : static_cast<uint64_t>(number)) {}
   ListEnd from;
   uint64_t steps;
 };
 
 void NotifyListPush(Call& call, ListEnd end, std::string_view key) {
-  call.Notify(EventClass::kList, end == ListEnd::kFront ? "lpush" : "rpush",
-              key);
+  call.Notify(EventClass::kList, end == ListEnd::kFront ? "lpush" : "rpush", key);
 }
 
 void NotifyListPop(Call& call, ListEnd end, std::string_view key) {
-  NotifyRemoval(call, EventClass::kList,
-                end == ListEnd::kFront ? "lpop" : "rpop", key);
+  NotifyRemoval(call, EventClass::kList, end == ListEnd::kFront ? "lpop" : "rpop", key);
 }
 
 // --- Reading
@@ -75,21 +70,18 @@ void LPos(Call& call) {
       if (*rank == INT64_MIN) return call.reply.Error(kNotNegatableError);
       if (*rank == 0)
         return call.reply.Error(
-            "ERR RANK can't be zero: use 1 to start from the first match, 2 "
-            "from the second ... or use negative to start from the end of the "
-            "list");
+            "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or "
+            "use negative to start from the end of the list");
       const ListDistance match(*rank);
       options.from = match.from;
       options.skip = match.steps - 1;
     } else if (Is(call[i], "count")) {
-      const auto count =
-          ParseAtLeast(call, i + 1, 0, "ERR COUNT can't be negative");
+      const auto count = ParseAtLeast(call, i + 1, 0, "ERR COUNT can't be negative");
       if (!count) return;
       options.count = *count == 0 ? UINT64_MAX : *count;
       counted = true;
     } else if (Is(call[i], "maxlen")) {
-      const auto within =
-          ParseAtLeast(call, i + 1, 0, "ERR MAXLEN can't be negative");
+      const auto within = ParseAtLeast(call, i + 1, 0, "ERR MAXLEN can't be negative");
       if (!within) return;
       options.within = *within == 0 ? UINT64_MAX : *within;
     } else {
@@ -107,8 +99,8 @@ void LPos(Call& call) {
 
 template <ListEnd kEnd, bool kOnlyIfExists = false>
 void LPush(Call& call) {
-  const auto size = ListAt(call, 1).PushMany(kEnd, call.arguments.subspan(2),
-                                             {.only_if_exists = kOnlyIfExists});
+  const auto size =
+      ListAt(call, 1).PushMany(kEnd, call.arguments.subspan(2), {.only_if_exists = kOnlyIfExists});
   if (ReplyCount(call, size)) NotifyListPush(call, kEnd, call[1]);
 }
 
@@ -116,8 +108,8 @@ void LInsert(Call& call) {
   const bool after = Is(call[2], "after");
   if (!after && !Is(call[2], "before")) return call.reply.Error(kSyntaxError);
   const auto list = ListAt(call, 1);
-  const auto size = after ? list.InsertAfter(call[3], call[4])
-                          : list.InsertBefore(call[3], call[4]);
+  const auto size =
+      after ? list.InsertAfter(call[3], call[4]) : list.InsertBefore(call[3], call[4]);
   if (!CheckUnlessMissing(call, size)) return;
   if (!size.ok()) return call.reply.Integer(call.Inspect(call[1]) ? -1 : 0);
   call.Notify(EventClass::kList, "linsert", call[1]);
@@ -126,8 +118,7 @@ void LInsert(Call& call) {
 
 void LSet(Call& call) {
   // The key is judged before the index.
-  const auto set =
-      ListAt(call, 1).Set(ParseInteger(call[2]).value_or(INT64_MAX), call[3]);
+  const auto set = ListAt(call, 1).Set(ParseInteger(call[2]).value_or(INT64_MAX), call[3]);
   if (absl::IsOutOfRange(set.status()) && !call.Integer(2)) return;
   if (!call.Check(set)) return;
   call.Notify(EventClass::kList, "lset", call[1]);
@@ -138,10 +129,9 @@ void LRem(Call& call) {
   const auto count = call.Integer(2);
   if (!count) return;
   const ListDistance matches(*count == 0 ? INT64_MAX : *count);
-  const auto removed = ListAt(call, 1).Remove(
-      call[3], {.from = matches.from, .count = matches.steps});
-  if (ReplyCount(call, removed))
-    NotifyRemoval(call, EventClass::kList, "lrem", call[1]);
+  const auto removed =
+      ListAt(call, 1).Remove(call[3], {.from = matches.from, .count = matches.steps});
+  if (ReplyCount(call, removed)) NotifyRemoval(call, EventClass::kList, "lrem", call[1]);
 }
 
 void LTrim(Call& call) {
@@ -159,26 +149,20 @@ void LTrim(Call& call) {
 // --- Popping
 
 // From the first of `keys` that exists. nullopt: the error is the reply.
-std::optional<PoppedValues> PopLists(Call& call, Arguments keys, ListEnd end,
-                                     uint64_t count) {
-  auto popped = call.data()
-                    .List({keys[0], {call.database()}})
-                    .PopAny(keys.subspan(1), end, count);
+std::optional<PoppedValues> PopLists(Call& call, Arguments keys, ListEnd end, uint64_t count) {
+  auto popped = call.data().List({keys[0], {call.database()}}).PopAny(keys.subspan(1), end, count);
   if (!call.Check(popped)) return std::nullopt;
-  if (!popped->value.values.empty())
-    NotifyListPop(call, end, popped->value.key);
+  if (!popped->value.values.empty()) NotifyListPop(call, end, popped->value.key);
   return std::move(popped->value);
 }
 
 template <ListEnd kEnd>
 void LPop(Call& call) {
-  if (call.size() > 3)
-    return call.reply.Error(WrongArityError(call.command.name));
+  if (call.size() > 3) return call.reply.Error(WrongArityError(call.command.name));
   const bool counted = call.size() == 3;
   const auto count = ParsePopCount(call);
   if (!count) return;
-  const auto popped =
-      PopLists(call, call.arguments.subspan(1, 1), kEnd, *count);
+  const auto popped = PopLists(call, call.arguments.subspan(1, 1), kEnd, *count);
   if (!popped) return;
   if (popped->values.empty() && popped->remaining == 0)
     return counted ? call.reply.NullArray() : call.reply.Null();
@@ -193,8 +177,7 @@ template <ListEnd kEnd>
 void BLPop(Call& call) {
   const auto timeout = ParseTimeout(call, call.size() - 1);
   if (!timeout) return;
-  const auto popped =
-      PopLists(call, call.arguments.subspan(1, call.size() - 2), kEnd, 1);
+  const auto popped = PopLists(call, call.arguments.subspan(1, call.size() - 2), kEnd, 1);
   if (!popped) return;
   if (popped->values.empty()) {
     call.Block(*timeout);
@@ -208,8 +191,7 @@ void LMPop(Call& call) {
   const auto pop = ParseMultiPop(call, "left", "right");
   if (!pop) return;
   const auto popped =
-      PopLists(call, pop->keys,
-               pop->from_back ? ListEnd::kBack : ListEnd::kFront, pop->count);
+      PopLists(call, pop->keys, pop->from_back ? ListEnd::kBack : ListEnd::kFront, pop->count);
   if (!popped) return;
   if (popped->values.empty()) {
     if (pop->timeout) call.Block(*pop->timeout);
@@ -245,40 +227,37 @@ void LMove(Call& call) {
 }
 
 // And BRPOPLPUSH.
-void RPopLPush(Call& call) {
-  MoveBetweenLists(call, ListEnd::kBack, ListEnd::kFront);
-}
+void RPopLPush(Call& call) { MoveBetweenLists(call, ListEnd::kBack, ListEnd::kFront); }
 
 }  // namespace
 
 void AddListCommands(CommandTable& table) {
   constexpr ListEnd kLeft = ListEnd::kFront;
   constexpr ListEnd kRight = ListEnd::kBack;
-  table.Add("list",
-            {
-                {"blmove", 6, kGrows | kBlocking, LMove, kTwoKeys},
-                {"blmpop", -5, kWrite | kBlocking, LMPop, KeySpec::Counted(2)},
-                {"blpop", -3, kWrite | kBlocking, BLPop<kLeft>, {1, -2, 1}},
-                {"brpop", -3, kWrite | kBlocking, BLPop<kRight>, {1, -2, 1}},
-                {"brpoplpush", 4, kGrows | kBlocking, RPopLPush, kTwoKeys},
-                {"lindex", 3, kReadOnly, LIndex, kKey},
-                {"linsert", 5, kGrows, LInsert, kKey},
-                {"llen", 2, kReadOnly | kFast, LLen, kKey},
-                {"lmove", 5, kGrows, LMove, kTwoKeys},
-                {"lmpop", -4, kWrite, LMPop, KeySpec::Counted(1)},
-                {"lpop", -2, kWrite | kFast, LPop<kLeft>, kKey},
-                {"lpos", -3, kReadOnly, LPos, kKey},
-                {"lpush", -3, kGrows | kFast, LPush<kLeft>, kKey},
-                {"lpushx", -3, kGrows | kFast, LPush<kLeft, true>, kKey},
-                {"lrange", 4, kReadOnly, LRange, kKey},
-                {"lrem", 4, kWrite, LRem, kKey},
-                {"lset", 4, kGrows, LSet, kKey},
-                {"ltrim", 4, kWrite, LTrim, kKey},
-                {"rpop", -2, kWrite | kFast, LPop<kRight>, kKey},
-                {"rpoplpush", 3, kGrows, RPopLPush, kTwoKeys},
-                {"rpush", -3, kGrows | kFast, LPush<kRight>, kKey},
-                {"rpushx", -3, kGrows | kFast, LPush<kRight, true>, kKey},
-            });
+  table.Add("list", {
+                        {"blmove", 6, kGrows | kBlocking, LMove, kTwoKeys},
+                        {"blmpop", -5, kWrite | kBlocking, LMPop, KeySpec::Counted(2)},
+                        {"blpop", -3, kWrite | kBlocking, BLPop<kLeft>, {1, -2, 1}},
+                        {"brpop", -3, kWrite | kBlocking, BLPop<kRight>, {1, -2, 1}},
+                        {"brpoplpush", 4, kGrows | kBlocking, RPopLPush, kTwoKeys},
+                        {"lindex", 3, kReadOnly, LIndex, kKey},
+                        {"linsert", 5, kGrows, LInsert, kKey},
+                        {"llen", 2, kReadOnly | kFast, LLen, kKey},
+                        {"lmove", 5, kGrows, LMove, kTwoKeys},
+                        {"lmpop", -4, kWrite, LMPop, KeySpec::Counted(1)},
+                        {"lpop", -2, kWrite | kFast, LPop<kLeft>, kKey},
+                        {"lpos", -3, kReadOnly, LPos, kKey},
+                        {"lpush", -3, kGrows | kFast, LPush<kLeft>, kKey},
+                        {"lpushx", -3, kGrows | kFast, LPush<kLeft, true>, kKey},
+                        {"lrange", 4, kReadOnly, LRange, kKey},
+                        {"lrem", 4, kWrite, LRem, kKey},
+                        {"lset", 4, kGrows, LSet, kKey},
+                        {"ltrim", 4, kWrite, LTrim, kKey},
+                        {"rpop", -2, kWrite | kFast, LPop<kRight>, kKey},
+                        {"rpoplpush", 3, kGrows, RPopLPush, kTwoKeys},
+                        {"rpush", -3, kGrows | kFast, LPush<kRight>, kKey},
+                        {"rpushx", -3, kGrows | kFast, LPush<kRight, true>, kKey},
+                    });
 }
 
 }  // namespace vigil::redis

@@ -25,22 +25,19 @@ std::optional<uint64_t> ParseScanCursor(std::string_view text) {
 std::optional<double> ParseScoreBound(std::string_view text) {
   text.remove_prefix(text.starts_with('('));
   if (text.empty()) return 0;
-  text.remove_prefix(
-      std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
+  text.remove_prefix(std::min(text.find_first_not_of(" \t\n\v\f\r"), text.size()));
   if (!ParseDecimal(text)) return std::nullopt;
   return ToDouble(std::string(text));
 }
 
-bool ParseMemberBound(std::string_view text,
-                      std::optional<std::string>& bound) {
+bool ParseMemberBound(std::string_view text, std::optional<std::string>& bound) {
   if (text.starts_with('(') || text.starts_with('[')) bound = text.substr(1);
   return bound || text == "-" || text == "+";
 }
 
 }  // namespace
 
-std::optional<ScanArguments> ParseScan(Call& call,
-                                       std::optional<ValueType> collection) {
+std::optional<ScanArguments> ParseScan(Call& call, std::optional<ValueType> collection) {
   size_t i = collection ? 2 : 1;
   const std::optional<uint64_t> cursor = ParseScanCursor(call[i]);
   if (!cursor) return Refuse(call, "ERR invalid cursor");
@@ -78,8 +75,7 @@ void BeginScanReply(Call& call, uint64_t cursor) {
   call.reply.Bulk(std::to_string(cursor));
 }
 
-void ReplyScanOfNames(Call& call,
-                      const absl::StatusOr<MemberPage<std::string>>& page) {
+void ReplyScanOfNames(Call& call, const absl::StatusOr<MemberPage<std::string>>& page) {
   if (!call.Check(page)) return;
   BeginScanReply(call, page->cursor);
   call.reply.Bulks(page->items);
@@ -88,8 +84,7 @@ void ReplyScanOfNames(Call& call,
 std::optional<uint64_t> ParseIntersectionLimit(Call& call, size_t i) {
   std::optional<uint64_t> limit = 0;
   for (; limit && i < call.size(); i += 2) {
-    if (!Is(call[i], "limit") || i + 1 == call.size())
-      return Refuse(call, kSyntaxError);
+    if (!Is(call[i], "limit") || i + 1 == call.size()) return Refuse(call, kSyntaxError);
     limit = ParseAtLeast(call, i + 1, 0, "ERR LIMIT can't be negative");
   }
   return limit;
@@ -107,8 +102,7 @@ std::optional<SampleOptions> ParseSample(Call& call, std::string_view with) {
   return SampleOptions{static_cast<uint64_t>(std::abs(*count)), *count < 0};
 }
 
-void ReplySampleOfNames(Call& call,
-                        const absl::StatusOr<std::vector<std::string>>& names) {
+void ReplySampleOfNames(Call& call, const absl::StatusOr<std::vector<std::string>>& names) {
   if (!call.Check(names)) return;
   if (call.size() > 2) return call.reply.Bulks(*names);
   if (names->empty()) {
@@ -118,8 +112,7 @@ void ReplySampleOfNames(Call& call,
   }
 }
 
-std::optional<SortedRange> ParseSortedRange(Call& call, size_t i, RangeBy by,
-                                            bool reverse) {
+std::optional<SortedRange> ParseSortedRange(Call& call, size_t i, RangeBy by, bool reverse) {
   if (by == RangeBy::kRank) {
     const auto first = call.Integer(i);
     const auto last = first ? call.Integer(i + 1) : std::nullopt;
@@ -129,14 +122,13 @@ std::optional<SortedRange> ParseSortedRange(Call& call, size_t i, RangeBy by,
   const std::string_view min = call[i + reverse], max = call[i + !reverse];
   SortedRange range{.reverse = reverse};
   if (by == RangeBy::kScore) {
-    range.scores = {ParseScoreBound(min), ParseScoreBound(max),
-                    min.starts_with('('), max.starts_with('(')};
+    range.scores = {ParseScoreBound(min), ParseScoreBound(max), min.starts_with('('),
+                    max.starts_with('(')};
     if (range.scores.min && range.scores.max) return range;
     return Refuse(call, "ERR min or max is not a float");
   }
   range.members = {{}, {}, min.starts_with('('), max.starts_with('(')};
-  if (!ParseMemberBound(min, range.members.min) ||
-      !ParseMemberBound(max, range.members.max))
+  if (!ParseMemberBound(min, range.members.min) || !ParseMemberBound(max, range.members.max))
     return Refuse(call, "ERR min or max not valid string range item");
   if (min == "+" || max == "-") range.count = 0;
   return range;

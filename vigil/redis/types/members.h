@@ -19,25 +19,21 @@ struct ScanArguments : MemberScanOptions {
   bool no_values = false;                // only in HSCAN
 };
 // "key cursor [MATCH pattern] [COUNT count]" for a collection; without one, those of SCAN.
-std::optional<ScanArguments> ParseScan(Call& call,
-                                       std::optional<ValueType> collection);
+std::optional<ScanArguments> ParseScan(Call& call, std::optional<ValueType> collection);
 // The array of the elements must follow.
 void BeginScanReply(Call& call, uint64_t cursor);
-void ReplyScanOfNames(Call& call,
-                      const absl::StatusOr<MemberPage<std::string>>& page);
+void ReplyScanOfNames(Call& call, const absl::StatusOr<MemberPage<std::string>>& page);
 
 // "[LIMIT limit]" from argument `i` on. 0: none.
 std::optional<uint64_t> ParseIntersectionLimit(Call& call, size_t i);
 
 // "key [count [with]]". `with` is a keyword in lower case, such as "withscores".
 std::optional<SampleOptions> ParseSample(Call& call, std::string_view with);
-void ReplySampleOfNames(Call& call,
-                        const absl::StatusOr<std::vector<std::string>>& names);
+void ReplySampleOfNames(Call& call, const absl::StatusOr<std::vector<std::string>>& names);
 
 enum class RangeBy { kRank, kScore, kLex };
 // Arguments `i` and `i + 1`: "0 -1", "(1.5 +inf" or "[a +". If `reverse`, the higher is first.
-std::optional<SortedRange> ParseSortedRange(Call& call, size_t i, RangeBy by,
-                                            bool reverse = false);
+std::optional<SortedRange> ParseSortedRange(Call& call, size_t i, RangeBy by, bool reverse = false);
 
 }  // namespace vigil::redis
 

@@ -24,17 +24,13 @@ bool IsCompact(const auto& collection, size_t max_size, const auto& fits) {
 }
 
 bool HasExpiringField(const HashHandle<>& hash) {
-  const auto times =
-      hash.ExpiresAt(hash.Fields().value_or(std::vector<std::string>()));
-  return times.ok() && std::ranges::any_of(*times, [](const auto& at) {
-           return at != absl::InfiniteFuture();
-         });
+  const auto times = hash.ExpiresAt(hash.Fields().value_or(std::vector<std::string>()));
+  return times.ok() &&
+         std::ranges::any_of(*times, [](const auto& at) { return at != absl::InfiniteFuture(); });
 }
 
-std::string_view EncodingOf(Call& call, const KeyName& key,
-                            const ValueView& value) {
-  const RedisServerOptions::Encodings limits =
-      call.service().options()->encodings;
+std::string_view EncodingOf(Call& call, const KeyName& key, const ValueView& value) {
+  const RedisServerOptions::Encodings limits = call.service().options()->encodings;
   const auto short_field = [&](const auto& entry) {
     const auto& [field, text] = entry;
     return std::max(field.size(), text.size()) <= limits.max_hash_value_bytes;
@@ -42,9 +38,7 @@ std::string_view EncodingOf(Call& call, const KeyName& key,
   const auto short_member = [&](const ScoredMember& each) {
     return each.member.size() <= limits.max_sorted_set_value_bytes;
   };
-  const auto integer = [](std::string_view text) {
-    return ParseInteger(text).has_value();
-  };
+  const auto integer = [](std::string_view text) { return ParseInteger(text).has_value(); };
   const auto short_text = [&](std::string_view text) {
     return text.size() <= limits.max_set_value_bytes;
   };
@@ -52,24 +46,18 @@ std::string_view EncodingOf(Call& call, const KeyName& key,
   Transaction& data = call.data();
   switch (value.type) {
     case ValueType::kHash:
-      if (!IsCompact(data.Hash(key), limits.max_hash_entries, short_field))
-        return "hashtable";
+      if (!IsCompact(data.Hash(key), limits.max_hash_entries, short_field)) return "hashtable";
       return HasExpiringField(data.Hash(key)) ? "listpackex" : "listpack";
     case ValueType::kSet:
-      if (IsCompact(data.UnorderedSet(key), limits.max_intset_entries, integer))
-        return "intset";
-      return IsCompact(data.UnorderedSet(key), limits.max_set_entries,
-                       short_text)
-                 ? "listpack"
-                 : "hashtable";
+      if (IsCompact(data.UnorderedSet(key), limits.max_intset_entries, integer)) return "intset";
+      return IsCompact(data.UnorderedSet(key), limits.max_set_entries, short_text) ? "listpack"
+                                                                                   : "hashtable";
     case ValueType::kSortedSet:
-      return IsCompact(data.SortedSet(key), limits.max_sorted_set_entries,
-                       short_member)
+      return IsCompact(data.SortedSet(key), limits.max_sorted_set_entries, short_member)
                  ? "listpack"
                  : "skiplist";
     case ValueType::kList:
-      return data.Inspect(key.name, {key.database})->memory_bytes <=
-                     kListPackBytesMax
+      return data.Inspect(key.name, {key.database})->memory_bytes <= kListPackBytesMax
                  ? "listpack"
                  : "quicklist";
     case ValueType::kStream:
@@ -100,32 +88,27 @@ void ObjectIdleTime(Call& call) {
   const auto key = call.Inspect(call[2]);
   if (!key) return call.reply.Null();
   if (key->frequency) {
-    return call.reply.Error(
-        "ERR An LFU maxmemory policy is selected, idle time not tracked.");
+    return call.reply.Error("ERR An LFU maxmemory policy is selected, idle time not tracked.");
   }
-  call.reply.Integer(
-      absl::ToInt64Seconds(key->idle.value_or(absl::ZeroDuration())));
+  call.reply.Integer(absl::ToInt64Seconds(key->idle.value_or(absl::ZeroDuration())));
 }
 
 void ObjectFreq(Call& call) {
   const auto key = call.Inspect(call[2]);
   if (!key) return call.reply.Null();
   if (key->frequency) return call.reply.Integer(*key->frequency);
-  call.reply.Error(
-      "ERR An LFU maxmemory policy is not selected, access frequency not "
-      "tracked.");
+  call.reply.Error("ERR An LFU maxmemory policy is not selected, access frequency not tracked.");
 }
 
 }  // namespace
 
 void AddObjectCommands(CommandTable& table) {
-  table.Add("keyspace",
-            {
-                {"object|encoding", 3, kReadOnly, ObjectEncoding, kSecondKey},
-                {"object|freq", 3, kReadOnly, ObjectFreq, kSecondKey},
-                {"object|idletime", 3, kReadOnly, ObjectIdleTime, kSecondKey},
-                {"object|refcount", 3, kReadOnly, ObjectRefCount, kSecondKey},
-            });
+  table.Add("keyspace", {
+                            {"object|encoding", 3, kReadOnly, ObjectEncoding, kSecondKey},
+                            {"object|freq", 3, kReadOnly, ObjectFreq, kSecondKey},
+                            {"object|idletime", 3, kReadOnly, ObjectIdleTime, kSecondKey},
+                            {"object|refcount", 3, kReadOnly, ObjectRefCount, kSecondKey},
+                        });
 }
 
 }  // namespace vigil::redis

@@ -13,9 +13,7 @@
 namespace vigil::redis {
 namespace {
 
-SetHandle<> SetOf(Call& call, size_t i = 1) {
-  return call.data().UnorderedSet(call.Key(i));
-}
+SetHandle<> SetOf(Call& call, size_t i = 1) { return call.data().UnorderedSet(call.Key(i)); }
 
 // Each counts as looked up.
 Arguments OtherSets(Call& call, size_t begin, size_t end) {
@@ -40,9 +38,7 @@ void SRem(Call& call) {
 
 void SMove(Call& call) {
   const bool was_there = SetOf(call, 2).Contains(call[3]).value_or(false);
-  if (!ReplyCount(call, SetOf(call).MoveTo(call[2], call[3])) ||
-      call[1] == call[2])
-    return;
+  if (!ReplyCount(call, SetOf(call).MoveTo(call[2], call[3])) || call[1] == call[2]) return;
   NotifyRemoval(call, EventClass::kSet, "srem", call[1]);
   if (!was_there) call.Notify(EventClass::kSet, "sadd", call[2]);
 }
@@ -93,9 +89,8 @@ void SCombine(Call& call) {
 
 template <auto store>
 void SStore(Call& call) {
-  StoreResult(call, EventClass::kSet, call.command.name, call[1], [&] {
-    return (SetOf(call).*store)(call.arguments.subspan(2), {});
-  });
+  StoreResult(call, EventClass::kSet, call.command.name, call[1],
+              [&] { return (SetOf(call).*store)(call.arguments.subspan(2), {}); });
 }
 
 void SInterCard(Call& call) {
@@ -103,39 +98,34 @@ void SInterCard(Call& call) {
   if (keys < 1) return call.reply.Error("ERR numkeys should be greater than 0");
   const size_t end = 2 + static_cast<size_t>(keys);
   if (end > call.size())
-    return call.reply.Error(
-        "ERR Number of keys can't be greater than number of args");
+    return call.reply.Error("ERR Number of keys can't be greater than number of args");
   if (const auto limit = ParseIntersectionLimit(call, end))
-    ReplyCount(
-        call, SetOf(call, 2).IntersectionSize(OtherSets(call, 3, end), *limit));
+    ReplyCount(call, SetOf(call, 2).IntersectionSize(OtherSets(call, 3, end), *limit));
 }
 
 }  // namespace
 
 void AddSetCommands(CommandTable& table) {
   using Sets = SetHandle<>;
-  table.Add(
-      "set",
-      {
-          {"sadd", -3, kGrows | kFast, SAdd, kKey},
-          {"scard", 2, kReadOnly | kFast, SCard, kKey},
-          {"sdiff", -2, kReadOnly, SCombine<&Sets::Difference>, kEachKey},
-          {"sdiffstore", -3, kGrows, SStore<&Sets::StoreDifference>, kEachKey},
-          {"sinter", -2, kReadOnly, SCombine<&Sets::Intersection>, kEachKey},
-          {"sintercard", -3, kReadOnly, SInterCard, KeySpec::Counted(1)},
-          {"sinterstore", -3, kGrows, SStore<&Sets::StoreIntersection>,
-           kEachKey},
-          {"sismember", 3, kReadOnly | kFast, SIsMember, kKey},
-          {"smembers", 2, kReadOnly, SCombine<&Sets::Intersection>, kKey},
-          {"smismember", -3, kReadOnly | kFast, SMIsMember, kKey},
-          {"smove", 4, kWrite | kFast, SMove, kTwoKeys},
-          {"spop", -2, kWrite | kFast, SPop, kKey},
-          {"srandmember", -2, kReadOnly, SRandMember, kKey},
-          {"srem", -3, kWrite | kFast, SRem, kKey},
-          {"sscan", -3, kReadOnly, SScan, kKey},
-          {"sunion", -2, kReadOnly, SCombine<&Sets::Union>, kEachKey},
-          {"sunionstore", -3, kGrows, SStore<&Sets::StoreUnion>, kEachKey},
-      });
+  table.Add("set", {
+                       {"sadd", -3, kGrows | kFast, SAdd, kKey},
+                       {"scard", 2, kReadOnly | kFast, SCard, kKey},
+                       {"sdiff", -2, kReadOnly, SCombine<&Sets::Difference>, kEachKey},
+                       {"sdiffstore", -3, kGrows, SStore<&Sets::StoreDifference>, kEachKey},
+                       {"sinter", -2, kReadOnly, SCombine<&Sets::Intersection>, kEachKey},
+                       {"sintercard", -3, kReadOnly, SInterCard, KeySpec::Counted(1)},
+                       {"sinterstore", -3, kGrows, SStore<&Sets::StoreIntersection>, kEachKey},
+                       {"sismember", 3, kReadOnly | kFast, SIsMember, kKey},
+                       {"smembers", 2, kReadOnly, SCombine<&Sets::Intersection>, kKey},
+                       {"smismember", -3, kReadOnly | kFast, SMIsMember, kKey},
+                       {"smove", 4, kWrite | kFast, SMove, kTwoKeys},
+                       {"spop", -2, kWrite | kFast, SPop, kKey},
+                       {"srandmember", -2, kReadOnly, SRandMember, kKey},
+                       {"srem", -3, kWrite | kFast, SRem, kKey},
+                       {"sscan", -3, kReadOnly, SScan, kKey},
+                       {"sunion", -2, kReadOnly, SCombine<&Sets::Union>, kEachKey},
+                       {"sunionstore", -3, kGrows, SStore<&Sets::StoreUnion>, kEachKey},
+                   });
 }
 
 }  // namespace vigil::redis

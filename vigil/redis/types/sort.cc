@@ -15,12 +15,9 @@ namespace {
 
 // A pattern makes names of keys from the data. False: it has replied with the error.
 bool MaySortWith(Call& call, std::string_view option) {
-  if (call.MayRun(call.command, call.arguments, /*reads_any_key=*/true))
-    return true;
-  return Reject(
-      call,
-      Concat({"ERR ", option,
-              " option of SORT denied due to insufficient ACL permissions."}));
+  if (call.MayRun(call.command, call.arguments, /*reads_any_key=*/true)) return true;
+  return Reject(call, Concat({"ERR ", option,
+                              " option of SORT denied due to insufficient ACL permissions."}));
 }
 
 void Sort(Call& call) {
@@ -45,8 +42,7 @@ void Sort(Call& call) {
       const std::string_view pattern = call[++i];
       if (pattern.find('*') != pattern.npos && !MaySortWith(call, "BY")) return;
       // No later pattern overrides one that keeps the order.
-      if (!options.by || options.by->find('*') != std::string::npos)
-        options.by = pattern;
+      if (!options.by || options.by->find('*') != std::string::npos) options.by = pattern;
     } else if (Is(word, "get") && left >= 1) {
       if (!MaySortWith(call, "GET")) return;
       options.get.emplace_back(call[++i]);

@@ -33,9 +33,7 @@ std::optional<size_t> StringSize(Call& call) {
 
 // REQUIRES: the key is not a collection.
 std::string StringPart(Call& call, uint64_t offset, uint64_t length) {
-  return call.data()
-      .GetRange(call[1], offset, length, {call.database()})
-      .value_or("");
+  return call.data().GetRange(call[1], offset, length, {call.database()}).value_or("");
 }
 
 // The options of SET, MSETEX and GETEX.
@@ -53,15 +51,13 @@ struct StringOptions {
 enum class OptionsOf { kSet, kMSetEx, kGetEx };
 
 // From argument `i` on. An option may be repeated, but not contradicted.
-std::optional<StringOptions> ParseStringOptions(Call& call, size_t i,
-                                                OptionsOf command) {
+std::optional<StringOptions> ParseStringOptions(Call& call, size_t i, OptionsOf command) {
   const bool is_set = command != OptionsOf::kGetEx;
   StringOptions o;
   for (; i < call.size(); ++i) {
     const std::string_view word = call[i];
     const TimeUnit* const unit = UnitNamed(word);
-    if (unit && (!o.unit || o.unit == unit) && !o.keep_ttl && !o.persist &&
-        i + 1 < call.size()) {
+    if (unit && (!o.unit || o.unit == unit) && !o.keep_ttl && !o.persist && i + 1 < call.size()) {
       o.unit = unit;
       o.time_at = ++i;
     } else if (is_set && Is(word, "nx") && o.when != When::kIfPresent) {
@@ -70,8 +66,7 @@ std::optional<StringOptions> ParseStringOptions(Call& call, size_t i,
       o.when = When::kIfPresent;
     } else if (command == OptionsOf::kSet && Is(word, "get")) {
       o.get = true;
-    } else if (command == OptionsOf::kSet && Is(word, "ifeq") &&
-               i + 1 < call.size()) {
+    } else if (command == OptionsOf::kSet && Is(word, "ifeq") && i + 1 < call.size()) {
       o.equal_at = ++i;
     } else if (is_set && Is(word, "keepttl") && !o.unit) {
       o.keep_ttl = true;
@@ -80,8 +75,7 @@ std::optional<StringOptions> ParseStringOptions(Call& call, size_t i,
     } else {
       return Refuse(call, kSyntaxError);
     }
-    if (o.equal_at != 0 && o.when != When::kAlways)
-      return Refuse(call, kSyntaxError);
+    if (o.equal_at != 0 && o.when != When::kAlways) return Refuse(call, kSyntaxError);
   }
   return o;
 }
@@ -96,15 +90,14 @@ bool ResolveExpiry(Call& call, StringOptions& options) {
 
 // Returns whether it was applied; nullopt: it has replied with an error. With
 // `options.get` it replies with the former value.
-std::optional<bool> Store(Call& call, std::string_view key,
-                          std::string_view value, StringOptions options) {
+std::optional<bool> Store(Call& call, std::string_view key, std::string_view value,
+                          StringOptions options) {
   if (!ResolveExpiry(call, options)) return std::nullopt;
   std::optional<ValueView> former;
   if (options.get || options.equal_at != 0) {
     former = call.Get(key);
     if (!CheckString(call, former)) return std::nullopt;
-    if (options.equal_at != 0 &&
-        (!former || former->data != call[options.equal_at])) {
+    if (options.equal_at != 0 && (!former || former->data != call[options.equal_at])) {
       if (options.get) ReplyValue(call.reply, former);
       return false;
     }
@@ -142,8 +135,7 @@ void SetNx(Call& call) {
 
 template <const TimeUnit& unit>
 void SetEx(Call& call) {
-  if (Store(call, call[1], call[3], {.unit = &unit, .time_at = 2}))
-    call.reply.Ok();
+  if (Store(call, call[1], call[3], {.unit = &unit, .time_at = 2})) call.reply.Ok();
 }
 
 void GetSet(Call& call) { Store(call, call[1], call[2], {.get = true}); }
@@ -167,8 +159,7 @@ void GetEx(Call& call) {
   const auto key = call.Inspect(call[1]);
   if (!key || (!options->unit && !options->persist)) return Get(call);
   if (!CheckString(call, key) || !ResolveExpiry(call, *options)) return;
-  const auto got =
-      call.data().Key(call.Key(1)).GetAndExpireAt(options->expires_at);
+  const auto got = call.data().Key(call.Key(1)).GetAndExpireAt(options->expires_at);
   if (!call.Check(got)) return;
   if (options->unit || key->expires_at != absl::InfiniteFuture())
     NotifyExpiry(call, call[1], options->expires_at);
@@ -183,11 +174,8 @@ void MGet(Call& call) {
 
 // Sets all keys of `pairs`, or none if one fails `options.when`. False: the latter.
 bool StoreAll(Call& call, Arguments pairs, const StringOptions& options) {
-  for (size_t i = 0; options.when != When::kAlways && i < pairs.size();
-       i += 2) {
-    if (call.Inspect(pairs[i]).has_value() !=
-        (options.when == When::kIfPresent))
-      return false;
+  for (size_t i = 0; options.when != When::kAlways && i < pairs.size(); i += 2) {
+    if (call.Inspect(pairs[i]).has_value() != (options.when == When::kIfPresent)) return false;
   }
   for (size_t i = 0; i < pairs.size(); i += 2) {
     const auto set = call.data().Set(pairs[i], pairs[i + 1],
@@ -207,8 +195,7 @@ bool StoreAll(Call& call, Arguments pairs, const StringOptions& options) {
 
 template <When when>
 void MSet(Call& call) {
-  if (call.size() % 2 == 0)
-    return call.reply.Error(WrongArityError(call.command.name));
+  if (call.size() % 2 == 0) return call.reply.Error(WrongArityError(call.command.name));
   const bool stored = StoreAll(call, call.arguments.subspan(1), {when});
   if (stored && when == When::kAlways) {
     call.reply.Ok();
@@ -219,20 +206,16 @@ void MSet(Call& call) {
 
 void MSetEx(Call& call) {
   const int64_t count = ParseInteger(call[1]).value_or(0);
-  if (count < 1 || count > INT32_MAX)
-    return call.reply.Error("ERR invalid numkeys value");
+  if (count < 1 || count > INT32_MAX) return call.reply.Error("ERR invalid numkeys value");
   const size_t end = 2 + 2 * static_cast<size_t>(count);
-  if (end > call.size())
-    return call.reply.Error("ERR wrong number of key-value pairs");
+  if (end > call.size()) return call.reply.Error("ERR wrong number of key-value pairs");
   auto options = ParseStringOptions(call, end, OptionsOf::kMSetEx);
   if (options && ResolveExpiry(call, *options))
-    call.reply.Integer(
-        StoreAll(call, call.arguments.subspan(2, end - 2), *options));
+    call.reply.Integer(StoreAll(call, call.arguments.subspan(2, end - 2), *options));
 }
 
 void Add(Call& call, int64_t delta) {
-  const auto sum =
-      call.data().Increment(call[1], delta, {.database = call.database()});
+  const auto sum = call.data().Increment(call[1], delta, {.database = call.database()});
   if (absl::IsOutOfRange(sum.status()))
     return call.reply.Error("ERR increment or decrement would overflow");
   if (!call.Check(sum)) return;
@@ -261,8 +244,7 @@ void IncrByFloat(Call& call) {
 void Append(Call& call) {
   const auto size = StringSize(call);
   if (!size || !CheckLength(call, *size, call[2].size())) return;
-  const auto appended =
-      call.data().Append(call[1], call[2], {.database = call.database()});
+  const auto appended = call.data().Append(call[1], call[2], {.database = call.database()});
   if (!call.Check(appended)) return;
   call.Notify(EventClass::kString, "append", call[1]);
   call.reply.Integer(static_cast<int64_t>(appended->size));
@@ -282,8 +264,7 @@ void SetRange(Call& call) {
   if (call[3].empty()) return Strlen(call);
   const auto at = static_cast<uint64_t>(*offset);
   if (!StringSize(call) || !CheckLength(call, at, call[3].size())) return;
-  const auto written =
-      call.data().SetRange(call[1], at, call[3], {.database = call.database()});
+  const auto written = call.data().SetRange(call[1], at, call[3], {.database = call.database()});
   if (!call.Check(written)) return;
   call.Notify(EventClass::kString, "setrange", call[1]);
   call.reply.Integer(static_cast<int64_t>(written->size));
@@ -296,19 +277,15 @@ void GetRange(Call& call) {
   if (!end) return;
   const auto size = StringSize(call);
   if (!size) return;
-  const StringRange range =
-      StringRange::Clamp(*start, *end, static_cast<int64_t>(*size));
-  if (range.empty() || (*end < 0 && *start < 0 && *start > *end))
-    return call.reply.Bulk("");
-  call.reply.Bulk(
-      StringPart(call, static_cast<size_t>(range.first),
-                 static_cast<size_t>(range.last - range.first + 1)));
+  const StringRange range = StringRange::Clamp(*start, *end, static_cast<int64_t>(*size));
+  if (range.empty() || (*end < 0 && *start < 0 && *start > *end)) return call.reply.Bulk("");
+  call.reply.Bulk(StringPart(call, static_cast<size_t>(range.first),
+                             static_cast<size_t>(range.last - range.first + 1)));
 }
 
 using CommonRun = CommonSubsequence::Run;
 
-void ReplyRuns(Reply& reply, const std::vector<CommonRun>& runs,
-               bool with_size) {
+void ReplyRuns(Reply& reply, const std::vector<CommonRun>& runs, bool with_size) {
   reply.Array(runs.size());
   for (const CommonRun& run : runs) {
     reply.Array(with_size ? 3 : 2);
@@ -345,18 +322,14 @@ void Lcs(Call& call) {
     }
   }
   if (length && indexes) {
-    return reply.Error(
-        "ERR If you want both the length and indexes, please just use IDX.");
+    return reply.Error("ERR If you want both the length and indexes, please just use IDX.");
   }
-  auto found = call.data()
-                   .Key({call[1], {call.database()}})
-                   .LongestCommonSubsequence(call[2]);
+  auto found = call.data().Key({call[1], {call.database()}}).LongestCommonSubsequence(call[2]);
   if (!call.Check(found)) return;
   auto& [runs, common] = *found;
   if (length) return reply.Integer(std::ssize(common));
   if (!indexes) return reply.Bulk(common);
-  std::erase_if(runs,
-                [&](const CommonRun& run) { return run.size < size_min; });
+  std::erase_if(runs, [&](const CommonRun& run) { return run.size < size_min; });
   std::ranges::reverse(runs);
   reply.Map(2);
   reply.Bulk("matches");
@@ -367,33 +340,31 @@ void Lcs(Call& call) {
 }  // namespace
 
 void AddStringCommands(CommandTable& table) {
-  table.Add(
-      "string",
-      {
-          {"append", 3, kGrows | kFast, Append, kKey},
-          {"decr", 2, kGrows | kFast, [](Call& call) { Add(call, -1); }, kKey},
-          {"decrby", 3, kGrows | kFast, DecrBy, kKey},
-          {"get", 2, kReadOnly | kFast, Get, kKey},
-          {"getdel", 2, kWrite | kFast, GetDel, kKey},
-          {"getex", -2, kWrite | kFast, GetEx, kKey},
-          {"getrange", 4, kReadOnly, GetRange, kKey},
-          {"getset", 3, kGrows | kFast, GetSet, kKey},
-          {"incr", 2, kGrows | kFast, [](Call& call) { Add(call, 1); }, kKey},
-          {"incrby", 3, kGrows | kFast, IncrBy, kKey},
-          {"incrbyfloat", 3, kGrows | kFast, IncrByFloat, kKey},
-          {"lcs", -3, kReadOnly, Lcs, kTwoKeys},
-          {"mget", -2, kReadOnly | kFast, MGet, kEachKey},
-          {"mset", -3, kGrows, MSet<When::kAlways>, {1, -1, 2}},
-          {"msetex", -4, kGrows, MSetEx, KeySpec::CountedPairs()},
-          {"msetnx", -3, kGrows, MSet<When::kIfAbsent>, {1, -1, 2}},
-          {"psetex", 4, kGrows, SetEx<kMilliseconds>, kKey},
-          {"set", -3, kGrows, Set, kKey},
-          {"setex", 4, kGrows, SetEx<kSeconds>, kKey},
-          {"setnx", 3, kGrows | kFast, SetNx, kKey},
-          {"setrange", 4, kGrows, SetRange, kKey},
-          {"strlen", 2, kReadOnly | kFast, Strlen, kKey},
-          {"substr", 4, kReadOnly, GetRange, kKey},
-      });
+  table.Add("string", {
+                          {"append", 3, kGrows | kFast, Append, kKey},
+                          {"decr", 2, kGrows | kFast, [](Call& call) { Add(call, -1); }, kKey},
+                          {"decrby", 3, kGrows | kFast, DecrBy, kKey},
+                          {"get", 2, kReadOnly | kFast, Get, kKey},
+                          {"getdel", 2, kWrite | kFast, GetDel, kKey},
+                          {"getex", -2, kWrite | kFast, GetEx, kKey},
+                          {"getrange", 4, kReadOnly, GetRange, kKey},
+                          {"getset", 3, kGrows | kFast, GetSet, kKey},
+                          {"incr", 2, kGrows | kFast, [](Call& call) { Add(call, 1); }, kKey},
+                          {"incrby", 3, kGrows | kFast, IncrBy, kKey},
+                          {"incrbyfloat", 3, kGrows | kFast, IncrByFloat, kKey},
+                          {"lcs", -3, kReadOnly, Lcs, kTwoKeys},
+                          {"mget", -2, kReadOnly | kFast, MGet, kEachKey},
+                          {"mset", -3, kGrows, MSet<When::kAlways>, {1, -1, 2}},
+                          {"msetex", -4, kGrows, MSetEx, KeySpec::CountedPairs()},
+                          {"msetnx", -3, kGrows, MSet<When::kIfAbsent>, {1, -1, 2}},
+                          {"psetex", 4, kGrows, SetEx<kMilliseconds>, kKey},
+                          {"set", -3, kGrows, Set, kKey},
+                          {"setex", 4, kGrows, SetEx<kSeconds>, kKey},
+                          {"setnx", 3, kGrows | kFast, SetNx, kKey},
+                          {"setrange", 4, kGrows, SetRange, kKey},
+                          {"strlen", 2, kReadOnly | kFast, Strlen, kKey},
+                          {"substr", 4, kReadOnly, GetRange, kKey},
+                      });
 }
 
 }  // namespace vigil::redis

@@ -11,8 +11,7 @@ namespace vigil::redis {
 
 Addresses::Addresses(const Config& config) : config_(config) {
   const RedisServerOptions port = config.PortOptions();
-  protected_ =
-      port.protected_mode && config.users.at(acl::kDefaultUser)->nopass();
+  protected_ = port.protected_mode && config.users.at(acl::kDefaultUser)->nopass();
   for (std::string host : port.bind) {
     const bool optional = host.starts_with('-');
     if (optional) host.erase(0, 1);
@@ -30,8 +29,7 @@ int Addresses::port() const {
 }
 
 int Addresses::announced_port() const {
-  const int announced =
-      static_cast<int>(config_.Number("replica-announce-port"));
+  const int announced = static_cast<int>(config_.Number("replica-announce-port"));
   return announced != 0 ? announced : port();
 }
 
@@ -41,13 +39,11 @@ int Addresses::other_port() const {
 }
 
 std::optional<TlsOptions> Addresses::tls() const {
-  const bool only_tls =
-      config_.Number("port") == 0 && config_.Number("tls-port") != 0;
+  const bool only_tls = config_.Number("port") == 0 && config_.Number("tls-port") != 0;
   if (!config_.Flag("tls-replication") && !only_tls) return std::nullopt;
   TlsOptions tls = config_.PortOptions().tls;
   // Redis needs no authority then. The node needs one for its own certificate.
-  if (tls.ca_file.empty() && !tls.client_certificates &&
-      !config_.Flag("tls-replication"))
+  if (tls.ca_file.empty() && !tls.client_certificates && !config_.Flag("tls-replication"))
     tls.ca_file = tls.certificate_file;
   tls.check_host = false;  // as in Redis
   return tls;
@@ -56,8 +52,7 @@ std::optional<TlsOptions> Addresses::tls() const {
 absl::StatusOr<TlsOptions> Addresses::OptionalTls() const {
   if (tls() || other_port() == 0) return absl::NotFoundError("");
   TlsOptions optional = config_.PortOptions().tls;
-  if (optional.ca_file.empty())
-    return absl::InvalidArgumentError("tls-ca-cert-file is missing");
+  if (optional.ca_file.empty()) return absl::InvalidArgumentError("tls-ca-cert-file is missing");
   optional.check_host = false;
   optional.optional = true;
   if (absl::Status s = CheckCertificates(optional); !s.ok())
@@ -85,15 +80,12 @@ bool Addresses::IsOwnHost(const std::string& host) const {
 }
 
 bool Addresses::IsOwn(const Endpoint& server) const {
-  const bool is_other_port =
-      announced_port() == port() && server.port == other_port();
-  return (server.port == announced_port() || is_other_port) &&
-         IsOwnHost(server.host);
+  const bool is_other_port = announced_port() == port() && server.port == other_port();
+  return (server.port == announced_port() || is_other_port) && IsOwnHost(server.host);
 }
 
 std::string Addresses::ListenHost(const std::string& own) const {
-  if (IsLoopback(own) || (!protected_ && std::ranges::count(bound_, own) != 0))
-    return own;
+  if (IsLoopback(own) || (!protected_ && std::ranges::count(bound_, own) != 0)) return own;
   if (protected_) return "127.0.0.1";
   if (!bound_.empty()) return bound_.front();
   return own.find(':') == std::string::npos ? "0.0.0.0" : "::";
@@ -101,15 +93,11 @@ std::string Addresses::ListenHost(const std::string& own) const {
 
 std::string NodeNameOf(const std::string& machine, const Endpoint& address) {
   // A host name stays with its server, also in a container that is made anew.
-  std::string name =
-      address.has_host_name() ? address.host : machine + "-" + address.host;
+  std::string name = address.has_host_name() ? address.host : machine + "-" + address.host;
   std::ranges::replace_if(
-      name,
-      [](char c) { return !absl::ascii_isalnum(c) && c != '.' && c != '-'; },
-      '_');
-  if (constexpr size_t kBytesMax = 58;
-      name.size() > kBytesMax) {  // 64 with the port
-    uint32_t hash = 2166136261;   // FNV-1a, which no version changes
+      name, [](char c) { return !absl::ascii_isalnum(c) && c != '.' && c != '-'; }, '_');
+  if (constexpr size_t kBytesMax = 58; name.size() > kBytesMax) {  // 64 with the port
+    uint32_t hash = 2166136261;  // FNV-1a, which no version changes
     for (const unsigned char c : name) hash = (hash ^ c) * 16777619;
     name = absl::StrCat(name.substr(0, kBytesMax - 8), absl::Hex(hash));
   }

@@ -15,24 +15,20 @@ const std::string& NobodysSecret() {
 }
 
 bool MayAdminister(const acl::User& user, std::string_view command) {
-  return !user.Check({command, acl::CategoryNamed("admin") |
-                                   acl::CategoryNamed("dangerous") |
+  return !user.Check({command, acl::CategoryNamed("admin") | acl::CategoryNamed("dangerous") |
                                    acl::CategoryNamed("slow")});
 }
 
-bool MayGuardTheGroup(const Config& config, const std::string& password,
-                      bool as_replica) {
-  const bool is_masterauth =
-      !password.empty() && password == config.Text("masterauth");
+bool MayGuardTheGroup(const Config& config, const std::string& password, bool as_replica) {
+  const bool is_masterauth = !password.empty() && password == config.Text("masterauth");
   bool is_local = password == config.Text("requirepass");
   for (const auto& [name, user] : config.users) {
     is_local |= user->HasPassword(password);
     // To be another user without a password, one must at least know its name.
-    const bool is_named = name == acl::kDefaultUser ||
-                          (is_masterauth && name == config.Text("masteruser"));
+    const bool is_named =
+        name == acl::kDefaultUser || (is_masterauth && name == config.Text("masteruser"));
     if (!user->Accepts(password) || (user->nopass() && !is_named)) continue;
-    if (MayAdminister(*user, "acl|setuser") ||
-        (is_masterauth && MayAdminister(*user, "psync")))
+    if (MayAdminister(*user, "acl|setuser") || (is_masterauth && MayAdminister(*user, "psync")))
       return true;
   }
   return as_replica && !is_local;  // the master judges its own password
@@ -41,8 +37,7 @@ bool MayGuardTheGroup(const Config& config, const std::string& password,
 // Not any user with +psync: that of a backup tool may only read.
 bool MayBeTheServersUser(const Config& config, const acl::User& user) {
   return user.on() && (MayAdminister(user, "acl|setuser") ||
-                       (user.name() == config.Text("masteruser") &&
-                        MayAdminister(user, "psync")));
+                       (user.name() == config.Text("masteruser") && MayAdminister(user, "psync")));
 }
 
 }  // namespace
@@ -51,18 +46,14 @@ bool AwaitsPassword(const Config& config) {
   return config.GroupPassword(/*as_replica=*/false).empty() &&
          !WhyLocked(config, /*as_replica=*/false).empty() &&
          std::ranges::any_of(config.users, [&](const auto& each) {
-           return !each.second->hashes().empty() &&
-                  MayBeTheServersUser(config, *each.second);
+           return !each.second->hashes().empty() && MayBeTheServersUser(config, *each.second);
          });
 }
 
 Config WithLogin(Config config, const ServerCredentials& login) {
-  const auto user =
-      config.users.find(login.user.empty() ? acl::kDefaultUser : login.user);
-  if (login.password.empty() || !AwaitsPassword(config) ||
-      user == config.users.end() ||
-      !user->second->HasPassword(login.password) ||
-      !MayBeTheServersUser(config, *user->second))
+  const auto user = config.users.find(login.user.empty() ? acl::kDefaultUser : login.user);
+  if (login.password.empty() || !AwaitsPassword(config) || user == config.users.end() ||
+      !user->second->HasPassword(login.password) || !MayBeTheServersUser(config, *user->second))
     return config;
   // Any text is a value of these.
   config.Set(*FindDirective("masteruser"), {login.user}).IgnoreError();
@@ -74,9 +65,8 @@ std::string WhyLocked(const Config& config, bool as_replica) {
   if (!config.Text("group-secret").empty()) return "";
   const std::string& password = config.GroupPassword(as_replica);
   if (MayGuardTheGroup(config, password, as_replica)) return "";
-  return "the servers need a password that no restricted user has. Give all of "
-         "them, also the master, masteruser and masterauth of a user with "
-         "+psync; or a group-secret";
+  return "the servers need a password that no restricted user has. Give all of them, also the "
+         "master, masteruser and masterauth of a user with +psync; or a group-secret";
 }
 
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
@@ -85,8 +75,7 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
   if (!WhyLocked(config, as_replica).empty()) secret = NobodysSecret();
   SecurityOptions security = OpenSecurityOf(config);
   if (!secret.empty()) security.secrets = {secret};
-  if (IsOpen(security) || IsLocked(security) ||
-      !config.Text("group-secret").empty())
+  if (IsOpen(security) || IsLocked(security) || !config.Text("group-secret").empty())
     return security;
   // Also the password of the other role: so one can be changed after the other.
   const std::string& other = config.GroupPassword(!as_replica);
@@ -97,19 +86,16 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
 
 SecurityOptions OpenSecurityOf(const Config& config) {
   SecurityOptions security{.tls = Addresses(config).tls()};
-  if (security.tls && !security.tls->client_certificates)
-    security.secrets = {kPublicSecret};
+  if (security.tls && !security.tls->client_certificates) security.secrets = {kPublicSecret};
   return security;
 }
 
-std::optional<TlsOptions> OptionalTlsOf(const Config& config,
-                                        const Process& process) {
+std::optional<TlsOptions> OptionalTlsOf(const Config& config, const Process& process) {
   const absl::StatusOr<TlsOptions> tls = Addresses(config).OptionalTls();
   if (tls.ok()) return *tls;
   if (!absl::IsNotFound(tls.status()))
     process.Notice(
-        "These certificates serve only clients, not servers or sentinels with "
-        "tls-replication: " +
+        "These certificates serve only clients, not servers or sentinels with tls-replication: " +
         std::string(tls.status().message()));
   return std::nullopt;
 }
@@ -119,8 +105,7 @@ bool IsLocked(const SecurityOptions& security) {
 }
 
 bool IsOpen(const SecurityOptions& security) {
-  return security.secrets.empty() ||
-         std::ranges::count(security.secrets, kPublicSecret) > 0;
+  return security.secrets.empty() || std::ranges::count(security.secrets, kPublicSecret) > 0;
 }
 
 ClientOptions ClientOf(const SecurityOptions& security) {
@@ -136,8 +121,8 @@ ClientOptions ClientOf(const SecurityOptions& security) {
 
 ServerCredentials GroupCredentialsOf(const Config& config, bool as_replica) {
   const bool logs_in = !config.Text("masterauth").empty();
-  return {logs_in ? config.Text("masteruser") : "",
-          config.GroupPassword(as_replica), Addresses(config).tls()};
+  return {logs_in ? config.Text("masteruser") : "", config.GroupPassword(as_replica),
+          Addresses(config).tls()};
 }
 
 }  // namespace vigil::redis

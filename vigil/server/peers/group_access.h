@@ -30,8 +30,7 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica);
 // Of a group without a password.
 SecurityOptions OpenSecurityOf(const Config& config);
 // As Addresses::OptionalTls. It logs why a server with both ports has none.
-std::optional<TlsOptions> OptionalTlsOf(const Config& config,
-                                        const Process& process);
+std::optional<TlsOptions> OptionalTlsOf(const Config& config, const Process& process);
 bool IsLocked(const SecurityOptions& security);
 // Whether anybody gets in without a secret.
 bool IsOpen(const SecurityOptions& security);

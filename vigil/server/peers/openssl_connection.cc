@@ -10,15 +10,14 @@ constexpr absl::Duration kPatience = absl::Milliseconds(800);
 
 }  // namespace
 
-absl::StatusOr<ServerConnection> ServerConnection::Open(
-    const Endpoint& server, const ServerCredentials& credentials) {
+absl::StatusOr<ServerConnection> ServerConnection::Open(const Endpoint& server,
+                                                        const ServerCredentials& credentials) {
   auto client = RespClient::Open(server, credentials, {kPatience});
   if (!client.ok()) return client.status();
   return ServerConnection(*std::move(client));
 }
 
-absl::StatusOr<std::string> ServerConnection::Call(
-    const std::vector<std::string>& words) {
+absl::StatusOr<std::string> ServerConnection::Call(const std::vector<std::string>& words) {
   const absl::StatusOr<Response> response = Ask(words);
   if (!response.ok()) return response.status();
   return response->text();
@@ -34,8 +33,7 @@ absl::StatusOr<ServerInfo> ServerConnection::Info() {
   if (!info.Text("address").empty()) return info;
   if (info.Number("loading") != 0 && info.Text("role").empty())  // LoadingPort
     return Error(absl::StatusCode::kUnavailable, "it is loading its data");
-  return Error(absl::StatusCode::kFailedPrecondition,
-               "this is no server of Vigil with a group");
+  return Error(absl::StatusCode::kFailedPrecondition, "this is no server of Vigil with a group");
 }
 
 }  // namespace vigil::redis

@@ -20,8 +20,8 @@ namespace vigil::redis {
 
 class ServerConnection : public RespClient {
  public:
-  static absl::StatusOr<ServerConnection> Open(
-      const Endpoint& server, const ServerCredentials& credentials);
+  static absl::StatusOr<ServerConnection> Open(const Endpoint& server,
+                                               const ServerCredentials& credentials);
 
   // For commands that answer with a string. An error of the server is
   // kFailedPrecondition.
@@ -34,8 +34,7 @@ class ServerConnection : public RespClient {
   std::string local_host() const { return LocalHostOf(socket()); }
 
  private:
-  explicit ServerConnection(RespClient client)
-      : RespClient(std::move(client)) {}
+  explicit ServerConnection(RespClient client) : RespClient(std::move(client)) {}
 };
 
 }  // namespace vigil::redis

@@ -15,14 +15,13 @@ namespace vigil::redis {
 namespace {
 
 // Empty: OpenSSL has failed.
-std::string ProofOf(const std::string& hash, std::string text,
-                    std::string_view address, std::string_view nonce) {
+std::string ProofOf(const std::string& hash, std::string text, std::string_view address,
+                    std::string_view nonce) {
   text.append(" ").append(address).append(" ").append(nonce);
   unsigned char mac[EVP_MAX_MD_SIZE];
   unsigned size = 0;
   HMAC(EVP_sha256(), hash.data(), static_cast<int>(hash.size()),
-       reinterpret_cast<const unsigned char*>(text.data()), text.size(), mac,
-       &size);
+       reinterpret_cast<const unsigned char*>(text.data()), text.size(), mac, &size);
   return {mac, mac + size};
 }
 
@@ -51,18 +50,15 @@ bool ProvesHash(const Endpoint& server, const ServerCredentials& login) {
   if (!connection.ok()) return false;
   const std::string hash = acl::HashPassword(login.password);
   const std::string address = server.ToString(), nonce = acl::NewPassword(32);
-  const auto answer = connection->Call(
-      {"VIGIL.PROVE", login.user.empty() ? acl::kDefaultUser : login.user,
-       address, nonce, ProofOf(hash, "caller", address, nonce)});
-  return answer.ok() && !hash.empty() &&
-         IsProof(*answer, ProofOf(hash, "callee", address, nonce));
+  const auto answer =
+      connection->Call({"VIGIL.PROVE", login.user.empty() ? acl::kDefaultUser : login.user, address,
+                        nonce, ProofOf(hash, "caller", address, nonce)});
+  return answer.ok() && !hash.empty() && IsProof(*answer, ProofOf(hash, "callee", address, nonce));
 }
 
 void AddProveCommand(CommandTable& table, std::function<Config()> config) {
-  table.Add(
-      "connection",
-      {{"vigil.prove", 5, kNoAuth | kSensitive,
-        [config = std::move(config)](Call& call) { Prove(config(), call); }}});
+  table.Add("connection", {{"vigil.prove", 5, kNoAuth | kSensitive,
+                            [config = std::move(config)](Call& call) { Prove(config(), call); }}});
 }
 
 }  // namespace vigil::redis

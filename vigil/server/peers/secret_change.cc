@@ -46,9 +46,8 @@ std::vector<std::string> WithoutPublic(std::vector<std::string> secrets) {
 
 absl::Status SplitBySecretError() {
   return absl::FailedPreconditionError(
-      "the other servers could no longer log in to this one. First give all "
-      "servers masteruser and masterauth of a user with +psync, or a "
-      "group-secret");
+      "the other servers could no longer log in to this one. First give all servers masteruser and "
+      "masterauth of a user with +psync, or a group-secret");
 }
 
 }  // namespace
@@ -59,12 +58,10 @@ bool IsShutOut(const NodeStatus& status) {
     return peer.refusal_reason == Reason::kWrongSecret &&
            std::ranges::count(voters, peer.name, &MemberStatus::name) > 0;
   };
-  return 2 * std::ranges::count_if(status.peers, refuses) >
-         std::ssize(voters) + 1;
+  return 2 * std::ranges::count_if(status.peers, refuses) > std::ssize(voters) + 1;
 }
 
-SecurityOptions SecretChange::Load(const std::filesystem::path& file,
-                                   SecurityOptions wanted) {
+SecurityOptions SecretChange::Load(const std::filesystem::path& file, SecurityOptions wanted) {
   const MutexLock lock(mutex_);
   file_ = file;
   wanted_ = std::move(wanted);
@@ -91,8 +88,7 @@ bool SecretChange::GetsFirstPassword() const {
   return !IsOpen(wanted_) && IsOpen(InForce(wanted_));
 }
 
-bool SecretChange::LetsIn(const MemberStatus& voter,
-                          const std::vector<std::string>& secrets,
+bool SecretChange::LetsIn(const MemberStatus& voter, const std::vector<std::string>& secrets,
                           absl::Duration wait) const {
   ClientOptions client = ClientOf(wanted_);
   client.addresses = {voter.address};
@@ -108,8 +104,7 @@ absl::Status SecretChange::Start(Node& node, bool awaits_password) {
   const MutexLock lock(mutex_);
   const bool gets_first = GetsFirstPassword();
   if (!gets_first && !IsLocked(wanted_)) return absl::OkStatus();
-  if (awaits_password && WithoutPublic(shared_) == shared_)
-    return absl::OkStatus();
+  if (awaits_password && WithoutPublic(shared_) == shared_) return absl::OkStatus();
   for (const MemberStatus& voter : OtherVoters(status)) {
     if (Votes(status.kind) && LetsIn(voter, shared_, absl::Seconds(5)))
       return gets_first ? absl::OkStatus() : SplitBySecretError();
@@ -119,11 +114,9 @@ absl::Status SecretChange::Start(Node& node, bool awaits_password) {
 
 absl::Status SecretChange::Set(Node& node, const SecurityOptions& wanted) {
   const NodeStatus status = node.status();
-  Finish(node, status)
-      .IgnoreError();  // the others may have finished the last change
+  Finish(node, status).IgnoreError();  // the others may have finished the last change
   const MutexLock lock(mutex_);
-  if (Votes(status.kind) && !OtherVoters(status).empty() && IsLocked(wanted) &&
-      !IsLocked(wanted_))
+  if (Votes(status.kind) && !OtherVoters(status).empty() && IsLocked(wanted) && !IsLocked(wanted_))
     return SplitBySecretError();
   const absl::Status updated = node.admin().UpdateSecurity(InForce(wanted));
   if (updated.ok()) wanted_ = wanted;
@@ -136,10 +129,9 @@ absl::Status SecretChange::Finish(Node& node, const NodeStatus& status) {
   const absl::Status saved = Remember(status);
   if (InForce(wanted_).secrets == wanted_.secrets) return saved;
   const auto awaits = [](const MemberStatus& voter, bool open) {
-    return absl::UnavailableError(
-        (open ? "the group's protocol needs no password until "
-              : "other servers can use the former one until ") +
-        voter.address + " has the new one, or is removed");
+    return absl::UnavailableError((open ? "the group's protocol needs no password until "
+                                        : "other servers can use the former one until ") +
+                                  voter.address + " has the new one, or is removed");
   };
   const bool gets_first = GetsFirstPassword();
   std::vector<MemberStatus> down;
@@ -151,8 +143,7 @@ absl::Status SecretChange::Finish(Node& node, const NodeStatus& status) {
     }
   }
   if (down.empty()) return Keep(node, {});
-  if (gets_first && 2 * down.size() <= voters.size())
-    return Keep(node, WithoutPublic(shared_));
+  if (gets_first && 2 * down.size() <= voters.size()) return Keep(node, WithoutPublic(shared_));
   return awaits(down.front(), gets_first);
 }
 
@@ -164,8 +155,7 @@ std::string SecretChange::CommonSecret() {
                                              : in_force.secrets.back();
 }
 
-absl::Status SecretChange::Keep(Node& node,
-                                const std::vector<std::string>& former) {
+absl::Status SecretChange::Keep(Node& node, const std::vector<std::string>& former) {
   const std::vector<std::string> before = std::exchange(shared_, former);
   const absl::Status updated = node.admin().UpdateSecurity(InForce(wanted_));
   if (updated.ok()) return Remember(node.status());
@@ -182,8 +172,7 @@ absl::Status SecretChange::Remember(const NodeStatus& status) {
   }
   std::string text;
   for (const std::string& secret : shared_) text += Quoted(secret) + " ";
-  if (std::exchange(saved_, text) == text || file_.empty())
-    return absl::OkStatus();
+  if (std::exchange(saved_, text) == text || file_.empty()) return absl::OkStatus();
   mkdir(file_.parent_path().c_str(), S_IRWXU);
   return ReplaceFile(file_, text);
 }

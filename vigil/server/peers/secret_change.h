@@ -30,17 +30,15 @@ class SecretChange {
  public:
   // Whether such a client gets in, within its timeout.
   using Probe = std::function<bool(const ClientOptions&)>;
-  explicit SecretChange(
-      Probe probe =
-          [](const ClientOptions& client) {
-            return Client::Connect(client, client.timeout).ok();
-          })
+  explicit SecretChange(Probe probe =
+                            [](const ClientOptions& client) {
+                              return Client::Connect(client, client.timeout).ok();
+                            })
       : probe_(std::move(probe)) {}
 
   // For a node that is about to be opened: returns `wanted`, of GroupSecurityOf, with the
   // former secrets. Their StorableSecret is kept in `file`, unless this is empty.
-  SecurityOptions Load(const std::filesystem::path& file,
-                       SecurityOptions wanted);
+  SecurityOptions Load(const std::filesystem::path& file, SecurityOptions wanted);
   // kFailedPrecondition: the node, just opened, is locked, and would split its running group.
   // Not if it `awaits_password`, and the group has one.
   absl::Status Start(Node& node, bool awaits_password = false);
@@ -53,17 +51,14 @@ class SecretChange {
   std::string CommonSecret();
 
  private:
-  SecurityOptions InForce(SecurityOptions wanted) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  SecurityOptions InForce(SecurityOptions wanted) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool GetsFirstPassword() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  bool LetsIn(const MemberStatus& voter,
-              const std::vector<std::string>& secrets,
+  bool LetsIn(const MemberStatus& voter, const std::vector<std::string>& secrets,
               absl::Duration wait) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Drops the former secrets but these.
   absl::Status Keep(Node& node, const std::vector<std::string>& former)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status Remember(const NodeStatus& status)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status Remember(const NodeStatus& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Probe probe_;
   Mutex mutex_;

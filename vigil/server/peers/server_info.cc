@@ -8,12 +8,10 @@
 namespace vigil::redis {
 
 ServerInfo::ServerInfo(std::string_view text) {
-  const std::vector<std::string> lines =
-      absl::StrSplit(std::string(text), "\r\n");
+  const std::vector<std::string> lines = absl::StrSplit(std::string(text), "\r\n");
   for (const std::string& line : lines) {
     const size_t colon = line.find(':');
-    if (colon != std::string::npos)
-      fields_[line.substr(0, colon)] = line.substr(colon + 1);
+    if (colon != std::string::npos) fields_[line.substr(0, colon)] = line.substr(colon + 1);
   }
 }
 
@@ -28,16 +26,14 @@ int64_t ServerInfo::Number(const std::string& field) const {
 
 std::vector<Endpoint> ServerInfo::Peers() const {
   std::vector<Endpoint> peers;
-  if (const auto master =
-          Endpoint::Of(Text("master_host"), Text("master_port")))
+  if (const auto master = Endpoint::Of(Text("master_host"), Text("master_port")))
     peers.push_back(*master);
   for (int i = 0;; ++i) {
     // ip=...,port=...,state=...
-    const std::vector<std::string> words = absl::StrSplit(
-        Text("slave" + std::to_string(i)), absl::ByAnyChar("=,"));
+    const std::vector<std::string> words =
+        absl::StrSplit(Text("slave" + std::to_string(i)), absl::ByAnyChar("=,"));
     if (words.size() < 4) return peers;
-    if (const auto replica = Endpoint::Of(words[1], words[3]))
-      peers.push_back(*replica);
+    if (const auto replica = Endpoint::Of(words[1], words[3])) peers.push_back(*replica);
   }
 }
 
@@ -46,8 +42,7 @@ ServerFacts ServerInfo::Facts() const {
   facts.proven = false;
   facts.name = Text("node_id");
   facts.address = Text("address");
-  facts.lineage =
-      std::strtoull(Text("master_replid").substr(0, 16).c_str(), nullptr, 16);
+  facts.lineage = std::strtoull(Text("master_replid").substr(0, 16).c_str(), nullptr, 16);
   facts.founded_ms = static_cast<uint64_t>(Number("group_founded_ms"));
   facts.has_writes = Text("keys_history") != "empty";
   facts.witnessed = Number("named_by_sentinels") != 0;
@@ -60,25 +55,22 @@ ServerFacts ServerInfo::Facts() const {
   }
   for (const auto& [field, text] : fields_) {
     // name=...,address=...,kind=...
-    const std::vector<std::string> words =
-        absl::StrSplit(text, absl::ByAnyChar("=,"));
+    const std::vector<std::string> words = absl::StrSplit(text, absl::ByAnyChar("=,"));
     if (field.starts_with("group_member") && words.size() >= 6)
       facts.members.push_back({words[1], words[3], words[5] != "read_replica"});
   }
   return facts;
 }
 
-std::vector<std::pair<std::string, std::string>> InfoFieldsOf(
-    const ServerFacts& own) {
+std::vector<std::pair<std::string, std::string>> InfoFieldsOf(const ServerFacts& own) {
   const auto flag = [](bool is) { return is ? "1" : "0"; };
-  return {
-      {"keys_history", own.has_writes ? "young" : "empty"},
-      {"holds_quorum_writes", flag(own.has_quorum_writes())},
-      // A master of version 0.4 never gives way to a detached server. So it gives way to this
-      // one only for the sentinels, or for a quorum's writes.
-      {"detached", flag(!own.witnessed && !own.has_quorum_writes())},
-      {"named_by_sentinels", flag(own.witnessed)},
-      {"group_founded_ms", absl::StrCat(own.founded_ms)}};
+  return {{"keys_history", own.has_writes ? "young" : "empty"},
+          {"holds_quorum_writes", flag(own.has_quorum_writes())},
+          // A master of version 0.4 never gives way to a detached server. So it gives way to this
+          // one only for the sentinels, or for a quorum's writes.
+          {"detached", flag(!own.witnessed && !own.has_quorum_writes())},
+          {"named_by_sentinels", flag(own.witnessed)},
+          {"group_founded_ms", absl::StrCat(own.founded_ms)}};
 }
 
 }  // namespace vigil::redis

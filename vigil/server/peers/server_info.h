@@ -23,9 +23,7 @@ class ServerInfo {
   int64_t Number(const std::string& field) const;    // 0: likewise
 
   bool is_master() const { return Text("role") == "master"; }
-  bool is_redis() const {
-    return !Text("redis_version").empty() && Text("vigil_version").empty();
-  }
+  bool is_redis() const { return !Text("redis_version").empty() && Text("vigil_version").empty(); }
   // Its master and its replicas.
   std::vector<Endpoint> Peers() const;
   // Enough to obey an operator's REPLICAOF. The result is not `proven`.
@@ -36,8 +34,7 @@ class ServerInfo {
 };
 
 // The fields of INFO that ServerInfo::Facts reads, and by which version 0.4 ranks two masters.
-std::vector<std::pair<std::string, std::string>> InfoFieldsOf(
-    const ServerFacts& own);
+std::vector<std::pair<std::string, std::string>> InfoFieldsOf(const ServerFacts& own);
 
 }  // namespace vigil::redis
 

@@ -21,49 +21,37 @@ struct Bootstrap {
   }
 
   // A single stale address may be a stranger's by now.
-  bool HasOurGroup(const std::string& address,
-                   const ServerFacts& server) const {
+  bool HasOurGroup(const std::string& address, const ServerFacts& server) const {
     if (!server.has_group() || server.loading) return false;
     if (address == state.master) return true;
     // Each replica of a Redis follows it in a group of its own, so that Redis' Sentinels see it.
-    if (!server.proven || (server.follows_redis && !state.master.empty()))
-      return false;
-    if (server.Find(state.name) || state.peers.contains(server.name))
-      return true;
-    if (IsInitial(address))
-      return IsInitial(state.address) || !state.follows_operator();
-    const auto is_hinted = [&](const NodeFacts::Member& each) {
-      return IsHinted(each.address);
-    };
+    if (!server.proven || (server.follows_redis && !state.master.empty())) return false;
+    if (server.Find(state.name) || state.peers.contains(server.name)) return true;
+    if (IsInitial(address)) return IsInitial(state.address) || !state.follows_operator();
+    const auto is_hinted = [&](const NodeFacts::Member& each) { return IsHinted(each.address); };
     return IsHinted(state.address) &&
-           (address == settings.hints.front() ||
-            absl::c_count_if(server.members, is_hinted) > 1);
+           (address == settings.hints.front() || absl::c_count_if(server.members, is_hinted) > 1);
   }
 
   // Whether the dump of this server outranks the data of that group (split_brain.h).
   bool DumpOutranks(const ServerFacts& server) const {
-    if (state.follows_operator() || settings.strict ||
-        !settings.initial_members.empty())
+    if (state.follows_operator() || settings.strict || !settings.initial_members.empty())
       return settings.dump == Origin::kBackup && !server.has_writes;
-    const bool started_empty =
-        server.origin == Origin::kEmpty && state.backup_ms != 0 &&
-        state.backup_ms < server.founded_ms && !server.Find(state.name);
-    return settings.dump != Origin::kEmpty &&
-           (!server.has_writes || started_empty);
+    const bool started_empty = server.origin == Origin::kEmpty && state.backup_ms != 0 &&
+                               state.backup_ms < server.founded_ms && !server.Find(state.name);
+    return settings.dump != Origin::kEmpty && (!server.has_writes || started_empty);
   }
 
   // The address of the best server that has our group; empty: none has.
   std::string FindGroup() const {
     const auto rank = [&](const std::string& address) {
       const ServerFacts& server = *probes.at(address);
-      return std::tuple(!DumpOutranks(server), address == state.master,
-                        server.witnessed, server.Find(state.name) != nullptr,
-                        server.has_writes, server.is_master());
+      return std::tuple(!DumpOutranks(server), address == state.master, server.witnessed,
+                        server.Find(state.name) != nullptr, server.has_writes, server.is_master());
     };
     std::string best;
     for (const auto& [address, server] : probes) {
-      if (server && HasOurGroup(address, *server) &&
-          (best.empty() || rank(address) > rank(best)))
+      if (server && HasOurGroup(address, *server) && (best.empty() || rank(address) > rank(best)))
         best = address;
     }
     return best;
@@ -73,8 +61,7 @@ struct Bootstrap {
   std::string FindSilent() const {
     for (const auto& [address, server] : probes) {
       // The group may have grown beyond the list. But who restores a backup has given that group up.
-      const bool counts = settings.initial_members.empty() ||
-                          IsInitial(address) ||
+      const bool counts = settings.initial_members.empty() || IsInitial(address) ||
                           settings.dump != Origin::kBackup;
       if (counts && ProvenAnswerOf(probes, address) == nullptr) return address;
     }
@@ -83,41 +70,33 @@ struct Bootstrap {
 
   bool MayFound() const {
     if (settings.strict || !settings.initial_members.empty())
-      return IsInitial(state.address) &&
-             (!state.follows_operator() || IsInitial(state.master));
+      return IsInitial(state.address) && (!state.follows_operator() || IsInitial(state.master));
     return !state.follows_operator() &&
-           (state.master.empty() || settings.dump != Origin::kEmpty ||
-            FindSilent().empty());
+           (state.master.empty() || settings.dump != Origin::kEmpty || FindSilent().empty());
   }
 
   std::string WaitingFor(const std::string& silent) const {
     const std::string text = "this server has no data, and waits for " + silent;
     if (IsInitial(silent))
-      return text +
-             ", because a group begins only when all its initial-members "
-             "answer";
+      return text + ", because a group begins only when all its initial-members answer";
     if (!settings.initial_members.empty())
       return text +
-             ", which may have its group's data. If that server is gone for "
-             "good, remove it from #known-servers and sentinel.conf, and start "
-             "this one without its folder";
-    return text + (MayFound()
-                       ? " for up to five seconds"
-                       : ". To begin without data, send it REPLICAOF NO ONE");
+             ", which may have its group's data. If that server is gone for good, remove it from "
+             "#known-servers and sentinel.conf, and start this one without its folder";
+    return text + (MayFound() ? " for up to five seconds"
+                              : ". To begin without data, send it REPLICAOF NO ONE");
   }
 
   bool IsBetterFounder(const ServerFacts& server) const {
-    return server.may_found &&
-           std::tuple(server.dump, server.replicaof.empty(), state.name) >
-               std::tuple(settings.dump, state.master.empty(), server.name);
+    return server.may_found && std::tuple(server.dump, server.replicaof.empty(), state.name) >
+                                   std::tuple(settings.dump, state.master.empty(), server.name);
   }
 };
 
 }  // namespace
 
-BootstrapPlan PlanBootstrap(const PlacementSettings& settings,
-                            const PlacementState& state, const Probes& probes,
-                            absl::Duration waited) {
+BootstrapPlan PlanBootstrap(const PlacementSettings& settings, const PlacementState& state,
+                            const Probes& probes, absl::Duration waited) {
   using enum BootstrapPlan::Kind;
   const Bootstrap own{settings, state, probes};
   const bool has_list = !settings.initial_members.empty();
@@ -126,36 +105,29 @@ BootstrapPlan PlanBootstrap(const PlacementSettings& settings,
     if (has_list || !own.MayFound()) {
       return {kWait,
               "this server has a backup in its dir, and follows " + group +
-                  " only when that has had a write. To pass the backup over, "
-                  "send this server REPLICAOF with that address. "
-                  "To restore it, " +
-                  (settings.strict ? "stop the other servers, and start them "
-                                     "without their folders"
-                                   : "send this server REPLICAOF NO ONE, and "
-                                     "the others REPLICAOF with its address")};
+                  " only when that has had a write. To pass the backup over, send this server "
+                  "REPLICAOF with that address. To restore it, " +
+                  (settings.strict ? "stop the other servers, and start them without their folders"
+                                   : "send this server REPLICAOF NO ONE, and the others REPLICAOF "
+                                     "with its address")};
     }
   }
   const std::string silent = own.FindSilent();
   if (!own.MayFound()) {
     if (state.follows_operator()) return {};
     if (!settings.strict && !has_list) return {kWait, own.WaitingFor(silent)};
-    return {
-        kWait,
-        "this server has no data, and only joins a group. To join one, give it "
-        "replicaof. "
-        "To begin a new group, give each server the line `initial-members " +
-            state.address +
-            " HOST:PORT ...`, with the addresses of all of them"};
+    return {kWait,
+            "this server has no data, and only joins a group. To join one, give it replicaof. To "
+            "begin a new group, give each server the line `initial-members " +
+                state.address + " HOST:PORT ...`, with the addresses of all of them"};
   }
-  const bool gives_way = absl::c_any_of(probes, [&](const auto& each) {
-    return each.second && own.IsBetterFounder(*each.second);
-  });
+  const bool gives_way = absl::c_any_of(
+      probes, [&](const auto& each) { return each.second && own.IsBetterFounder(*each.second); });
   for (const auto& [address, server] : probes) {
     if (server && (server->loading || server->may_found))
       return {kDefer,
-              has_list && !silent.empty()
-                  ? own.WaitingFor(silent)
-                  : "this server has no data, and waits for " + address,
+              has_list && !silent.empty() ? own.WaitingFor(silent)
+                                          : "this server has no data, and waits for " + address,
               !gives_way};
   }
   if (!silent.empty() && (has_list || waited < kGracePeriod))

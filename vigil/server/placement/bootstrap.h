@@ -35,9 +35,8 @@ struct BootstrapPlan {
 };
 
 // `probes` has all servers that this one knows. `waited`: since the start, or the last kDefer.
-BootstrapPlan PlanBootstrap(const PlacementSettings& settings,
-                            const PlacementState& state, const Probes& probes,
-                            absl::Duration waited);
+BootstrapPlan PlanBootstrap(const PlacementSettings& settings, const PlacementState& state,
+                            const Probes& probes, absl::Duration waited);
 
 }  // namespace vigil::redis
 

@@ -23,13 +23,11 @@ constexpr absl::Duration kReclaimDelay = absl::Seconds(10);
 
 // Where the group expects this node. A copy of a directory finds its original there.
 std::string RecordedAddress(const ServerFacts& own) {
-  return own.listed && own.Find(own.name) ? own.Find(own.name)->address
-                                          : own.address;
+  return own.listed && own.Find(own.name) ? own.Find(own.name)->address : own.address;
 }
 
 // See Relation::moved. A master passes a claim on to its replicas, so its move counts for them.
-bool HasMovedBetween(const ServerFacts& own, const ServerFacts& other,
-                     const Probes& probes) {
+bool HasMovedBetween(const ServerFacts& own, const ServerFacts& other, const Probes& probes) {
   const ServerFacts* const master = ProvenAnswerOf(probes, own.master_address);
   return absl::c_linear_search(other.left, own.lineage) ||
          absl::c_linear_search(own.left, other.lineage) ||
@@ -38,18 +36,16 @@ bool HasMovedBetween(const ServerFacts& own, const ServerFacts& other,
 
 std::string AlarmAboutOlderData(const std::string& replica) {
   return "its replica " + replica +
-         " has older data that this master lacks, and does not follow it. "
-         "To keep the older data, send that replica `REPLICAOF NO ONE`, and "
-         "the other servers `REPLICAOF` with its address. To give them up, "
-         "send each replica `REPLICAOF` with this master's address.";
+         " has older data that this master lacks, and does not follow it. To keep the older data, "
+         "send that replica `REPLICAOF NO ONE`, and the other servers `REPLICAOF` with its "
+         "address. To give them up, send each replica `REPLICAOF` with this master's address.";
 }
 
 }  // namespace
 
 // --- Inputs
 
-Placement::Placement(PlacementState state, PlacementSettings settings,
-                     bool is_new)
+Placement::Placement(PlacementState state, PlacementSettings settings, bool is_new)
     : state_(std::move(state)), settings_(std::move(settings)) {
   const std::string& line = settings_.replicaof;
   // A chart that writes its first file again only removes the line that Vigil has added.
@@ -60,8 +56,7 @@ Placement::Placement(PlacementState state, PlacementSettings settings,
     if (state_.requested) state_.operators_master = line;
   }
   if (settings_.backup_ms != 0) state_.backup_ms = settings_.backup_ms;
-  if (state_.backup_ms != 0 && settings_.dump != Origin::kEmpty)
-    settings_.dump = Origin::kBackup;
+  if (state_.backup_ms != 0 && settings_.dump != Origin::kEmpty) settings_.dump = Origin::kBackup;
   if (is_new) state_.requested = false;
   bootstrap_.may_found = PlanBootstrap(settings_, state_, {}, {}).may_found;
   if (is_new && bootstrap_.may_found && ToProbe({}).empty())
@@ -70,8 +65,7 @@ Placement::Placement(PlacementState state, PlacementSettings settings,
 
 void Placement::OnRequest(const std::string& master, MonoTime now) {
   // Operators repeat a request until it is fulfilled.
-  if (!state_.requested || !requested_at_ || master != state_.master)
-    requested_at_ = now;
+  if (!state_.requested || !requested_at_ || master != state_.master) requested_at_ = now;
   if (master != state_.master) bootstrap_ = {};
   state_.master = state_.operators_master = master;
   state_.requested = true;
@@ -88,18 +82,15 @@ void Placement::OnHandedOver(const std::string& successor) {
 }
 
 ServerFacts Placement::Observe(ServerFacts own, MonoTime now) {
-  if (std::exchange(is_starting_, false) &&
-      (own.shares_votes() || !own.has_group())) {
+  if (std::exchange(is_starting_, false) && (own.shares_votes() || !own.has_group())) {
     // Charts write a new file for each start. To a voter, `replicaof` only says where to look.
     state_.requested = false;
     if (own.shares_votes()) state_.master = settings_.replicaof;
   }
   if (!node_.last || own.has_master() || own.syncing) node_.waiting_since = now;
-  std::erase_if(node_.claims,
-                [&](const auto& each) { return now >= each.second.until; });
+  std::erase_if(node_.claims, [&](const auto& each) { return now >= each.second.until; });
   if (own.has_group()) TrackGroup(own);
-  own.pending = (state_.requested && !state_.master.empty()) ||
-                !state_.superseded_by.empty();
+  own.pending = (state_.requested && !state_.master.empty()) || !state_.superseded_by.empty();
   own.may_found = !own.has_group() && bootstrap_.may_found;
   own.dump = settings_.dump;
   own.replicaof = state_.master;
@@ -117,14 +108,12 @@ void Placement::TrackGroup(const ServerFacts& own) {
   state_.backup_ms = 0;
   if (!state_.requested) std::erase(state_.left, own.lineage);
   // As in Redis, a failover overrules the request to follow a server that is down.
-  if (own.is_master() && node_.last && node_.last->shares_votes() &&
-      !node_.last->has_master())
+  if (own.is_master() && node_.last && node_.last->shares_votes() && !node_.last->has_master())
     state_.requested = false;
   if (own.has_master() && !state_.requested) {
     // The operator's spelling of the address stays until the master changes.
     std::string& confirmed = node_.confirmed_master;
-    const bool has_changed =
-        !confirmed.empty() && confirmed != own.master && !own.chained;
+    const bool has_changed = !confirmed.empty() && confirmed != own.master && !own.chained;
     if (own.is_master() || state_.master.empty() || has_changed)
       state_.master = own.is_master() ? own.source : own.master_address;
     if (state_.master == own.master_address) confirmed = own.master;
@@ -132,13 +121,10 @@ void Placement::TrackGroup(const ServerFacts& own) {
   // A node that catches up passes through the members from before its time.
   if (!own.listed) return;
   // A server that the group has removed is free. A takeover drops servers that may have newer data.
-  if (node_.last && node_.last->listed &&
-      node_.last->recovery == own.recovery) {
-    for (const NodeFacts::Member& member : node_.last->members)
-      state_.peers.erase(member.name);
+  if (node_.last && node_.last->listed && node_.last->recovery == own.recovery) {
+    for (const NodeFacts::Member& member : node_.last->members) state_.peers.erase(member.name);
   }
-  if (state_.peers.size() > kPeersMax || state_.peers.contains(""))
-    state_.peers.clear();
+  if (state_.peers.size() > kPeersMax || state_.peers.contains("")) state_.peers.clear();
   for (const NodeFacts::Member& member : own.members) {
     if (member.name != own.name) state_.peers[member.name] = member.address;
   }
@@ -148,10 +134,9 @@ void Placement::TrackGroup(const ServerFacts& own) {
 
 std::set<std::string> Placement::ToProbe(const ServerFacts& own) const {
   std::set<std::string> addresses = {RecordedAddress(own)};
-  const bool is_confirmed =
-      own.follows_redis
-          ? !own.source_lost
-          : own.has_master() && node_.confirmed_master == own.master;
+  const bool is_confirmed = own.follows_redis
+                                ? !own.source_lost
+                                : own.has_master() && node_.confirmed_master == own.master;
   if (state_.requested || !is_confirmed) addresses.insert(state_.master);
   if (!state_.requested && !own.follows_redis) {
     addresses.insert(state_.superseded_by);
@@ -160,10 +145,8 @@ std::set<std::string> Placement::ToProbe(const ServerFacts& own) const {
       addresses.insert(own.master_address);
     if (own.is_master() || !own.has_master()) {
       addresses.insert(settings_.hints.begin(), settings_.hints.end());
-      addresses.insert(settings_.initial_members.begin(),
-                       settings_.initial_members.end());
-      for (const auto& [name, address] : state_.peers)
-        addresses.insert(address);
+      addresses.insert(settings_.initial_members.begin(), settings_.initial_members.end());
+      for (const auto& [name, address] : state_.peers) addresses.insert(address);
       for (const std::string& linked : own.replicas) addresses.erase(linked);
     }
   }
@@ -175,11 +158,9 @@ std::set<std::string> Placement::ToProbe(const ServerFacts& own) const {
 NodeRoute Placement::route() const {
   NodeRoute route{
       .operators_seed = state_.operators_master,
-      .may_chain =
-          state_.follows_operator() &&
-          !absl::c_linear_search(settings_.initial_members, state_.address),
-      .initial_master =
-          settings_.replicaof.empty() ? state_.address : settings_.replicaof,
+      .may_chain = state_.follows_operator() &&
+                   !absl::c_linear_search(settings_.initial_members, state_.address),
+      .initial_master = settings_.replicaof.empty() ? state_.address : settings_.replicaof,
       .founded_ms = state_.backup_ms};
   if (bootstrap_.kind == BootstrapPlan::kFound) {
     if (state_.master.empty()) route.origin = settings_.dump;
@@ -188,11 +169,9 @@ NodeRoute Placement::route() const {
     return route;
   }
   // A node whose only seed is its own address waits. So no empty master replaces a dump.
-  const bool joins = settings_.dump == Origin::kEmpty ||
-                     bootstrap_.kind == BootstrapPlan::kJoin;
+  const bool joins = settings_.dump == Origin::kEmpty || bootstrap_.kind == BootstrapPlan::kJoin;
   route.may_chain &= joins;
-  route.seeds = {joins && !state_.master.empty() ? state_.master
-                                                 : state_.address};
+  route.seeds = {joins && !state_.master.empty() ? state_.master : state_.address};
   // A host name or a tunnel may outlast the addresses of the members.
   if (node_.last && node_.last->listed && !state_.operators_master.empty())
     route.seeds.push_back(state_.operators_master);
@@ -202,20 +181,16 @@ NodeRoute Placement::route() const {
 std::string Placement::Refusal(const ServerFacts& own) const {
   if (const std::string& winner = state_.superseded_by; !winner.empty()) {
     return "the server " + winner +
-           " has other data, which go on in place of this server's. If this "
-           "lasts, "
-           "copy the keys that you need, and send each server of this group "
-           "REPLICAOF with that address. "
-           "To keep this server's data instead, stop the other group, and send "
-           "this group's master REPLICAOF NO ONE";
+           " has other data, which go on in place of this server's. If this lasts, copy the keys "
+           "that you need, and send each server of this group REPLICAOF with that address. To keep "
+           "this server's data instead, stop the other group, and send this group's master "
+           "REPLICAOF NO ONE";
   }
   if (own.pending) {
     return "this server is about to follow " + state_.master +
-           ". If this lasts, send it REPLICAOF with another address, or "
-           "REPLICAOF NO ONE";
+           ". If this lasts, send it REPLICAOF with another address, or REPLICAOF NO ONE";
   }
-  if (!own.has_group())
-    return bootstrap_.kind < BootstrapPlan::kJoin ? bootstrap_.text : "";
+  if (!own.has_group()) return bootstrap_.kind < BootstrapPlan::kJoin ? bootstrap_.text : "";
   if (!own.strict || !own.is_master() || own.follows_redis) return {};
   const auto founders = std::ssize(settings_.initial_members);
   if (!own.has_writes && own.voters() < founders)
@@ -223,31 +198,27 @@ std::string Placement::Refusal(const ServerFacts& own) const {
   // A single server is no quorum, unless an operator has said so, or has removed the others.
   const bool has_shrunk = own.members_version > 1 && own.members.size() == 1;
   if (own.voters() > 1 || founders == 1 || has_shrunk) return {};
-  return "this server waits for a replica, because it has write-ack quorum. "
-         "Start another server with replicaof and this server's address";
+  return "this server waits for a replica, because it has write-ack quorum. Start another server "
+         "with replicaof and this server's address";
 }
 
 // --- Decisions
 
-Step Placement::Decide(const ServerFacts& own, const Probes& probes,
-                       MonoTime now) {
+Step Placement::Decide(const ServerFacts& own, const Probes& probes, MonoTime now) {
   const Turn turn{own, probes, now};
   node_.alarm.clear();
-  if (const ServerFacts* original =
-          ProvenAnswerOf(probes, RecordedAddress(own));
+  if (const ServerFacts* original = ProvenAnswerOf(probes, RecordedAddress(own));
       original && original->id == own.id && original->address != own.address) {
     state_.name = settings_.new_name;
     return settings_.replicaof.empty() ? Detach() : Join(settings_.replicaof);
   }
-  if (state_.requested)
-    return state_.master.empty() ? Promote(turn) : FollowRequest(turn);
+  if (state_.requested) return state_.master.empty() ? Promote(turn) : FollowRequest(turn);
   if (!own.has_group()) return Bootstrap(turn);
   if (own.follows_redis) {
     // If the server in that Redis' place is empty, this is the only copy.
     const ServerFacts* const heir = AnswerOf(probes, own.source);
     const bool joins = heir && heir->has_master() && !heir->pending &&
-                       heir->lineage != own.lineage &&
-                       (heir->has_writes || !own.has_writes);
+                       heir->lineage != own.lineage && (heir->has_writes || !own.has_writes);
     return joins ? Join(own.source) : Step{};
   }
   if (const std::optional<Step> step = ResolveSplitBrain(turn)) return *step;
@@ -275,8 +246,7 @@ Step Placement::Join(std::string master) {
 
 // A request to follow a real Redis stays in force, because the server follows it as a master.
 Step Placement::Found() {
-  for (auto& [name, address] : state_.peers)
-    settings_.hints.push_back(std::exchange(address, {}));
+  for (auto& [name, address] : state_.peers) settings_.hints.push_back(std::exchange(address, {}));
   const Step replace = Join(state_.requested ? state_.master : "");
   bootstrap_ = {BootstrapPlan::kFound, {}, true};
   return replace;
@@ -296,8 +266,7 @@ Step Placement::Detach() {
 
 Step Placement::Bootstrap(const Turn& turn) {
   state_.superseded_by.clear();
-  if (bootstrap_.kind == BootstrapPlan::kFound || turn.own.has_master() ||
-      turn.own.syncing)
+  if (bootstrap_.kind == BootstrapPlan::kFound || turn.own.has_master() || turn.own.syncing)
     return {};
   if (const ServerFacts* master = AnswerOf(turn.probes, state_.master);
       master && master->is_redis) {
@@ -305,14 +274,13 @@ Step Placement::Bootstrap(const Turn& turn) {
     return Found();
   }
   const std::string seed = route().seeds.front();
-  const BootstrapPlan plan = PlanBootstrap(settings_, state_, turn.probes,
-                                           turn.now - node_.waiting_since);
+  const BootstrapPlan plan =
+      PlanBootstrap(settings_, state_, turn.probes, turn.now - node_.waiting_since);
   if (plan.kind == BootstrapPlan::kFound) {
     bootstrap_.may_found = true;
     return turn.own.may_found ? Found() : Step{};
   }
-  if (plan.kind == BootstrapPlan::kJoin && plan.text != seed)
-    return Join(plan.text);
+  if (plan.kind == BootstrapPlan::kJoin && plan.text != seed) return Join(plan.text);
   if (plan.kind != BootstrapPlan::kWait) node_.waiting_since = turn.now;
   bootstrap_ = plan;
   return {};
@@ -334,24 +302,21 @@ Step Placement::Promote(const Turn& turn) {
   if (own.is_moving && !own.listed && !own.has_master()) {
     return Reject(
         turn,
-        "this server has set its data aside, and has not copied its master's "
-        "yet. To go on with its former data, stop it, "
-        "and put the newest vigil-PORT.replaced-* in the place of vigil-PORT. "
-        "To go on without them, only restart it. Then send this command again");
+        "this server has set its data aside, and has not copied its master's yet. To go on with "
+        "its former data, stop it, and put the newest vigil-PORT.replaced-* in the place of "
+        "vigil-PORT. To go on without them, only restart it. Then send this command again");
   }
   if (!own.has_group()) {
     if (!settings_.strict) return Found();
-    return Reject(turn,
-                  "this server has no data, and with write-ack quorum only "
-                  "initial-members begins a group");
-  }
-  if (const NodeFacts::Member* self = own.Find(own.name);
-      own.strict && self && self->votes) {
     return Reject(
         turn,
-        "this server votes in a group with write-ack quorum. To make it "
-        "master, send FAILOVER to its master. "
-        "If most servers are gone for good, run: vigil-cli --address " +
+        "this server has no data, and with write-ack quorum only initial-members begins a group");
+  }
+  if (const NodeFacts::Member* self = own.Find(own.name); own.strict && self && self->votes) {
+    return Reject(
+        turn,
+        "this server votes in a group with write-ack quorum. To make it master, send FAILOVER to "
+        "its master. If most servers are gone for good, run: vigil-cli --address " +
             own.address + " recover");
   }
   return Detach();
@@ -362,75 +327,59 @@ Step Placement::FollowRequest(const Turn& turn) {
   const ServerFacts* const target = AnswerOf(turn.probes, state_.master);
   if (target && target->is_redis) return FollowRedis(turn);
   if (!own.has_group())
-    return bootstrap_.kind < BootstrapPlan::kJoin ? Join(state_.master)
-                                                  : Step{};
-  const absl::Duration waited =
-      turn.now - requested_at_.value_or(node_.waiting_since);
-  const bool is_kin =
-      target && target->lineage == own.lineage && target->id != own.id;
+    return bootstrap_.kind < BootstrapPlan::kJoin ? Join(state_.master) : Step{};
+  const absl::Duration waited = turn.now - requested_at_.value_or(node_.waiting_since);
+  const bool is_kin = target && target->lineage == own.lineage && target->id != own.id;
   const bool is_together =
-      is_kin && own.has_master() &&
-      (target->master == own.master || target->name == own.master);
+      is_kin && own.has_master() && (target->master == own.master || target->name == own.master);
   if (is_together && !own.is_master()) {
     state_.requested = false;
     return {};
   }
-  if (!is_together && target && target->has_master() && !target->pending &&
-      !target->loading) {
+  if (!is_together && target && target->has_master() && !target->pending && !target->loading) {
     // Within a lineage the nodes may find each other, and then the data stay.
-    const bool may_link = is_kin && !AreForks(own, *target) &&
-                          (own.shares_votes() || !own.is_master());
-    if (may_link &&
-        (own.syncing || waited < kGracePeriod ||
-         (!own.has_master() && turn.now - node_.waiting_since < kGracePeriod)))
+    const bool may_link =
+        is_kin && !AreForks(own, *target) && (own.shares_votes() || !own.is_master());
+    if (may_link && (own.syncing || waited < kGracePeriod ||
+                     (!own.has_master() && turn.now - node_.waiting_since < kGracePeriod)))
       return {};
     if (!requested_at_ && own.has_writes && !target->has_writes) return {};
-    const bool is_left_out =
-        is_kin && !own.has_master() && !target->Find(own.name);
-    if (own.strict && own.shares_votes() && !is_left_out &&
-        !node_.outranked_since)
+    const bool is_left_out = is_kin && !own.has_master() && !target->Find(own.name);
+    if (own.strict && own.shares_votes() && !is_left_out && !node_.outranked_since)
       return Reject(turn,
-                    "this server votes in another group; remove it there "
-                    "first, with vigil-cli member remove");
-    if (target->name == own.name)
-      state_.name = settings_.new_name;  // it is a clone of the target
+                    "this server votes in another group; remove it there first, with vigil-cli "
+                    "member remove");
+    if (target->name == own.name) state_.name = settings_.new_name;  // it is a clone of the target
     return Join(state_.master);
   }
   if (!own.has_master()) node_.waiting_since = turn.now;
   // As Redis' sentinels correct a server that has a wrong master.
-  if (own.shares_votes() && own.has_master() &&
-      (waited > kReclaimDelay || !requested_at_))
-    return Reject(
-        turn,
-        "that server has not become master, so this one stays in its group");
-  return is_together && target->votes ? Step{Step::kHandOver, target->name}
-                                      : Step{};
+  if (own.shares_votes() && own.has_master() && (waited > kReclaimDelay || !requested_at_))
+    return Reject(turn, "that server has not become master, so this one stays in its group");
+  return is_together && target->votes ? Step{Step::kHandOver, target->name} : Step{};
 }
 
 Step Placement::FollowRedis(const Turn& turn) {
   const ServerFacts& own = turn.own;
-  if (!own.has_group())
-    return bootstrap_.kind == BootstrapPlan::kFound ? Step{} : Found();
+  if (!own.has_group()) return bootstrap_.kind == BootstrapPlan::kFound ? Step{} : Found();
   // After a migration, that Redis has old data, and its Sentinels may still send requests. An
   // operator who wants to follow it deletes the keys first.
   if (own.is_master() && (!own.has_keys || own.follows_redis)) {
     state_.requested = false;
     return {Step::kFollowRedis, state_.master};
   }
-  const std::string why =
-      "that is a Redis, which only a master without keys of its own can follow";
+  const std::string why = "that is a Redis, which only a master without keys of its own can follow";
   if (requested_at_) return Reject(turn, why);
   // A file gets no error reply, so its author counts on a replica. The request stays pending.
   return {Step::kRefuse, why +
-                             ". This server takes no writes. Send it REPLICAOF "
-                             "NO ONE, or start it without its folder"};
+                             ". This server takes no writes. Send it REPLICAOF NO ONE, or start it "
+                             "without its folder"};
 }
 
 // --- Other groups
 
 // A claim ends when the claimer changes its group.
-bool Placement::IsClaimedBy(const std::string& address,
-                            const ServerFacts& server) {
+bool Placement::IsClaimedBy(const std::string& address, const ServerFacts& server) {
   if (address == state_.superseded_by) return true;
   const auto claim = node_.claims.find(address);
   if (claim == node_.claims.end()) return false;
@@ -448,27 +397,21 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
     const bool claimed = IsClaimedBy(address, *server);
     if (server->has_master() && !server->is_master())
       server = ProvenAnswerOf(turn.probes, server->master_address);
-    if (server == nullptr || server->has_master() != server->is_master())
-      continue;
+    if (server == nullptr || server->has_master() != server->is_master()) continue;
     const bool is_kin = server->lineage == own.lineage;
     // A forced recovery has left this node out, and the node does not follow by itself.
     if (own.retired && !own.has_master() && is_kin && server->is_master() &&
         server->recovery > own.recovery)
       return Join(server->address);
-    if (claimed && own.is_master() && !is_kin && server->has_writes &&
-        !server->has_master())
+    if (claimed && own.is_master() && !is_kin && server->has_writes && !server->has_master())
       node_.alarm = AlarmAboutOlderData(server->address);
     const bool has_members_address =
-        std::ranges::count(own.members, server->address,
-                           &NodeFacts::Member::address) > 0;
-    const bool known =
-        state_.peers.contains(server->name) || (claimed && has_members_address);
+        std::ranges::count(own.members, server->address, &NodeFacts::Member::address) > 0;
+    const bool known = state_.peers.contains(server->name) || (claimed && has_members_address);
     Resolution next =
-        Resolve(own, *server,
-                {known, claimed, HasMovedBetween(own, *server, turn.probes)});
+        Resolve(own, *server, {known, claimed, HasMovedBetween(own, *server, turn.probes)});
     // The memory of a refusal is no reason to give up data.
-    if (own.is_master() && own.has_writes && !known &&
-        !node_.claims.contains(address))
+    if (own.is_master() && own.has_writes && !known && !node_.claims.contains(address))
       next = std::min(next, Resolution::kRefuseWrites);
     // Of two losers, the one with a master takes writes that would be lost.
     if (next > resolution || (next == resolution && server->is_master())) {
@@ -479,16 +422,12 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
   if (resolution >= Resolution::kRefuseWrites)
     return Yield(turn, *rival, resolution == Resolution::kFollow);
   // A winner that is out of reach goes on, and only quorum writes promise more than Redis does.
-  const ServerFacts* const winner =
-      ProvenAnswerOf(turn.probes, state_.superseded_by);
-  const bool is_unsettled =
-      !winner || (!winner->is_master() && winner->lineage != own.lineage);
-  if (own.has_quorum_writes() && !state_.superseded_by.empty() && is_unsettled)
-    return Step{};
+  const ServerFacts* const winner = ProvenAnswerOf(turn.probes, state_.superseded_by);
+  const bool is_unsettled = !winner || (!winner->is_master() && winner->lineage != own.lineage);
+  if (own.has_quorum_writes() && !state_.superseded_by.empty() && is_unsettled) return Step{};
   state_.superseded_by.clear();
   node_.outranked_since.reset();
-  if (resolution == Resolution::kNone || own.has_master() != own.is_master())
-    return std::nullopt;
+  if (resolution == Resolution::kNone || own.has_master() != own.is_master()) return std::nullopt;
   return Prevail(turn, *rival);
 }
 
@@ -497,30 +436,23 @@ Step Placement::Prevail(const Turn& turn, const ServerFacts& loser) const {
   const auto is_better = [&](const auto& probe) {
     const std::optional<ServerFacts>& peer = probe.second;
     return peer && peer->lineage == own.lineage &&
-           (peer->has_master() ||
-            (peer->promotable && std::tie(peer->position, peer->name) >
-                                     std::tie(own.position, own.name)));
+           (peer->has_master() || (peer->promotable && std::tie(peer->position, peer->name) >
+                                                           std::tie(own.position, own.name)));
   };
   // The loser waits for a master of these data, and the sentinels do not know them.
-  const bool takes_over =
-      !own.strict && own.promotable &&
-      turn.now - node_.waiting_since > kGracePeriod &&
-      Resolve(loser, own, {.claimed = true}) == Resolution::kRefuseWrites &&
-      absl::c_none_of(turn.probes, is_better);
-  return {takes_over ? Step::kTakeOver : Step::kStay,
-          {},
-          {loser.address},
-          own.address};
+  const bool takes_over = !own.strict && own.promotable &&
+                          turn.now - node_.waiting_since > kGracePeriod &&
+                          Resolve(loser, own, {.claimed = true}) == Resolution::kRefuseWrites &&
+                          absl::c_none_of(turn.probes, is_better);
+  return {takes_over ? Step::kTakeOver : Step::kStay, {}, {loser.address}, own.address};
 }
 
-Step Placement::Yield(const Turn& turn, const ServerFacts& winner,
-                      bool follows) {
+Step Placement::Yield(const Turn& turn, const ServerFacts& winner, bool follows) {
   const ServerFacts& own = turn.own;
   if (!node_.outranked_since) node_.outranked_since = turn.now;
   const absl::Duration waited = turn.now - *node_.outranked_since;
   // The nodes or an operator may yet settle it.
-  const bool is_related =
-      own.lineage == winner.lineage || AreForks(own, winner);
+  const bool is_related = own.lineage == winner.lineage || AreForks(own, winner);
   if (is_related && !own.pending && waited < kReclaimDelay) return {};
   // SENTINEL RESET may have released this server since the last claim.
   const auto is_recent = [&](const auto& claim) {
@@ -545,15 +477,12 @@ Step Placement::DropDetached(const Turn& turn) {
   int voters_left = own.voters();
   for (const auto& [name, address] : std::map(state_.peers)) {
     const ServerFacts* const server = ProvenAnswerOf(turn.probes, address);
-    if (!server || server->name != name || !server->listed ||
-        !AreForks(own, *server))
-      continue;
+    if (!server || server->name != name || !server->listed || !AreForks(own, *server)) continue;
     state_.peers.erase(name);
     if (const NodeFacts::Member* member = own.Find(name)) {
       step = {Step::kRemoveMember, name};
       // No quorum is left to commit the removal, and no voter that could object.
-      if (member->votes && --voters_left == 1 && !own.strict)
-        return {Step::kTakeOver};
+      if (member->votes && --voters_left == 1 && !own.strict) return {Step::kTakeOver};
     }
   }
   return step;
@@ -575,19 +504,16 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
       (fails_over && waited < state_.down_after + 2 * kGracePeriod))
     return {};
   const bool is_fork =
-      AreForks(own, *target) &&
-      (target->lineage != own.lineage || (own.listed && target->listed));
+      AreForks(own, *target) && (target->lineage != own.lineage || (own.listed && target->listed));
   if (!target->has_group() || !target->has_master() || target->pending ||
       (target->lineage == own.lineage && !is_fork))
     return {};
   // An operator has sent the target to another group. As in Redis, its replicas go along.
   const bool is_led_away = !target->is_master() && !own.Find(target->master);
-  const bool is_chosen =
-      is_fork || is_led_away || target->origin == Origin::kBackup ||
-      StartedEmptyBeside(own, *target) ||
-      (target->witnessed && !StartedEmptyBeside(*target, own));
-  if (!own.has_writes || (target->has_writes && is_chosen))
-    return Join(state_.master);
+  const bool is_chosen = is_fork || is_led_away || target->origin == Origin::kBackup ||
+                         StartedEmptyBeside(own, *target) ||
+                         (target->witnessed && !StartedEmptyBeside(*target, own));
+  if (!own.has_writes || (target->has_writes && is_chosen)) return Join(state_.master);
   // The claim of a server without a vote only raises the alarm at that master.
   if (fails_over || waited < kGracePeriod) return {};
   return {Step::kStay, {}, {state_.master}, own.address};

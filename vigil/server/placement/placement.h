@@ -98,8 +98,7 @@ class Placement {
     std::optional<ServerFacts> last = {};
     MonoTime waiting_since = {};  // for a master or a group
     std::optional<MonoTime> outranked_since = {};
-    std::string confirmed_master =
-        {};  // the name of the master that `replicaof` was seen to mean
+    std::string confirmed_master = {};  // the name of the master that `replicaof` was seen to mean
     std::map<std::string, Claim> claims = {};  // by the claimer's address
     std::string alarm = {};
   };
@@ -123,9 +122,8 @@ class Placement {
 
   PlacementState state_;
   PlacementSettings settings_;
-  BootstrapPlan bootstrap_;  // how the node was opened, or why it waits
-  std::optional<MonoTime>
-      requested_at_;  // nullopt: no client has sent the request to this process
+  BootstrapPlan bootstrap_;               // how the node was opened, or why it waits
+  std::optional<MonoTime> requested_at_;  // nullopt: no client has sent the request to this process
   bool is_starting_ = true;
   bool has_reopened_ = false;
   Observations node_;

@@ -15,21 +15,19 @@ namespace {
 constexpr char kNewLine[] = "\n#+ ";
 
 // Version 0.4 has stored these facts, which the node has as well.
-constexpr std::string_view kObsolete[] = {
-    "undecided", "follows-redis", "detached", "voted",      "replicated",
-    "young",     "loaded",        "restored", "established"};
+constexpr std::string_view kObsolete[] = {"undecided", "follows-redis", "detached",
+                                          "voted",     "replicated",    "young",
+                                          "loaded",    "restored",      "established"};
 
 }  // namespace
 
 std::string PlacementState::Encode() const {
-  std::string text = absl::StrCat(
-      "# Written by vigil-server.\nname ", Quoted(name), "\naddress ",
-      Quoted(address), "\nmaster ", Quoted(master), "\nfile-master ",
-      Quoted(file_master), "\nsuperseded-by ", Quoted(superseded_by), kNewLine,
-      "operators-master ", Quoted(operators_master));
+  std::string text = absl::StrCat("# Written by vigil-server.\nname ", Quoted(name), "\naddress ",
+                                  Quoted(address), "\nmaster ", Quoted(master), "\nfile-master ",
+                                  Quoted(file_master), "\nsuperseded-by ", Quoted(superseded_by),
+                                  kNewLine, "operators-master ", Quoted(operators_master));
   if (backup_ms != 0) absl::StrAppend(&text, kNewLine, "backup-ms ", backup_ms);
-  for (const uint64_t lineage : left)
-    absl::StrAppend(&text, kNewLine, "left ", lineage);
+  for (const uint64_t lineage : left) absl::StrAppend(&text, kNewLine, "left ", lineage);
   for (const auto& [peer, at] : peers)
     absl::StrAppend(&text, kNewLine, "peer ", Quoted(peer), " ", Quoted(at));
   return absl::StrCat(text, requested ? "\nordered yes" : "",
@@ -38,24 +36,21 @@ std::string PlacementState::Encode() const {
 }
 
 absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
-  const auto lines = SplitLines(
-      {file.path, absl::StrReplaceAll(file.text, {{kNewLine, "\n"}})});
+  const auto lines = SplitLines({file.path, absl::StrReplaceAll(file.text, {{kNewLine, "\n"}})});
   if (!lines.ok()) return lines.status();
   PlacementState state;
-  const std::map<std::string, std::string*> texts = {
-      {"name", &state.name},
-      {"address", &state.address},
-      {"file-master", &state.file_master},
-      {"operators-master", &state.operators_master},
-      {"superseded-by", &state.superseded_by}};
+  const std::map<std::string, std::string*> texts = {{"name", &state.name},
+                                                     {"address", &state.address},
+                                                     {"file-master", &state.file_master},
+                                                     {"operators-master", &state.operators_master},
+                                                     {"superseded-by", &state.superseded_by}};
   for (const ConfigLine& line : *lines) {
     if (line.values.empty()) return line.Error("wrong number of arguments");
     const std::string& value = line.values[0];
     if (texts.contains(line.name)) {
       *texts.at(line.name) = value;
     } else if (line.name == "left") {
-      if (!absl::SimpleAtoi(value, &state.left.emplace_back()))
-        return line.Error("no number");
+      if (!absl::SimpleAtoi(value, &state.left.emplace_back())) return line.Error("no number");
     } else if (line.name == "master") {
       state.master = state.operators_master = value;
     } else if (line.name == "peer") {
@@ -65,19 +60,16 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
     } else if (line.name == "ordered" || line.name == "founds-for-redis") {
       state.requested = true;
     } else if (line.name == "backup-ms") {
-      if (!absl::SimpleAtoi(value, &state.backup_ms))
-        return line.Error("no time");
+      if (!absl::SimpleAtoi(value, &state.backup_ms)) return line.Error("no time");
     } else if (line.name == "down-after") {
-      if (!absl::ParseDuration(value, &state.down_after))
-        return line.Error("no time");
+      if (!absl::ParseDuration(value, &state.down_after)) return line.Error("no time");
     } else if (std::ranges::count(kObsolete, line.name) == 0 &&
                !line.name.starts_with("successor")) {
       return line.Error("unknown; was it written by a newer version?");
     }
   }
   // Version 0.4 does not say who has named the master. For a voter, a failover may have done so.
-  if (!state.requested &&
-      std::ranges::count(*lines, "voted", &ConfigLine::name) > 0)
+  if (!state.requested && std::ranges::count(*lines, "voted", &ConfigLine::name) > 0)
     state.operators_master.clear();
   if (state.name.empty() || !Endpoint::Parse(state.address))
     return absl::DataLossError(file.path + " does not name this server");

@@ -20,16 +20,13 @@ namespace vigil::redis {
 struct PlacementSettings {
   bool strict = false;  // it asks for that mode
   std::string replicaof = {};
-  bool replicaof_is_generated =
-      false;  // Vigil wrote that line after a change of the master
+  bool replicaof_is_generated = false;  // Vigil wrote that line after a change of the master
   std::vector<std::string> initial_members = {};
   // The servers that a sentinel.conf or a comment names, the master first. They may be stale.
   std::vector<std::string> hints = {};
-  std::string new_name = {};  // of a new node at this address
-  Origin dump =
-      Origin::kEmpty;  // what Redis' files would give a group that it founds
-  uint64_t backup_ms =
-      0;  // when somebody put a backup into its dir; 0: not known
+  std::string new_name = {};     // of a new node at this address
+  Origin dump = Origin::kEmpty;  // what Redis' files would give a group that it founds
+  uint64_t backup_ms = 0;        // when somebody put a backup into its dir; 0: not known
 };
 
 // Saved in the file `placement`, in a form that version 0.4 reads.
@@ -42,8 +39,7 @@ struct PlacementState {
   std::string file_master = {};
   // The `replicaof` that an operator gave last. Only this address gets the password without a proof.
   std::string operators_master = {};
-  bool requested =
-      false;  // `master` is an operator's request, which is not fulfilled yet
+  bool requested = false;  // `master` is an operator's request, which is not fulfilled yet
   // The other servers of its group, and those that a takeover has dropped: their addresses by their
   // names. A server that it knows only from a former group has an empty address.
   std::map<std::string, std::string> peers = {};
@@ -56,15 +52,12 @@ struct PlacementState {
   // Of its node, as the sentinels last told it. Zero: not known.
   absl::Duration down_after = {};
 
-  bool follows_operator() const {
-    return !master.empty() && master == operators_master;
-  }
+  bool follows_operator() const { return !master.empty() && master == operators_master; }
 
   std::string Encode() const;
   static absl::StatusOr<PlacementState> Decode(const ConfigFile& file);
 
-  friend bool operator==(const PlacementState&,
-                         const PlacementState&) = default;
+  friend bool operator==(const PlacementState&, const PlacementState&) = default;
 };
 
 }  // namespace vigil::redis

@@ -22,8 +22,7 @@ constexpr std::pair<const char*, bool ServerFacts::*> kFlags[] = {
 }  // namespace
 
 std::string ServerFacts::ToNote() const {
-  std::string text =
-      absl::StrCat("dump=", static_cast<int>(dump), " replicaof=", replicaof);
+  std::string text = absl::StrCat("dump=", static_cast<int>(dump), " replicaof=", replicaof);
   for (const auto& [word, flag] : kFlags) {
     if (this->*flag) absl::StrAppend(&text, " ", word, "=1");
   }
@@ -33,14 +32,12 @@ std::string ServerFacts::ToNote() const {
 
 ServerFacts ServerFacts::FromNote(NodeFacts node) {
   ServerFacts facts{std::move(node)};
-  std::map<std::string, std::string> fields =
-      absl::StrSplit(facts.note, absl::ByAnyChar(" ="));
+  std::map<std::string, std::string> fields = absl::StrSplit(facts.note, absl::ByAnyChar(" ="));
   for (const auto& [word, flag] : kFlags) facts.*flag = fields.contains(word);
   facts.dump = static_cast<Origin>(ParseInteger(fields["dump"]).value_or(1));
   facts.dropped = absl::StrSplit(fields["dropped"], ',', absl::SkipEmpty());
   for (const auto word : absl::StrSplit(fields["left"], ',')) {
-    if (uint64_t lineage = 0; absl::SimpleAtoi(word, &lineage))
-      facts.left.push_back(lineage);
+    if (uint64_t lineage = 0; absl::SimpleAtoi(word, &lineage)) facts.left.push_back(lineage);
   }
   facts.replicaof = fields["replicaof"];
   return facts;
@@ -51,8 +48,7 @@ const ServerFacts* AnswerOf(const Probes& probes, const std::string& address) {
   return probe != probes.end() && probe->second ? &*probe->second : nullptr;
 }
 
-const ServerFacts* ProvenAnswerOf(const Probes& probes,
-                                  const std::string& address) {
+const ServerFacts* ProvenAnswerOf(const Probes& probes, const std::string& address) {
   const ServerFacts* const answer = AnswerOf(probes, address);
   return answer != nullptr && answer->proven ? answer : nullptr;
 }

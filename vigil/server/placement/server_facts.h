@@ -17,12 +17,10 @@ inline constexpr absl::Duration kGracePeriod = absl::Seconds(5);
 
 struct ServerFacts : NodeFacts {
   // These, and `witnessed`, travel in NodeFacts::note.
-  bool loading = false;     // the server does not know its data yet
-  bool has_writes = false;  // in its log, even if no key is left of them
-  bool pending =
-      false;  // it takes no writes, because it is about to follow another server
-  bool follows_redis =
-      false;  // it is the master of a group that follows a real Redis
+  bool loading = false;          // the server does not know its data yet
+  bool has_writes = false;       // in its log, even if no key is left of them
+  bool pending = false;          // it takes no writes, because it is about to follow another server
+  bool follows_redis = false;    // it is the master of a group that follows a real Redis
   bool may_found = false;        // it has no group, and would found one
   Origin dump = Origin::kEmpty;  // what it would found that group with
   std::string replicaof = {};
@@ -53,8 +51,7 @@ using Probes = std::map<std::string, std::optional<ServerFacts>>;
 
 // Both return nullptr if the server has not answered; the second also if it has not proved itself.
 const ServerFacts* AnswerOf(const Probes& probes, const std::string& address);
-const ServerFacts* ProvenAnswerOf(const Probes& probes,
-                                  const std::string& address);
+const ServerFacts* ProvenAnswerOf(const Probes& probes, const std::string& address);
 
 }  // namespace vigil::redis
 

@@ -35,8 +35,7 @@ enum class Resolution {
 };
 
 // What `own` does about the group of `other`. REQUIRES: `other` is a master, or has none.
-Resolution Resolve(const ServerFacts& own, const ServerFacts& other,
-                   Relation relation);
+Resolution Resolve(const ServerFacts& own, const ServerFacts& other, Relation relation);
 
 // Whether one of the two groups has detached from the other.
 bool AreForks(const ServerFacts& a, const ServerFacts& b);

@@ -43,8 +43,7 @@ bool OffersHttp2(TlsReader hello) {
 WireProtocol ProtocolOf(std::string_view first_bytes, bool tls) {
   using enum WireProtocol;
   const std::string_view start = tls ? "\x16\x03" : "PRI * HTTP/2.0";
-  if (!first_bytes.starts_with(start))
-    return start.starts_with(first_bytes) ? kUndecided : kRedis;
+  if (!first_bytes.starts_with(start)) return start.starts_with(first_bytes) ? kUndecided : kRedis;
   if (!tls) return kGrpc;
   constexpr size_t kHeaderBytes = 5;
   TlsReader record{first_bytes};

@@ -22,8 +22,7 @@ constexpr int kSwitchedAtOnce = 64;
 constexpr absl::Duration kSwitchPause = absl::Milliseconds(10);
 
 // By edge, because bytes that were only looked at stay readable.
-bool WatchInput(const Descriptor& epoll, const Descriptor& watched,
-                int operation = EPOLL_CTL_ADD) {
+bool WatchInput(const Descriptor& epoll, const Descriptor& watched, int operation = EPOLL_CTL_ADD) {
   epoll_event event{EPOLLIN | EPOLLET, {.fd = watched.get()}};
   return epoll_ctl(epoll.get(), operation, watched.get(), &event) == 0;
 }
@@ -49,16 +48,14 @@ absl::StatusOr<int> PortSwitch::Listen() {
     const std::optional<int> port = tls ? options_.tls_port : options_.port;
     if (!port) continue;
     int ends[2];
-    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
-      return SystemError("cannot open the port");
+    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) return SystemError("cannot open the port");
     all.push_back({Descriptor(ends[0]), *port, tls, /*relay=*/true});
     (tls ? to_redis_tls_ : to_redis_) = Descriptor(ends[1]);
   }
   return epoll_.get();
 }
 
-absl::StatusOr<std::shared_ptr<const PortSockets>>
-PortSwitch::DuplicateSockets() {
+absl::StatusOr<std::shared_ptr<const PortSockets>> PortSwitch::DuplicateSockets() {
   if (absl::Status s = Listen().status(); !s.ok()) return s;
   const auto duplicate = [](const Descriptor& socket) {
     return Descriptor(fcntl(socket.get(), F_DUPFD_CLOEXEC, 0));
@@ -80,19 +77,15 @@ std::vector<int> PortSwitch::Accept() {
       each.has_news |= each.socket.descriptor.get() == events[i].data.fd;
   }
   const MonoTime now = SystemClock().Mono();
-  absl::Duration next =
-      AcceptSome(now) ? absl::InfiniteDuration() : kSwitchPause;
+  absl::Duration next = AcceptSome(now) ? absl::InfiniteDuration() : kSwitchPause;
   const size_t undecided_max = DescriptorReserve() / 4;
   std::vector<int> to_node;
   for (auto it = undecided_.begin(); it != undecided_.end();) {
-    const bool may_wait =
-        now < it->deadline && undecided_.size() <= undecided_max;
+    const bool may_wait = now < it->deadline && undecided_.size() <= undecided_max;
     const bool due = std::exchange(it->has_news, false) || !may_wait;
-    it = due && Route(*it, may_wait, to_node) ? undecided_.erase(it)
-                                              : std::next(it);
+    it = due && Route(*it, may_wait, to_node) ? undecided_.erase(it) : std::next(it);
   }
-  if (!undecided_.empty())
-    next = std::min(next, undecided_.front().deadline - now);
+  if (!undecided_.empty()) next = std::min(next, undecided_.front().deadline - now);
   itimerspec alarm{};
   if (next != absl::InfiniteDuration()) alarm.it_value = absl::ToTimespec(next);
   timerfd_settime(timer_.get(), 0, &alarm, nullptr);
@@ -107,15 +100,13 @@ bool PortSwitch::AcceptSome(MonoTime now) {
     auto accepted = redis::Accept(listener.get(), absl::ZeroDuration());
     if (!accepted.ok()) return false;
     if (*accepted && WatchInput(epoll_, (*accepted)->descriptor))
-      undecided_.push_back(
-          {std::move(**accepted), now + kUndecidedTimeMax, tls});
+      undecided_.push_back({std::move(**accepted), now + kUndecidedTimeMax, tls});
     WatchInput(epoll_, listener, EPOLL_CTL_MOD);  // a new edge, if more wait
   }
   return true;
 }
 
-bool PortSwitch::Route(Undecided& connection, bool may_wait,
-                       std::vector<int>& to_node) {
+bool PortSwitch::Route(Undecided& connection, bool may_wait, std::vector<int>& to_node) {
   AcceptedSocket& socket = connection.socket;
   const int number = socket.descriptor.get();
   WireProtocol protocol = WireProtocol::kRedis;
@@ -133,8 +124,7 @@ bool PortSwitch::Route(Undecided& connection, bool may_wait,
   const Descriptor& to_redis = connection.tls ? to_redis_tls_ : to_redis_;
   if (protocol == WireProtocol::kGrpc) {
     to_node.push_back(socket.descriptor.Release());
-  } else if (!refuses_clients_ &&
-             write(to_redis.get(), &number, sizeof number) > 0) {
+  } else if (!refuses_clients_ && write(to_redis.get(), &number, sizeof number) > 0) {
     socket.descriptor.Release();
   }
   return true;

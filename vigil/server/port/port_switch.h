@@ -63,9 +63,7 @@ class PortSwitch final : public SharedPort {
   }
 
   // For Serve(). Call it once, after Listen.
-  std::shared_ptr<const PortSockets> TakeRedisSockets() {
-    return std::move(redis_sockets_);
-  }
+  std::shared_ptr<const PortSockets> TakeRedisSockets() { return std::move(redis_sockets_); }
 
   // Listens, and returns duplicates of all sockets, for a Redis port that accepts by itself
   // because no node does yet. It takes other servers for Redis clients, too.
@@ -94,8 +92,7 @@ class PortSwitch final : public SharedPort {
   const bool is_shared_;
   std::vector<ListeningSocket> listeners_;
   std::shared_ptr<const PortSockets> redis_sockets_;
-  std::weak_ptr<const PortSockets>
-      in_use_;  // the same, also when they are taken
+  std::weak_ptr<const PortSockets> in_use_;  // the same, also when they are taken
   Descriptor epoll_{-1}, timer_{-1}, to_redis_{-1}, to_redis_tls_{-1};
   std::list<Undecided> undecided_;  // the oldest first
   std::atomic<Hosts> admitted_ = Hosts::kNone;

@@ -17,45 +17,37 @@ using dashboard::HttpRequest;
 using dashboard::HttpResponse;
 
 bool MayReadInfo(const acl::User& user) {
-  return !user.Check(
-      {"info", acl::CategoryNamed("dangerous") | acl::CategoryNamed("slow")});
+  return !user.Check({"info", acl::CategoryNamed("dangerous") | acl::CategoryNamed("slow")});
 }
 
 // By HTTP's basic authentication (RFC 7617). Null: it names none, or not its password.
-std::shared_ptr<const acl::User> UserOf(const HttpRequest& request,
-                                        const Users& users) {
+std::shared_ptr<const acl::User> UserOf(const HttpRequest& request, const Users& users) {
   const std::vector<std::string> words =
       absl::StrSplit(request.authorization, ' ', absl::SkipEmpty());
   std::string pair;
-  if (words.size() != 2 || !Is(words[0], "basic") ||
-      !absl::Base64Unescape(words[1], &pair))
+  if (words.size() != 2 || !Is(words[0], "basic") || !absl::Base64Unescape(words[1], &pair))
     return nullptr;
   const size_t colon = pair.find(':');
   const auto user = users.Find(pair.substr(0, colon)).user;
   return user && user->Accepts(pair.substr(colon + 1)) ? user : nullptr;
 }
 
-std::optional<HttpResponse> RefusalOf(const HttpRequest& request,
-                                      Service& service) {
+std::optional<HttpResponse> RefusalOf(const HttpRequest& request, Service& service) {
   const auto redis = service.options();
   const Login anonymous = service.users().Anonymous();
   auto user = UserOf(request, service.users());
   if (user == nullptr && anonymous.authenticated) user = anonymous.user;
   if (user == nullptr || !MayReadInfo(*user)) {
-    return HttpResponse{
-        .status = "401 Unauthorized",
-        .headers = "WWW-Authenticate: Basic realm=\"vigil\"\r\n",
-        .body = "Give a user that may run INFO, and its password.\n"};
+    return HttpResponse{.status = "401 Unauthorized",
+                        .headers = "WWW-Authenticate: Basic realm=\"vigil\"\r\n",
+                        .body = "Give a user that may run INFO, and its password.\n"};
   }
   // A certificate, or the right to open a Unix socket, cannot be shown here.
-  const bool needs_no_proof =
-      redis->port || (redis->tls_port && !redis->tls.client_certificates);
+  const bool needs_no_proof = redis->port || (redis->tls_port && !redis->tls.client_certificates);
   const bool is_protected = redis->protected_mode && anonymous.user->nopass();
-  if ((!needs_no_proof && user->nopass()) ||
-      (is_protected && !request.is_local)) {
-    return HttpResponse{
-        .status = "403 Forbidden",
-        .body = "The Redis port would refuse you, too. Set requirepass.\n"};
+  if ((!needs_no_proof && user->nopass()) || (is_protected && !request.is_local)) {
+    return HttpResponse{.status = "403 Forbidden",
+                        .body = "The Redis port would refuse you, too. Set requirepass.\n"};
   }
   // Prometheus calls its targets by any name.
   if (!user->nopass() || request.path == "/metrics") return std::nullopt;
@@ -64,12 +56,9 @@ std::optional<HttpResponse> RefusalOf(const HttpRequest& request,
 
 }  // namespace
 
-MetricsPort::MetricsPort(dashboard::HttpServer http, const Node& node,
-                         Service& redis, GroupAccess access)
-    : http_(std::move(http)),
-      node_(node),
-      redis_(redis),
-      access_(std::move(access)) {}
+MetricsPort::MetricsPort(dashboard::HttpServer http, const Node& node, Service& redis,
+                         GroupAccess access)
+    : http_(std::move(http)), node_(node), redis_(redis), access_(std::move(access)) {}
 
 absl::Status MetricsPort::Start() {
   auto thread = Thread::Start("vigil-metrics", [this] { Run(); });
@@ -82,8 +71,7 @@ void MetricsPort::Run() {
   constexpr int kTurnsPerSecond = 10;  // the destructor waits for one
   for (uint64_t turn = 0; !stopping_; ++turn) {
     if (turn % kTurnsPerSecond == 0) page_.NoteFailover(node_.status());
-    http_.ServeFor(absl::Seconds(1) / kTurnsPerSecond,
-                   std::bind_front(&MetricsPort::Answer, this));
+    http_.ServeFor(absl::Seconds(1) / kTurnsPerSecond, std::bind_front(&MetricsPort::Answer, this));
   }
 }
 

@@ -22,8 +22,7 @@ class MetricsPort {
   // The credentials with which the page asks the nodes of the group.
   using GroupAccess = std::function<ClientOptions()>;
 
-  MetricsPort(dashboard::HttpServer http, const Node& node, Service& redis,
-              GroupAccess access);
+  MetricsPort(dashboard::HttpServer http, const Node& node, Service& redis, GroupAccess access);
   ~MetricsPort() { stopping_ = true; }
 
   // kResourceExhausted: the system refuses the thread.

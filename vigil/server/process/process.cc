@@ -27,15 +27,13 @@ void NotifySystemd(std::string_view state) {
   name.copy(to.sun_path, name.size());
   if (name[0] == '@') to.sun_path[0] = '\0';
   const Descriptor out(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  sendto(out.get(), state.data(), state.size(), MSG_DONTWAIT,
-         reinterpret_cast<sockaddr*>(&to),
+  sendto(out.get(), state.data(), state.size(), MSG_DONTWAIT, reinterpret_cast<sockaddr*>(&to),
          offsetof(sockaddr_un, sun_path) + name.size());
 }
 
 // For each line, as in Redis, so that logrotate needs no signal.
 Descriptor OpenLog(const std::string& path) {
-  return Descriptor(
-      open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644));
+  return Descriptor(open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644));
 }
 
 LogSeverity SeverityOf(const std::string& level) {
@@ -48,8 +46,7 @@ void OpenSyslog(const Config& config) {
   const std::string facility = config.Text("syslog-facility");
   openlog(ident.c_str(), LOG_PID | LOG_NDELAY,
           facility == "user" ? LOG_USER
-                             : LOG_LOCAL0 + (facility.back() - '0') *
-                                                (LOG_LOCAL1 - LOG_LOCAL0));
+                             : LOG_LOCAL0 + (facility.back() - '0') * (LOG_LOCAL1 - LOG_LOCAL0));
 }
 
 void RaiseDescriptorLimit() {
@@ -62,15 +59,13 @@ void RaiseDescriptorLimit() {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Process>> Process::Start(const Config& config,
-                                                        bool sentinel) {
+absl::StatusOr<std::unique_ptr<Process>> Process::Start(const Config& config, bool sentinel) {
   const std::string dir = config.Text("dir");
   if (chdir(dir.c_str()) != 0) return SystemError("dir " + dir);
   const std::string logfile = config.Text("logfile");
-  if (!logfile.empty() && OpenLog(logfile).get() < 0)
-    return SystemError("logfile " + logfile);
-  const bool supervised = config.Text("supervised") != "no" &&
-                          std::getenv("NOTIFY_SOCKET") != nullptr;
+  if (!logfile.empty() && OpenLog(logfile).get() < 0) return SystemError("logfile " + logfile);
+  const bool supervised =
+      config.Text("supervised") != "no" && std::getenv("NOTIFY_SOCKET") != nullptr;
   if (config.Flag("daemonize") && !supervised && daemon(/*nochdir=*/1, 0) != 0)
     return SystemError("daemonize");
   RaiseDescriptorLimit();
@@ -113,8 +108,7 @@ Process::~Process() {
   signals_.Join();
   // A start that has failed must not remove the file of a running server.
   const auto file = ReadFile(pidfile_);
-  if (file.ok() && file->text == absl::StrCat(getpid(), "\n"))
-    unlink(pidfile_.c_str());
+  if (file.ok() && file->text == absl::StrCat(getpid(), "\n")) unlink(pidfile_.c_str());
 }
 
 void Process::Log(LogSeverity severity, std::string_view text) const {
@@ -122,20 +116,17 @@ void Process::Log(LogSeverity severity, std::string_view text) const {
   const int index = static_cast<int>(severity);
   const std::string line =
       absl::StrCat(getpid(), ":", std::string{role_},
-                   absl::FormatTime(" %d %b %Y %H:%M:%E3S ", absl::Now(),
-                                    absl::LocalTimeZone()),
+                   absl::FormatTime(" %d %b %Y %H:%M:%E3S ", absl::Now(), absl::LocalTimeZone()),
                    std::string{".*#"[index]}, " ", std::string(text), "\n");
   // Also if the process has no descriptor for the file, which the line may be about.
   const Descriptor file = logfile_.empty() ? Descriptor(-1) : OpenLog(logfile_);
-  [[maybe_unused]] const ssize_t nobody_to_tell = write(
-      file.get() < 0 ? STDOUT_FILENO : file.get(), line.data(), line.size());
+  [[maybe_unused]] const ssize_t nobody_to_tell =
+      write(file.get() < 0 ? STDOUT_FILENO : file.get(), line.data(), line.size());
   constexpr int kPriorities[] = {LOG_DEBUG, LOG_NOTICE, LOG_WARNING};
   if (syslog_) syslog(kPriorities[index], "%s", std::string(text).c_str());
 }
 
-void Process::SetLevel(const Config& config) const {
-  level_ = SeverityOf(config.Text("loglevel"));
-}
+void Process::SetLevel(const Config& config) const { level_ = SeverityOf(config.Text("loglevel")); }
 
 void Process::WarnOnce(const std::string& what, const absl::Status& status,
                        absl::Status& last) const {
@@ -152,8 +143,7 @@ void Process::Ready() const {
 
 bool Process::Sleep(absl::Duration time) const {
   const uint64_t seen = stopped_.Seen();
-  if (!stop_.stop_requested())
-    stopped_.WaitPast(seen, SystemClock().Mono() + time);
+  if (!stop_.stop_requested()) stopped_.WaitPast(seen, SystemClock().Mono() + time);
   return !stop_.stop_requested();
 }
 

@@ -25,8 +25,7 @@ namespace vigil::redis {
 class Process {
  public:
   // Enters `dir`, and with `daemonize` returns only in the child.
-  static absl::StatusOr<std::unique_ptr<Process>> Start(const Config& config,
-                                                        bool sentinel);
+  static absl::StatusOr<std::unique_ptr<Process>> Start(const Config& config, bool sentinel);
   ~Process();
 
   void Log(LogSeverity severity, std::string_view text) const;
@@ -37,8 +36,7 @@ class Process {
   void Notice(std::string_view text) const { Log(LogSeverity::kNotice, text); }
   void Warn(std::string_view text) const { Log(LogSeverity::kWarning, text); }
   // Unless `status` is OK, or `last`. For what is tried again and again.
-  void WarnOnce(const std::string& what, const absl::Status& status,
-                absl::Status& last) const;
+  void WarnOnce(const std::string& what, const absl::Status& status, absl::Status& last) const;
 
   // The port is open.
   void Ready() const;

@@ -23,9 +23,7 @@ namespace {
 
 std::string HostText(const sockaddr* address) {
   char host[NI_MAXHOST] = "";
-  getnameinfo(address,
-              address->sa_family == AF_INET ? sizeof(sockaddr_in)
-                                            : sizeof(sockaddr_in6),
+  getnameinfo(address, address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6),
               host, sizeof host, nullptr, 0, NI_NUMERICHOST);
   return host;
 }
@@ -70,8 +68,7 @@ bool RenameOver(const std::string& path, const std::string& text) {
   if (fstat(file.get(), &made) != 0) return false;
   // No chown: systemd's filter ~@privileged ends a process for it.
   const bool done = made.st_uid == old.st_uid && made.st_gid == old.st_gid &&
-                    fchmod(file.get(), old.st_mode & 07777) == 0 &&
-                    WriteAndSync(file, text, 0) &&
+                    fchmod(file.get(), old.st_mode & 07777) == 0 && WriteAndSync(file, text, 0) &&
                     rename(next.c_str(), path.c_str()) == 0;
   if (!done) unlink(next.c_str());
   return done;
@@ -82,14 +79,11 @@ bool RenameOver(const std::string& path, const std::string& text) {
 absl::Status Overwrite(const ConfigFile& old, const std::string& text) {
   const Descriptor file(open(old.path.c_str(), O_WRONLY | O_CLOEXEC));
   const size_t had = old.text.size(), room = std::max(had, text.size());
-  const bool done =
-      WriteAndSync(file, std::string(room - had, '\n'), had) &&
-      WriteAndSync(file, text + std::string(room - text.size(), '\n'), 0);
+  const bool done = WriteAndSync(file, std::string(room - had, '\n'), had) &&
+                    WriteAndSync(file, text + std::string(room - text.size(), '\n'), 0);
   const absl::Status status = done ? absl::OkStatus() : SystemError(old.path);
   if (!done) WriteAndSync(file, old.text, 0);
-  return ftruncate(file.get(), done ? text.size() : had) == 0
-             ? status
-             : SystemError(old.path);
+  return ftruncate(file.get(), done ? text.size() : had) == 0 ? status : SystemError(old.path);
 }
 
 }  // namespace
@@ -100,8 +94,7 @@ absl::StatusOr<ConfigFile> ReadFile(const std::string& path) {
   return ConfigFile{path, *text};
 }
 
-ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more,
-                            Faults& faults) {
+ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more, Faults& faults) {
   ConfigLines lines;
   if (!path.empty()) {
     const auto file = ReadFile(path == "-" ? "/dev/stdin" : path);
@@ -117,8 +110,7 @@ absl::Status RewriteFile(ConfigSource source, const std::string& start_dir,
   std::error_code error;
   const fs::path path = fs::canonical(source.file.path, error);
   if (!fs::is_regular_file(path, error) || access(path.c_str(), W_OK) != 0)
-    return absl::FailedPreconditionError(source.file.path +
-                                         " is not a writable file");
+    return absl::FailedPreconditionError(source.file.path + " is not a writable file");
   const auto old = ReadFile(path);
   if (!old.ok()) return old.status();
   source.file = *old;
@@ -127,8 +119,7 @@ absl::Status RewriteFile(ConfigSource source, const std::string& start_dir,
   };
   const absl::StatusOr<std::string> text = rewrite(source);
   if (!text.ok() || *text == old->text) return text.status();
-  return RenameOver(path, *text) ? SyncDirectory(path.parent_path())
-                                 : Overwrite(*old, *text);
+  return RenameOver(path, *text) ? SyncDirectory(path.parent_path()) : Overwrite(*old, *text);
 }
 
 std::string LocalHostOf(const Descriptor& socket) {
@@ -139,8 +130,8 @@ std::string LocalHostOf(const Descriptor& socket) {
 }
 
 bool IsLoopback(const std::string& host) {
-  return host.starts_with("127.") || host.starts_with("::ffff:127.") ||
-         host == "::1" || host == "localhost";
+  return host.starts_with("127.") || host.starts_with("::ffff:127.") || host == "::1" ||
+         host == "localhost";
 }
 
 std::vector<std::string> Resolve(const std::string& host) {
@@ -170,8 +161,7 @@ std::string LocalHostTowards(const Endpoint& to) {
 
 std::string PrimaryHost() {
   // An address that RFC 5737 reserves.
-  if (std::string routed = LocalHostTowards({"192.0.2.1", 9}); !routed.empty())
-    return routed;
+  if (std::string routed = LocalHostTowards({"192.0.2.1", 9}); !routed.empty()) return routed;
   std::string host = "127.0.0.1";
   ifaddrs* all = nullptr;
   if (getifaddrs(&all) != 0) return host;
@@ -182,8 +172,7 @@ std::string PrimaryHost() {
       continue;
     // IPv4 first. A link-local address, which has a zone, means nothing to others.
     const std::string text = HostText(each->ifa_addr);
-    if (family == AF_INET || (IsLoopback(host) && text.find('%') == text.npos))
-      host = text;
+    if (family == AF_INET || (IsLoopback(host) && text.find('%') == text.npos)) host = text;
     if (family == AF_INET) break;
   }
   freeifaddrs(all);

@@ -21,8 +21,7 @@ namespace vigil::redis {
 absl::StatusOr<ConfigFile> ReadFile(const std::string& path);
 // The lines of `path` (empty: none; "-": standard input) and then `more`, with
 // their includes.
-ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more,
-                            Faults& faults);
+ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more, Faults& faults);
 // Changes the file of `source`, or the target of that link, and keeps its owner and mode.
 // Its text is read here; includes are relative to `start_dir`.
 //   kFailedPrecondition  it is not a writable file

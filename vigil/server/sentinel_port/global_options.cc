@@ -19,8 +19,7 @@ std::map<std::string, std::string> GlobalOptions::Get(
   const MutexLock lock(mutex_);
   for (const auto& [name, value] : config_.Globals()) {
     for (const std::string& pattern : patterns) {
-      if (engine::Glob(absl::AsciiStrToLower(pattern), name.size())
-              .Matches(name))
+      if (engine::Glob(absl::AsciiStrToLower(pattern), name.size()).Matches(name))
         found[name] = value;
     }
   }
@@ -29,8 +28,7 @@ std::map<std::string, std::string> GlobalOptions::Get(
 
 absl::Status GlobalOptions::Set(const std::vector<std::string>& words) {
   if (words.size() % 2 != 0)
-    return absl::InvalidArgumentError("Missing argument '" + words.back() +
-                                      "' value");
+    return absl::InvalidArgumentError("Missing argument '" + words.back() + "' value");
   const MutexLock lock(mutex_);
   SentinelConfig config = config_;
   std::vector<std::string> changed = changed_;
@@ -38,14 +36,12 @@ absl::Status GlobalOptions::Set(const std::vector<std::string>& words) {
     const std::string option = absl::AsciiStrToLower(words[i]);
     const absl::Status status = config.Set(option, words[i + 1]);
     if (absl::IsNotFound(status)) {
-      return absl::InvalidArgumentError("Invalid argument '" + option +
-                                        "' to SENTINEL CONFIG SET");
+      return absl::InvalidArgumentError("Invalid argument '" + option + "' to SENTINEL CONFIG SET");
     }
     // The error does not repeat the value, which may be a password.
     if (!status.ok()) {
       return absl::InvalidArgumentError(
-          absl::StrCat("Invalid value to SENTINEL CONFIG SET '", option,
-                       "': ", status.message()));
+          absl::StrCat("Invalid value to SENTINEL CONFIG SET '", option, "': ", status.message()));
     }
     if (std::ranges::count(changed, option) == 0) changed.push_back(option);
   }

@@ -20,8 +20,7 @@ class GlobalOptions {
 
   Endpoint announce() const;
   // Returns the options whose names match one of the glob patterns.
-  std::map<std::string, std::string> Get(
-      const std::vector<std::string>& patterns) const;
+  std::map<std::string, std::string> Get(const std::vector<std::string>& patterns) const;
   // `words` are names and values in turn. After an error, no option has changed.
   absl::Status Set(const std::vector<std::string>& words);
   // A Rewriter that saves every option that Set has named.

@@ -36,22 +36,20 @@ absl::Status GroupLink::UpdateWitness(const WitnessOptions& options) {
   };
   if (options.group != witness_options_.group) Reset();
   if (const std::shared_ptr<Witness> running = witness())
-    return changeable(options) == changeable(witness_options_)
-               ? absl::OkStatus()
-               : running->SetOptions(options);
+    return changeable(options) == changeable(witness_options_) ? absl::OkStatus()
+                                                               : running->SetOptions(options);
   auto started = StartWitnessOn(runtime_, options);
   if (!started.ok()) return started.status();
   SetWitness(*std::move(started));
   return absl::OkStatus();
 }
 
-absl::Status GroupLink::Update(WitnessOptions options,
-                               const std::vector<std::string>& nodes) {
+absl::Status GroupLink::Update(WitnessOptions options, const std::vector<std::string>& nodes) {
   options.on_report = listener_.on_report;
   if (absl::Status s = UpdateWitness(options); !s.ok()) return s;
   witness_options_ = options;
-  if (nodes.empty() || (client() && nodes == client_options_.addresses &&
-                        options.secret == client_options_.secret))
+  if (nodes.empty() ||
+      (client() && nodes == client_options_.addresses && options.secret == client_options_.secret))
     return absl::OkStatus();
 
   client_options_ = {.addresses = nodes,

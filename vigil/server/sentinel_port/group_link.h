@@ -34,8 +34,7 @@ class GroupLink {
   ~GroupLink() { Reset(); }
 
   // Connects, or applies what has changed. `nodes`: the addresses that the witness has reported.
-  absl::Status Update(WitnessOptions options,
-                      const std::vector<std::string>& nodes);
+  absl::Status Update(WitnessOptions options, const std::vector<std::string>& nodes);
   // The next Update begins anew.
   void Reset();
 

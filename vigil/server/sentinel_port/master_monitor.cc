@@ -24,8 +24,7 @@ constexpr absl::Duration kResetDelayMax = absl::Seconds(4);
 
 bool AreItsTwoPorts(const ServerInfo& info, int one, int other) {
   const auto plain = info.Number("tcp_port"), tls = info.Number("tls_port");
-  return one != other &&
-         ((one == plain && other == tls) || (one == tls && other == plain));
+  return one != other && ((one == plain && other == tls) || (one == tls && other == plain));
 }
 
 }  // namespace
@@ -33,14 +32,13 @@ bool AreItsTwoPorts(const ServerInfo& info, int one, int other) {
 MasterMonitor::MasterMonitor(const MonitorConfig& config, const Owner& owner)
     : owner_(owner),
       view_(config),
-      link_(owner.runtime,
-            {[this](const WitnessReport& report) { OnReport(report); },
-             [this](const Topology& topology) {
-               WithView([&](MasterView& view) { view.OnTopology(topology); });
-             },
-             [this](const Event& event) {
-               WithView([&](MasterView& view) { view.OnServerEvent(event); });
-             }}) {
+      link_(owner.runtime, {[this](const WitnessReport& report) { OnReport(report); },
+                            [this](const Topology& topology) {
+                              WithView([&](MasterView& view) { view.OnTopology(topology); });
+                            },
+                            [this](const Event& event) {
+                              WithView([&](MasterView& view) { view.OnServerEvent(event); });
+                            }}) {
   for (const auto& [id, address] : config.sentinels) {
     if (id != owner.id && !owner.addresses.IsOwn(address))
       view_.OnSentinel(id, address, SteadyNow());
@@ -55,8 +53,7 @@ MasterMonitor::~MasterMonitor() {
 void MasterMonitor::WithView(absl::FunctionRef<void(MasterView&)> use) {
   const MutexLock lock(mutex_);
   use(view_);
-  for (const PublishedEvent& event : view_.TakeEvents())
-    owner_.on_event(view_, event);
+  for (const PublishedEvent& event : view_.TakeEvents()) owner_.on_event(view_, event);
 }
 
 MasterView MasterMonitor::Snapshot() {
@@ -68,24 +65,20 @@ void MasterMonitor::OnReport(const WitnessReport& report) {
   bool is_failover = false;
   WithView([&](MasterView& view) {
     is_failover =
-        view.report().epoch != 0 &&
-        (report.master.empty() || report.epoch != view.report().epoch);
+        view.report().epoch != 0 && (report.master.empty() || report.epoch != view.report().epoch);
     view.OnReport(report, SteadyNow());
   });
   if (!is_failover) OnNews();  // questions would slow a failover down
 }
 
-absl::StatusOr<ServerConnection> MasterMonitor::ConnectTo(
-    const Endpoint& server, const MonitorConfig& config) const {
-  return ServerConnection::Open(
-      server, {config.auth_user, config.auth_pass, owner_.tls});
+absl::StatusOr<ServerConnection> MasterMonitor::ConnectTo(const Endpoint& server,
+                                                          const MonitorConfig& config) const {
+  return ServerConnection::Open(server, {config.auth_user, config.auth_pass, owner_.tls});
 }
 
-bool MasterMonitor::Answers(const Endpoint& server,
-                            const MonitorConfig& config) const {
+bool MasterMonitor::Answers(const Endpoint& server, const MonitorConfig& config) const {
   auto connection = ConnectTo(server, config);
-  return !absl::IsUnavailable(connection.ok() ? connection->Info().status()
-                                              : connection.status());
+  return !absl::IsUnavailable(connection.ok() ? connection->Info().status() : connection.status());
 }
 
 // --- Commands
@@ -94,12 +87,9 @@ absl::Status MasterMonitor::Failover() {
   const MasterView seen = Snapshot();
   const std::shared_ptr<Witness> witness = link_.witness();
   const std::shared_ptr<Client> client = link_.client();
-  if (seen.watches_redis())
-    return absl::UnavailableError(seen.WhyNoSuccessor());
-  if (!witness || !client)
-    return absl::UnavailableError("no server has answered");
-  if (seen.master() && Answers(*seen.master(), seen.config()))
-    return client->admin().Failover();
+  if (seen.watches_redis()) return absl::UnavailableError(seen.WhyNoSuccessor());
+  if (!witness || !client) return absl::UnavailableError("no server has answered");
+  if (seen.master() && Answers(*seen.master(), seen.config())) return client->admin().Failover();
   if (const std::string why = seen.WhyNoSuccessor(); !why.empty())
     return absl::UnavailableError(why);
   witness->ForceFailover(seen.report().epoch);
@@ -117,28 +107,24 @@ void MasterMonitor::RemoveTheDead(const MasterView& seen) {
   if (!client || !seen.master()) return;
   int spare_voters = seen.voters() - AutopilotOptions().min_members;
   for (const auto& [name, server] : seen.servers()) {
-    if (stopping_ || server.kind == MemberKind::kNewcomer ||
-        server.address == seen.master() ||
+    if (stopping_ || server.kind == MemberKind::kNewcomer || server.address == seen.master() ||
         Answers(server.address, seen.config()))
       continue;
     if (Votes(server.kind) && --spare_voters < 0) continue;
     // It fails while another sentinel does the same. At the latest, the autopilot does it.
     if (client->admin().RemoveMember(name, absl::Seconds(2)).ok())
-      owner_.process.Notice(server.address.ToString() +
-                            " is removed from the group");
+      owner_.process.Notice(server.address.ToString() + " is removed from the group");
   }
 }
 
 bool MasterMonitor::ListsASecondMaster(const MasterView& seen) const {
   if (!seen.master()) return false;
   return std::ranges::any_of(seen.servers(), [&](const auto& each) {
-    const bool is_listed = std::ranges::count(seen.report().nodes, each.first,
-                                              &WitnessReport::Node::name) > 0;
-    if (stopping_ || !is_listed || each.second.address == seen.master())
-      return false;
+    const bool is_listed =
+        std::ranges::count(seen.report().nodes, each.first, &WitnessReport::Node::name) > 0;
+    if (stopping_ || !is_listed || each.second.address == seen.master()) return false;
     auto connection = ConnectTo(each.second.address, seen.config());
-    return connection.ok() &&
-           connection->Info().value_or(ServerInfo()).is_master();
+    return connection.ok() && connection->Info().value_or(ServerInfo()).is_master();
   });
 }
 
@@ -151,13 +137,11 @@ void MasterMonitor::OnNews() {
 
 MonoTime MasterMonitor::Step() {
   absl::Duration& pause = own_.pause;
-  pause = has_news_.exchange(false) ? kRoundPauseMin
-                                    : std::min(2 * pause, kRoundPauseMax);
+  pause = has_news_.exchange(false) ? kRoundPauseMin : std::min(2 * pause, kRoundPauseMax);
   const MonoTime now = SystemClock().Mono();
   if (resetting_.exchange(false)) own_.reset_by = now + kResetDelayMax;
   // While the group lists a server that has detached, a new witness would learn of it again.
-  if (own_.reset_by &&
-      (now >= *own_.reset_by || !ListsASecondMaster(Snapshot()))) {
+  if (own_.reset_by && (now >= *own_.reset_by || !ListsASecondMaster(Snapshot()))) {
     own_.reset_by.reset();
     RemoveTheDead(Snapshot());
     link_.Reset();
@@ -186,20 +170,18 @@ void MasterMonitor::Round() {
   if (const auto master = own_.connections.find(seen.last_master().ToString());
       master != own_.connections.end()) {
     // As in Redis, an open connection outlasts a change of the password.
-    if (!LearnSecret(master->second, seen.config()))
-      own_.connections.erase(master);
+    if (!LearnSecret(master->second, seen.config())) own_.connections.erase(master);
     Link(Snapshot());
   }
   PassOnTimes(Snapshot());
   // One a round, because each dead host takes a while.
-  if (const std::vector<Endpoint> missing = seen.MissingServers();
-      !missing.empty())
+  if (const std::vector<Endpoint> missing = seen.MissingServers(); !missing.empty())
     Identify(missing[own_.turn++ % missing.size()], seen);
 }
 
 void MasterMonitor::SurveyRedis(const MonitorConfig& config) {
-  const RedisSurvey survey = own_.surveyor.Survey(
-      config.servers, {config.auth_user, config.auth_pass, owner_.tls});
+  const RedisSurvey survey =
+      own_.surveyor.Survey(config.servers, {config.auth_user, config.auth_pass, owner_.tls});
   WithView([&](MasterView& view) { view.OnSurvey(survey, SteadyNow()); });
   if (Snapshot().watches_redis()) return;
   own_.surveyor = {};
@@ -212,22 +194,19 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   auto connection = ConnectTo(server, config);
   const auto info = connection.ok() ? connection->Info() : connection.status();
   const bool master_is_redis =
-      info.ok()
-          ? info->Text("redis_source") == seen.last_master().ToString()
-          : server == seen.last_master() && connection.ok() &&
-                absl::IsFailedPrecondition(info.status()) &&
-                ServerInfo(connection->Call({"INFO"}).value_or("")).is_redis();
+      info.ok() ? info->Text("redis_source") == seen.last_master().ToString()
+                : server == seen.last_master() && connection.ok() &&
+                      absl::IsFailedPrecondition(info.status()) &&
+                      ServerInfo(connection->Call({"INFO"}).value_or("")).is_redis();
   if (master_is_redis && own_.group.empty()) {
-    owner_.process.Warn(
-        "The master " + seen.last_master().ToString() +
-        " is a Redis. Only Redis' own sentinels can replace it");
+    owner_.process.Warn("The master " + seen.last_master().ToString() +
+                        " is a Redis. Only Redis' own sentinels can replace it");
     return WithView([](MasterView& view) { view.OnRedisFound(); });
   }
   // The error of a dead host varies.
-  WarnOnce("Cannot watch " + server.ToString(),
-           absl::IsUnavailable(info.status()) && seen.master()
-               ? absl::UnavailableError("it does not answer")
-               : info.status());
+  WarnOnce("Cannot watch " + server.ToString(), absl::IsUnavailable(info.status()) && seen.master()
+                                                    ? absl::UnavailableError("it does not answer")
+                                                    : info.status());
   if (!info.ok()) return;
   const auto node = Endpoint::Parse(info->Text("address"));
   WithView([&](MasterView& view) {
@@ -235,40 +214,34 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
     if (node && AreItsTwoPorts(*info, server.port, node->port))
       view.OnFound(info->Text("address"), {server.host, node->port},
                    /*one_port=*/true);
-    view.OnFound(info->Text("address"), server,
-                 node && node->port == info->Number("tcp_port"));
+    view.OnFound(info->Text("address"), server, node && node->port == info->Number("tcp_port"));
   });
   // It may have only the hash of the password, and so keep the witness and its group out.
   if (const auto master = own_.connections.find(seen.last_master().ToString());
       master != own_.connections.end() && !connection->has_no_password())
-    master->second
-        .Call({"REPLCONF", "OFFER", server.host, absl::StrCat(server.port)})
+    master->second.Call({"REPLCONF", "OFFER", server.host, absl::StrCat(server.port)})
         .IgnoreError();
   // It may be a stranger.
-  const bool is_lost = std::ranges::all_of(
-      seen.servers(), [](const auto& each) { return each.second.down; });
+  const bool is_lost =
+      std::ranges::all_of(seen.servers(), [](const auto& each) { return each.second.down; });
   if (!is_lost && !seen.servers().contains(info->Text("node_id"))) return;
   // Or it may have missed a change of the password.
-  if (!is_lost && server != seen.last_master() &&
-      (seen.master() || connection->has_no_password()))
+  if (!is_lost && server != seen.last_master() && (seen.master() || connection->has_no_password()))
     return;
   if (!LearnSecret(*connection, config)) return;
   own_.group = info->Text("group");
   own_.password = config.auth_pass;
 }
 
-bool MasterMonitor::LearnSecret(ServerConnection& server,
-                                const MonitorConfig& config) {
+bool MasterMonitor::LearnSecret(ServerConnection& server, const MonitorConfig& config) {
   const auto told = server.Call({"REPLCONF", "WITNESS"});
   if (absl::IsUnavailable(told.status())) return false;
   // A passing error must not replace a secret that works.
-  if (!told.ok() && !own_.group.empty() && own_.password == config.auth_pass)
-    return true;
+  if (!told.ok() && !own_.group.empty() && own_.password == config.auth_pass) return true;
   own_.secret = told.value_or("");
   if (own_.secret.empty()) own_.secret = SecretOf(config.auth_pass);
   if (own_.secret == kPublicSecret) own_.secret.clear();
-  if (const std::string& given = owner_.config.Text("group-secret");
-      !given.empty())
+  if (const std::string& given = owner_.config.Text("group-secret"); !given.empty())
     own_.secret = given;
   return true;
 }
@@ -286,8 +259,7 @@ void MasterMonitor::Link(const MasterView& seen) {
       !options.tls->client_certificates)
     options.secret = kPublicSecret;
   std::vector<std::string> nodes;
-  for (const WitnessReport::Node& node : seen.report().nodes)
-    nodes.push_back(node.address);
+  for (const WitnessReport::Node& node : seen.report().nodes) nodes.push_back(node.address);
   WarnOnce("Cannot watch " + seen.config().name, link_.Update(options, nodes));
 }
 
@@ -301,16 +273,14 @@ void MasterMonitor::Ask(const std::string& name, const Endpoint& address,
   }
   ServerConnection& connection = own_.connections.at(key);
   const absl::StatusOr<ServerInfo> info = connection.Info();
-  if (info.ok())
-    WithView([&](MasterView& view) { view.OnInfo(name, *info, SteadyNow()); });
+  if (info.ok()) WithView([&](MasterView& view) { view.OnInfo(name, *info, SteadyNow()); });
   Endpoint self = owner_.globals.announce();
-  if (self.host.empty())
-    self.host = owner_.addresses.OwnHost(connection.local_host());
+  if (self.host.empty()) self.host = owner_.addresses.OwnHost(connection.local_host());
   if (self.port == 0) self.port = owner_.addresses.port();
   const auto others =
-      info.ok() ? connection.Call({"REPLCONF", "SENTINEL", owner_.id, self.host,
-                                   absl::StrCat(self.port)})
-                : info.status();
+      info.ok()
+          ? connection.Call({"REPLCONF", "SENTINEL", owner_.id, self.host, absl::StrCat(self.port)})
+          : info.status();
   if (absl::IsUnavailable(others.status())) own_.connections.erase(key);
   if (!others.ok()) return;
   const absl::Time now = SteadyNow();
@@ -331,9 +301,8 @@ void MasterMonitor::Ask(const std::string& name, const Endpoint& address,
 void MasterMonitor::PassOnTimes(const MasterView& seen) {
   const std::shared_ptr<Client> client = link_.client();
   const OptionChanges times = TimesOf(seen.config());
-  const OptionTexts texts = {
-      {"down_after", absl::FormatDuration(*times.down_after)},
-      {"failover_timeout", absl::FormatDuration(*times.failover_timeout)}};
+  const OptionTexts texts = {{"down_after", absl::FormatDuration(*times.down_after)},
+                             {"failover_timeout", absl::FormatDuration(*times.failover_timeout)}};
   const std::string given = absl::StrJoin(texts, ",", absl::PairFormatter("="));
   for (const auto& [name, server] : seen.servers()) {
     if (!client || stopping_ || server.down || !server.answered ||

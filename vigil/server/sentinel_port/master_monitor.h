@@ -71,8 +71,7 @@ class MasterMonitor {
   // False: the connection is broken.
   bool LearnSecret(ServerConnection& server, const MonitorConfig& config);
   void Link(const MasterView& seen);
-  void Ask(const std::string& name, const Endpoint& address,
-           const MonitorConfig& config);
+  void Ask(const std::string& name, const Endpoint& address, const MonitorConfig& config);
   void PassOnTimes(const MasterView& seen);
   bool ListsASecondMaster(const MasterView& seen) const;
   void RemoveTheDead(const MasterView& seen);
@@ -94,10 +93,9 @@ class MasterMonitor {
     std::string password;  // the auth-pass with which these two were learnt
     size_t turn = 0;       // among the servers to identify
     std::map<std::string, ServerConnection> connections;  // by address
-    std::map<std::string, std::string> passed_on;  // to each run of a node
-    std::map<std::string, absl::Status> errors;    // the last of each kind
-    std::optional<MonoTime>
-        reset_by;  // the deadline of a pending SENTINEL RESET
+    std::map<std::string, std::string> passed_on;         // to each run of a node
+    std::map<std::string, absl::Status> errors;           // the last of each kind
+    std::optional<MonoTime> reset_by;  // the deadline of a pending SENTINEL RESET
     RedisSurveyor surveyor;
     absl::Duration pause;  // after the last round
   } own_;

@@ -21,9 +21,8 @@ constexpr absl::Duration kSentinelSilenceMin = absl::Seconds(5);
 
 // Only the node that leads a failover reports these, so each comes once.
 constexpr std::string_view kLeaderEvents[] = {
-    "+try-failover",     "+elected-leader",   "+failover-state-",
-    "+selected-replica", "+promoted-replica", "+replica-reconf-done",
-    "+failover-end",     "-failover-abort-"};
+    "+try-failover",     "+elected-leader",      "+failover-state-", "+selected-replica",
+    "+promoted-replica", "+replica-reconf-done", "+failover-end",    "-failover-abort-"};
 
 using InstanceFields = std::vector<std::pair<const char*, std::string>>;
 
@@ -31,34 +30,29 @@ std::string InMilliseconds(absl::Duration time) {
   return absl::StrCat(absl::ToInt64Milliseconds(time));
 }
 
-InstanceFields CommonFields(const std::string& name,
-                            const RedisInstance& instance,
-                            const std::string& flags, absl::Duration down_after,
-                            absl::Time now) {
+InstanceFields CommonFields(const std::string& name, const RedisInstance& instance,
+                            const std::string& flags, absl::Duration down_after, absl::Time now) {
   const std::string age = InMilliseconds(now - instance.answered.value_or(now));
   const bool sentinel = flags == "sentinel";
-  InstanceFields fields = {
-      {"name", name},
-      {"ip", instance.address.host},
-      {"port", absl::StrCat(instance.address.port)},
-      {"runid", instance.run_id},
-      {"flags", instance.down ? "s_down," + flags + ",disconnected" : flags},
-      {"link-pending-commands", "0"},
-      {"link-refcount", "1"},
-      {"last-ping-sent", "0"},
-      {"last-ok-ping-reply", age},
-      {"last-ping-reply", age},
-      {"down-after-milliseconds", InMilliseconds(down_after)},
-      {sentinel ? "last-hello-message" : "info-refresh", age}};
+  InstanceFields fields = {{"name", name},
+                           {"ip", instance.address.host},
+                           {"port", absl::StrCat(instance.address.port)},
+                           {"runid", instance.run_id},
+                           {"flags", instance.down ? "s_down," + flags + ",disconnected" : flags},
+                           {"link-pending-commands", "0"},
+                           {"link-refcount", "1"},
+                           {"last-ping-sent", "0"},
+                           {"last-ok-ping-reply", age},
+                           {"last-ping-reply", age},
+                           {"down-after-milliseconds", InMilliseconds(down_after)},
+                           {sentinel ? "last-hello-message" : "info-refresh", age}};
   if (!sentinel) {
-    fields.emplace_back("role-reported",
-                        instance.info.is_master() ? "master" : "slave");
+    fields.emplace_back("role-reported", instance.info.is_master() ? "master" : "slave");
   }
   return fields;
 }
 
-void WriteFields(const InstanceFields& fields, const InstanceFields& more,
-                 Reply& reply) {
+void WriteFields(const InstanceFields& fields, const InstanceFields& more, Reply& reply) {
   reply.Map(fields.size() + more.size());
   for (const InstanceFields* part : {&fields, &more}) {
     for (const auto& [name, value] : *part) reply.Field(name, value);
@@ -73,16 +67,13 @@ MasterView::MasterView(MonitorConfig config) : config_(std::move(config)) {
   Announce("+monitor", absl::StrCat("quorum ", config_.quorum));
 }
 
-void MasterView::OnFound(const std::string& node, const Endpoint& address,
-                         bool one_port) {
+void MasterView::OnFound(const std::string& node, const Endpoint& address, bool one_port) {
   if (one_port && !address.has_host_name() && address.ToString() != node)
     mapped_.insert(address.ToString());
   // A host name may have led to another node before.
-  std::erase_if(spellings_,
-                [&](const auto& each) { return each.second == address; });
+  std::erase_if(spellings_, [&](const auto& each) { return each.second == address; });
   const Endpoint& spelt = spellings_.try_emplace(node, address).first->second;
-  if (spelt != address && address != master_.address)
-    std::erase(config_.servers, address);
+  if (spelt != address && address != master_.address) std::erase(config_.servers, address);
 }
 
 void MasterView::OnTopology(const Topology& topology) {
@@ -106,8 +97,7 @@ void MasterView::OnReport(WitnessReport latest, absl::Time now) {
   Tick(now);
 }
 
-void MasterView::OnInfo(const std::string& name, ServerInfo info,
-                        absl::Time now) {
+void MasterView::OnInfo(const std::string& name, ServerInfo info, absl::Time now) {
   const auto it = servers_.find(name);
   if (it == servers_.end() || info.Text("node_id") != name) return;
   RedisInstance& server = it->second;
@@ -127,11 +117,9 @@ void MasterView::UpdateServers() {
   for (const WitnessReport::Node& node : report_.nodes) {
     RedisInstance& server = servers_[node.name];
     Endpoint address = RedisAddressOf({.address = node.address});
-    if (const auto spelt = spellings_.find(node.address);
-        spelt != spellings_.end()) {
+    if (const auto spelt = spellings_.find(node.address); spelt != spellings_.end()) {
       // Under its name, it may return with another IP address.
-      if (node.down && !server.down && address.has_host_name() &&
-          !spelt->second.has_host_name())
+      if (node.down && !server.down && address.has_host_name() && !spelt->second.has_host_name())
         spelt->second.host = address.host;
       address = spelt->second;
     }
@@ -144,25 +132,21 @@ void MasterView::UpdateServers() {
   // As in Redis, a server that has left stays on the list.
   for (auto it = servers_.begin(); it != servers_.end();) {
     auto& [name, server] = *it;
-    const bool has_left =
-        !std::ranges::count(report_.nodes, name, &WitnessReport::Node::name);
+    const bool has_left = !std::ranges::count(report_.nodes, name, &WitnessReport::Node::name);
     if (has_left) {
       server.kind = MemberKind::kNewcomer;
       server.promotable = false;
       SetDown(server, true, DescribeServer(name));
     }
-    const bool is_obsolete =
-        std::ranges::count(taken, server.address) ||
-        !std::ranges::count(config_.servers, server.address);
+    const bool is_obsolete = std::ranges::count(taken, server.address) ||
+                             !std::ranges::count(config_.servers, server.address);
     it = has_left && is_obsolete ? servers_.erase(it) : std::next(it);
   }
 }
 
 void MasterView::ListServers() {
-  const std::vector<Endpoint> former =
-      std::exchange(config_.servers, {master_.address});
-  for (const WitnessReport::Node& node : report_.nodes)
-    Remember(servers_.at(node.name).address);
+  const std::vector<Endpoint> former = std::exchange(config_.servers, {master_.address});
+  for (const WitnessReport::Node& node : report_.nodes) Remember(servers_.at(node.name).address);
   for (const Endpoint& server : former) Remember(server);
 }
 
@@ -181,18 +165,15 @@ void MasterView::JudgeMaster() {
   if (named == servers_.end()) return;
   // By its first INFO, it is known how sentinel.conf spells it.
   const RedisInstance& server = named->second;
-  const bool may_be_wiped =
-      !was_confirmed && report_.nodes.size() == 1 &&
-      server.info.Number("uptime_in_seconds") < kClaimSecondsMax;
-  if (!may_be_wiped && (server.answered || !master_.name.empty()))
-    Confirm(report_.master);
+  const bool may_be_wiped = !was_confirmed && report_.nodes.size() == 1 &&
+                            server.info.Number("uptime_in_seconds") < kClaimSecondsMax;
+  if (!may_be_wiped && (server.answered || !master_.name.empty())) Confirm(report_.master);
 }
 
 void MasterView::SetObjectivelyDown(bool odown) {
   if (odown == std::exchange(master_.odown, odown)) return;
   if (odown)
-    return Announce("+odown", absl::StrCat("#quorum ", config_.quorum, "/",
-                                           config_.quorum));
+    return Announce("+odown", absl::StrCat("#quorum ", config_.quorum, "/", config_.quorum));
   master_.given_up = false;
   Announce("-odown");
 }
@@ -208,9 +189,8 @@ void MasterView::Confirm(const std::string& name) {
 void MasterView::AnnounceSwitch(const Endpoint& to) {
   const Endpoint& from = master_.address;
   if (to == from) return;
-  events_.push_back(
-      {"+switch-master", absl::StrCat(config_.name, " ", from.host, " ",
-                                      from.port, " ", to.host, " ", to.port)});
+  events_.push_back({"+switch-master", absl::StrCat(config_.name, " ", from.host, " ", from.port,
+                                                    " ", to.host, " ", to.port)});
 }
 
 void MasterView::OnSurvey(const RedisSurvey& survey, absl::Time now) {
@@ -233,9 +213,7 @@ void MasterView::OnSurvey(const RedisSurvey& survey, absl::Time now) {
 
   const RedisInstance& master = servers_.at(master_.name);
   master_.confirmed = !master.down;
-  if (master.info.Text("address").empty() ||
-      !master.info.Text("redis_source").empty())
-    return;
+  if (master.info.Text("address").empty() || !master.info.Text("redis_source").empty()) return;
   // The others may still have groups of their own, which the witness must not take for this one.
   config_.servers = {master_.address};
   master_ = {.name = "", .address = config_.servers.front()};
@@ -252,8 +230,7 @@ bool MasterView::NoteAnswers(const RedisSurvey& survey, absl::Time now) {
     server.address = address;
     if (name == master_.name) {
       has_resigned =
-          !info.is_master() ||
-          (!server.run_id.empty() && server.run_id != info.Text("run_id"));
+          !info.is_master() || (!server.run_id.empty() && server.run_id != info.Text("run_id"));
       for (const Endpoint& peer : info.Peers()) Remember(peer);
     } else if (!server.answered) {
       events_.push_back({"+slave", DescribeServer(name)});
@@ -264,8 +241,7 @@ bool MasterView::NoteAnswers(const RedisSurvey& survey, absl::Time now) {
     server.info = info;
   }
   for (auto& [name, server] : servers_) {
-    if (server.answered < now - config_.down_after)
-      SetDown(server, true, DescribeServer(name));
+    if (server.answered < now - config_.down_after) SetDown(server, true, DescribeServer(name));
   }
   return has_resigned;
 }
@@ -294,8 +270,7 @@ void MasterView::Adopt(const Endpoint& promoted, absl::Time now) {
   ListServers();
 }
 
-void MasterView::OnSentinel(const std::string& id, const Endpoint& address,
-                            absl::Time heard) {
+void MasterView::OnSentinel(const std::string& id, const Endpoint& address, absl::Time heard) {
   // Without `sentinel myid`, one that restarts has a new id.
   const auto same = [&](const auto& each) {
     return each.first == id || each.second.address == address;
@@ -303,9 +278,7 @@ void MasterView::OnSentinel(const std::string& id, const Endpoint& address,
   for (const auto& each : sentinels_) {
     if (same(each) && *each.second.answered > heard) return;
   }
-  std::erase_if(sentinels_, [&](const auto& each) {
-    return same(each) && each.first != id;
-  });
+  std::erase_if(sentinels_, [&](const auto& each) { return same(each) && each.first != id; });
   RedisInstance& sentinel = sentinels_[id];
   if (!sentinel.answered) {
     events_.push_back({"+sentinel", Describe("sentinel", id, address)});
@@ -315,8 +288,7 @@ void MasterView::OnSentinel(const std::string& id, const Endpoint& address,
   sentinel.run_id = id;
   sentinel.answered = heard;
   config_.sentinels.clear();
-  for (const auto& [each, known] : sentinels_)
-    config_.sentinels[each] = known.address;
+  for (const auto& [each, known] : sentinels_) config_.sentinels[each] = known.address;
 }
 
 void MasterView::OnServerEvent(const Event& event) {
@@ -325,8 +297,7 @@ void MasterView::OnServerEvent(const Event& event) {
     JudgeMaster();
   }
   // The election of a group's first master is no failover to clients.
-  if (master_.name.empty() ||
-      std::ranges::none_of(kLeaderEvents, [&](std::string_view prefix) {
+  if (master_.name.empty() || std::ranges::none_of(kLeaderEvents, [&](std::string_view prefix) {
         return event.name.starts_with(prefix);
       }))
     return;
@@ -364,16 +335,12 @@ void MasterView::Reset(absl::Time now) {
 }
 
 void MasterView::Announce(const std::string& name, const std::string& details) {
-  events_.push_back(
-      {name, DescribeMaster() + (details.empty() ? "" : " ") + details});
+  events_.push_back({name, DescribeMaster() + (details.empty() ? "" : " ") + details});
 }
 
-std::vector<PublishedEvent> MasterView::TakeEvents() {
-  return std::exchange(events_, {});
-}
+std::vector<PublishedEvent> MasterView::TakeEvents() { return std::exchange(events_, {}); }
 
-void MasterView::SetDown(RedisInstance& instance, bool down,
-                         const std::string& description) {
+void MasterView::SetDown(RedisInstance& instance, bool down, const std::string& description) {
   if (down) instance.info = {};  // it may return as another
   if (std::exchange(instance.down, down) != down && instance.answered)
     events_.push_back({down ? "+sdown" : "-sdown", description});
@@ -390,12 +357,10 @@ std::string MasterView::DescribeServer(const std::string& name) const {
   return Describe("slave", address.ToString(), address);
 }
 
-std::string MasterView::Describe(const std::string& type,
-                                 const std::string& name,
+std::string MasterView::Describe(const std::string& type, const std::string& name,
                                  const Endpoint& address) const {
-  return absl::StrCat(type, " ", name, " ", address.host, " ", address.port,
-                      " @ ", config_.name, " ", master_.address.host, " ",
-                      master_.address.port);
+  return absl::StrCat(type, " ", name, " ", address.host, " ", address.port, " @ ", config_.name,
+                      " ", master_.address.host, " ", master_.address.port);
 }
 
 std::optional<Endpoint> MasterView::master() const {
@@ -404,8 +369,7 @@ std::optional<Endpoint> MasterView::master() const {
 }
 
 int MasterView::voters() const {
-  return static_cast<int>(
-      std::ranges::count_if(report_.nodes, Votes, &WitnessReport::Node::kind));
+  return static_cast<int>(std::ranges::count_if(report_.nodes, Votes, &WitnessReport::Node::kind));
 }
 
 int MasterView::quorum() const {
@@ -417,10 +381,9 @@ int MasterView::quorum() const {
 std::vector<std::string> MasterView::Seeds() const {
   std::vector<std::string> seeds;
   for (const Endpoint& server : config_.servers) {
-    const auto found = std::ranges::find_if(
-        spellings_, [&](const auto& each) { return each.second == server; });
-    seeds.push_back(found == spellings_.end() ? server.ToString()
-                                              : found->first);
+    const auto found =
+        std::ranges::find_if(spellings_, [&](const auto& each) { return each.second == server; });
+    seeds.push_back(found == spellings_.end() ? server.ToString() : found->first);
   }
   seeds.insert(seeds.end(), mapped_.begin(), mapped_.end());
   return seeds;
@@ -435,20 +398,16 @@ std::vector<Endpoint> MasterView::MissingServers() const {
 }
 
 std::string MasterView::WhyNoSuccessor() const {
-  if (watches_redis_)
-    return "The master is a Redis, which only Redis' own sentinels can replace";
+  if (watches_redis_) return "The master is a Redis, which only Redis' own sentinels can replace";
   int survivors = 0;
   bool has_successor = false;
   for (const RedisInstance* replica : Replicas()) {
-    if (replica->promotable &&
-        replica->info.Text("failover_mode") == "available")
-      return "";
+    if (replica->promotable && replica->info.Text("failover_mode") == "available") return "";
     if (replica->down || !Votes(replica->kind)) continue;
     ++survivors;
     has_successor |= replica->promotable;
   }
-  if (!has_successor)
-    return "No replica is up that has the data and a replica-priority above 0";
+  if (!has_successor) return "No replica is up that has the data and a replica-priority above 0";
   // The servers also count those that have lost their disks. Of two, the sentinels replace one.
   auto recorded = static_cast<int64_t>(voters());
   for (const auto& [name, server] : servers_)
@@ -456,21 +415,18 @@ std::string MasterView::WhyNoSuccessor() const {
   const int64_t needed = recorded == 2 ? 1 : recorded / 2 + 1;
   if (survivors >= needed) return "";
   return absl::StrCat("With write-ack quorum, a failover needs ", needed,
-                      " replicas that have a vote and the data, and there are ",
-                      survivors);
+                      " replicas that have a vote and the data, and there are ", survivors);
 }
 
 bool MasterView::IsLeader(const std::string& id) const {
-  return std::ranges::all_of(sentinels_, [&](const auto& each) {
-    return each.second.down || id < each.second.run_id;
-  });
+  return std::ranges::all_of(
+      sentinels_, [&](const auto& each) { return each.second.down || id < each.second.run_id; });
 }
 
 std::vector<const RedisInstance*> MasterView::Replicas() const {
   std::vector<const RedisInstance*> replicas;
   for (const auto& [name, server] : servers_) {
-    if (name != master_.name && server.address != master_.address)
-      replicas.push_back(&server);
+    if (name != master_.name && server.address != master_.address) replicas.push_back(&server);
   }
   return replicas;
 }
@@ -480,9 +436,8 @@ std::string MasterView::Summary() const {
                       master_.odown       ? "odown"
                       : master_.confirmed ? "ok"
                                           : "sdown",
-                      ",address=", master_.address.host, ":",
-                      master_.address.port, ",slaves=", Replicas().size(),
-                      ",sentinels=", sentinels_.size() + 1);
+                      ",address=", master_.address.host, ":", master_.address.port,
+                      ",slaves=", Replicas().size(), ",sentinels=", sentinels_.size() + 1);
 }
 
 void MasterView::WriteMaster(Reply& reply, absl::Time now) const {
@@ -490,19 +445,17 @@ void MasterView::WriteMaster(Reply& reply, absl::Time now) const {
   RedisInstance shown = it == servers_.end() ? RedisInstance{} : it->second;
   shown.address = master_.address;
   shown.down = !master();
-  InstanceFields more = {
-      {"config-epoch", absl::StrCat(master_.epoch)},
-      {"num-slaves", absl::StrCat(Replicas().size())},
-      {"num-other-sentinels", absl::StrCat(sentinels_.size())},
-      {"quorum", absl::StrCat(config_.quorum)},
-      {"failover-timeout", InMilliseconds(config_.failover_timeout)},
-      {"parallel-syncs", "1"}};
+  InstanceFields more = {{"config-epoch", absl::StrCat(master_.epoch)},
+                         {"num-slaves", absl::StrCat(Replicas().size())},
+                         {"num-other-sentinels", absl::StrCat(sentinels_.size())},
+                         {"quorum", absl::StrCat(config_.quorum)},
+                         {"failover-timeout", InMilliseconds(config_.failover_timeout)},
+                         {"parallel-syncs", "1"}};
   if (!config_.notification_script.empty())
     more.emplace_back("notification-script", config_.notification_script);
   if (!config_.client_reconfig_script.empty())
     more.emplace_back("client-reconfig-script", config_.client_reconfig_script);
-  WriteFields(CommonFields(config_.name, shown,
-                           master_.odown ? "o_down,master" : "master",
+  WriteFields(CommonFields(config_.name, shown, master_.odown ? "o_down,master" : "master",
                            config_.down_after, now),
               more, reply);
 }
@@ -517,28 +470,23 @@ void MasterView::WriteReplicas(Reply& reply, absl::Time now) const {
     const ServerInfo& info = replica->info;
     RedisInstance shown = *replica;
     // Clients would read from one that lacks the data.
-    shown.down |= replica->kind == MemberKind::kNewcomer ||
-                  info.Text("member_kind") == "newcomer";
-    WriteFields(
-        CommonFields(shown.address.ToString(), shown, "slave",
-                     config_.down_after, now),
-        {{"master-link-status",
-          !shown.down && info.Text("master_link_status") == "up" ? "ok"
-                                                                 : "err"},
-         {"master-host", master_.address.host},
-         {"master-port", absl::StrCat(master_.address.port)},
-         {"slave-priority", absl::StrCat(info.Number("slave_priority"))},
-         {"slave-repl-offset", absl::StrCat(info.Number("slave_repl_offset"))},
-         {"replica-announced", "1"}},
-        reply);
+    shown.down |= replica->kind == MemberKind::kNewcomer || info.Text("member_kind") == "newcomer";
+    WriteFields(CommonFields(shown.address.ToString(), shown, "slave", config_.down_after, now),
+                {{"master-link-status",
+                  !shown.down && info.Text("master_link_status") == "up" ? "ok" : "err"},
+                 {"master-host", master_.address.host},
+                 {"master-port", absl::StrCat(master_.address.port)},
+                 {"slave-priority", absl::StrCat(info.Number("slave_priority"))},
+                 {"slave-repl-offset", absl::StrCat(info.Number("slave_repl_offset"))},
+                 {"replica-announced", "1"}},
+                reply);
   }
 }
 
 void MasterView::WriteSentinels(Reply& reply, absl::Time now) const {
   reply.Array(sentinels_.size());
   for (const auto& [id, sentinel] : sentinels_) {
-    WriteFields(CommonFields(sentinel.run_id, sentinel, "sentinel",
-                             config_.down_after, now),
+    WriteFields(CommonFields(sentinel.run_id, sentinel, "sentinel", config_.down_after, now),
                 {{"voted-leader", "?"}, {"voted-leader-epoch", "0"}}, reply);
   }
 }
@@ -549,18 +497,16 @@ void MasterView::WriteMasterAddress(Reply& reply) const {
 
 void MasterView::WriteQuorumCheck(Reply& reply) const {
   const auto usable =
-      1 + std::ranges::count_if(
-              sentinels_, [](const auto& each) { return !each.second.down; });
+      1 + std::ranges::count_if(sentinels_, [](const auto& each) { return !each.second.down; });
   const std::string count = absl::StrCat(usable, " usable Sentinels. ");
   const std::string why =
-      usable < config_.quorum ? "Not enough available Sentinels to reach the "
-                                "specified quorum for this master"
-      : usable < quorum()     ? "Not enough available Sentinels to reach the "
-                                "majority and authorize a failover"
-                              : WhyNoSuccessor();
+      usable < config_.quorum
+          ? "Not enough available Sentinels to reach the specified quorum for this master"
+      : usable < quorum()
+          ? "Not enough available Sentinels to reach the majority and authorize a failover"
+          : WhyNoSuccessor();
   if (!why.empty()) return reply.Error("NOQUORUM " + count + why);
-  reply.Status("OK " + count +
-               "Quorum and failover authorization can be reached");
+  reply.Status("OK " + count + "Quorum and failover authorization can be reached");
 }
 
 }  // namespace vigil::redis

@@ -34,8 +34,7 @@ namespace vigil::redis {
 struct PublishedEvent {
   std::string name;
   std::string text;
-  friend bool operator==(const PublishedEvent&,
-                         const PublishedEvent&) = default;
+  friend bool operator==(const PublishedEvent&, const PublishedEvent&) = default;
 };
 
 // A server, or another sentinel.
@@ -64,15 +63,13 @@ class MasterView {
 
   // The server at `address` of config() has its node at `node`. Clients get the former.
   // `one_port`: the node has the port of the Redis clients, so `address` leads to it, too.
-  void OnFound(const std::string& node, const Endpoint& address,
-               bool one_port = false);
+  void OnFound(const std::string& node, const Endpoint& address, bool one_port = false);
   // Only for the Redis ports of applications, which their nodes publish.
   void OnTopology(const Topology& topology);
   void OnReport(WitnessReport latest, absl::Time now);
   void OnInfo(const std::string& name, ServerInfo info, absl::Time now);
   // A server has heard from this other sentinel at `heard`.
-  void OnSentinel(const std::string& id, const Endpoint& address,
-                  absl::Time heard);
+  void OnSentinel(const std::string& id, const Endpoint& address, absl::Time heard);
   // last_master() is a real Redis. REQUIRES: no witness has reported.
   void OnRedisFound() { watches_redis_ = true; }
   // REQUIRES: watches_redis().
@@ -102,9 +99,7 @@ class MasterView {
   // nullopt: it is down.
   std::optional<Endpoint> master() const;
   const Endpoint& last_master() const { return master_.address; }
-  const std::map<std::string, RedisInstance>& servers() const {
-    return servers_;
-  }
+  const std::map<std::string, RedisInstance>& servers() const { return servers_; }
   int voters() const;
   bool watches_redis() const { return watches_redis_; }
   // Of all sentinels that are up, the one with this id has the lowest.
@@ -131,8 +126,7 @@ class MasterView {
   bool ObeyHello(const std::string& hello, absl::Time now);
   void Adopt(const Endpoint& promoted, absl::Time now);
   void SetObjectivelyDown(bool odown);
-  void SetDown(RedisInstance& instance, bool down,
-               const std::string& description);
+  void SetDown(RedisInstance& instance, bool down, const std::string& description);
   std::string DescribeMaster() const;
   std::string DescribeServer(const std::string& name) const;
   std::string Describe(const std::string& type, const std::string& name,
@@ -143,9 +137,8 @@ class MasterView {
   WitnessReport report_;
   absl::Time reset_at_ = absl::InfinitePast();
   std::map<std::string, Endpoint> spellings_;  // by the address of the node
-  std::set<std::string> labelled_;  // those whose spelling is from a label
-  std::set<std::string>
-      mapped_;  // those of them that lead to the node by another way
+  std::set<std::string> labelled_;             // those whose spelling is from a label
+  std::set<std::string> mapped_;               // those of them that lead to the node by another way
   std::map<std::string, RedisInstance> servers_;    // by the name of the node
   std::map<std::string, RedisInstance> sentinels_;  // by id
   // The last one that was confirmed; at first the one of sentinel.conf.

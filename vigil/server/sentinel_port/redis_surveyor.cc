@@ -6,8 +6,7 @@ namespace vigil::redis {
 namespace {
 
 // Those that have arrived before the answer to a PING. False: the connection is broken.
-bool ReadHellos(ServerConnection& subscriber,
-                std::vector<std::string>& hellos) {
+bool ReadHellos(ServerConnection& subscriber, std::vector<std::string>& hellos) {
   // If the server has closed the connection, its last messages can still be read.
   subscriber.Send("PING\r\n").IgnoreError();
   while (true) {
@@ -20,19 +19,16 @@ bool ReadHellos(ServerConnection& subscriber,
 
 }  // namespace
 
-void RedisSurveyor::Connect(const Endpoint& server,
-                            const ServerCredentials& credentials) {
+void RedisSurveyor::Connect(const Endpoint& server, const ServerCredentials& credentials) {
   if (links_.contains(server.ToString())) return;
   auto commands = ServerConnection::Open(server, credentials);
   if (!commands.ok()) return;
   auto hellos = ServerConnection::Open(server, credentials);
   // If the user may not subscribe, INFO must do.
   if (!hellos.ok() ||
-      absl::IsUnavailable(
-          hellos->Ask({"SUBSCRIBE", "__sentinel__:hello"}).status()))
+      absl::IsUnavailable(hellos->Ask({"SUBSCRIBE", "__sentinel__:hello"}).status()))
     return;
-  links_.emplace(server.ToString(),
-                 Link{*std::move(commands), *std::move(hellos)});
+  links_.emplace(server.ToString(), Link{*std::move(commands), *std::move(hellos)});
 }
 
 RedisSurvey RedisSurveyor::Survey(const std::vector<Endpoint>& servers,
@@ -43,10 +39,9 @@ RedisSurvey RedisSurveyor::Survey(const std::vector<Endpoint>& servers,
   for (const Endpoint& server : servers) {
     const auto link = links_.find(server.ToString());
     if (link == links_.end()) continue;
-    const absl::StatusOr<std::string> info =
-        ReadHellos(link->second.hellos, survey.hellos)
-            ? link->second.commands.Call({"INFO"})
-            : absl::UnavailableError("");
+    const absl::StatusOr<std::string> info = ReadHellos(link->second.hellos, survey.hellos)
+                                                 ? link->second.commands.Call({"INFO"})
+                                                 : absl::UnavailableError("");
     if (info.ok()) {
       survey.answers.emplace_back(server, ServerInfo(*info));
     } else {

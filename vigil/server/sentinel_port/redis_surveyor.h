@@ -19,8 +19,7 @@ class RedisSurveyor {
  public:
   // `servers`: the master first. Of the others that it has no connection to, it tries only one,
   // because each dead host takes a while.
-  RedisSurvey Survey(const std::vector<Endpoint>& servers,
-                     const ServerCredentials& credentials);
+  RedisSurvey Survey(const std::vector<Endpoint>& servers, const ServerCredentials& credentials);
 
  private:
   struct Link {

@@ -33,16 +33,15 @@ pid_t Spawn(std::vector<std::string>& words) {
   posix_spawnattr_init(&attributes);
   posix_spawnattr_setsigmask(&attributes, &none);
   posix_spawnattr_setsigdefault(&attributes, &all);
-  posix_spawnattr_setflags(&attributes,
-                           POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
 #if __GLIBC_PREREQ(2, 34)
   posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
 #endif
   pid_t pid = 0;
-  const int failed = posix_spawn(&pid, arguments[0], &actions, &attributes,
-                                 arguments.data(), environ);
+  const int failed =
+      posix_spawn(&pid, arguments[0], &actions, &attributes, arguments.data(), environ);
   posix_spawn_file_actions_destroy(&actions);
   posix_spawnattr_destroy(&attributes);
   return failed ? 0 : pid;
@@ -52,13 +51,10 @@ pid_t Spawn(std::vector<std::string>& words) {
 
 void Scripts::Add(std::vector<std::string> words) {
   jobs_.push_back({std::move(words)});
-  if (jobs_.size() > kQueuedScriptsMax)
-    jobs_.erase(std::ranges::find(jobs_, 0, &Job::pid));
+  if (jobs_.size() > kQueuedScriptsMax) jobs_.erase(std::ranges::find(jobs_, 0, &Job::pid));
 }
 
-size_t Scripts::running() const {
-  return jobs_.size() - std::ranges::count(jobs_, 0, &Job::pid);
-}
+size_t Scripts::running() const { return jobs_.size() - std::ranges::count(jobs_, 0, &Job::pid); }
 
 std::vector<PublishedEvent> Scripts::Poll(absl::Time now) {
   std::vector<PublishedEvent> failures;
@@ -85,8 +81,7 @@ std::vector<PublishedEvent> Scripts::Poll(absl::Time now) {
     job.due = now + kFirstScriptPause * (1 << job.runs);
     if ((signal != 0 || code == 1) && ++job.runs < kScriptRunsMax) return false;
     if (status != 0) {
-      failures.push_back(
-          {"-script-error", absl::StrCat(path, " ", signal, " ", code)});
+      failures.push_back({"-script-error", absl::StrCat(path, " ", signal, " ", code)});
     }
     return true;
   };

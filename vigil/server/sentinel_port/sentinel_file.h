@@ -24,15 +24,12 @@ class SentinelFile {
   explicit SentinelFile(Owner owner) : owner_(std::move(owner)) {}
 
   // Saves what it can. The arguments, of CheckMonitorSaved, name a change that must last.
-  absl::Status SaveMonitors(const std::string& changed = "",
-                            bool is_new = false) {
+  absl::Status SaveMonitors(const std::string& changed = "", bool is_new = false) {
     const MutexLock lock(mutex_);
     const SentinelConfig present = owner_.present();
-    absl::Status saved =
-        owner_.rewrite(std::bind_front(RewriteMonitors, present));
+    absl::Status saved = owner_.rewrite(std::bind_front(RewriteMonitors, present));
     if (saved.ok() && !changed.empty())
-      saved = owner_.rewrite(
-          std::bind_front(CheckMonitorSaved, present, changed, is_new));
+      saved = owner_.rewrite(std::bind_front(CheckMonitorSaved, present, changed, is_new));
     owner_.warn_once(saved, last_error_);
     return saved;
   }

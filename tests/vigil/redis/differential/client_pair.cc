@@ -12,17 +12,13 @@ namespace vigil::redis {
 namespace {
 
 std::string Excerpt(const std::string& bytes, size_t from, size_t length) {
-  return (from > 0 ? "..." : "") +
-         absl::CHexEscape(bytes.substr(from, length)) +
-         (from + length < bytes.size()
-              ? "...(" + std::to_string(bytes.size()) + " bytes)"
-              : "");
+  return (from > 0 ? "..." : "") + absl::CHexEscape(bytes.substr(from, length)) +
+         (from + length < bytes.size() ? "...(" + std::to_string(bytes.size()) + " bytes)" : "");
 }
 
 testing::AssertionResult Differ(const Words& command, const std::string& ours,
                                 const std::string& theirs) {
-  const auto same = static_cast<size_t>(
-      std::ranges::mismatch(ours, theirs).in1 - ours.begin());
+  const auto same = static_cast<size_t>(std::ranges::mismatch(ours, theirs).in1 - ours.begin());
   const size_t from = same - std::min<size_t>(same, 200);
   return testing::AssertionFailure()
          << Printable(command) << "\nVigil: " << Excerpt(ours, from, 500)
@@ -42,8 +38,7 @@ std::string ScanToEnd(SocketClient& client, Words scan) {
       const std::string text = BulkOf(element);
       // Of a large sorted set, Redis still scans the scores with 17 digits.
       double score = 0;
-      const bool is_long = scan[0] == "zscan" && text.size() > 16 &&
-                           absl::SimpleAtod(text, &score);
+      const bool is_long = scan[0] == "zscan" && text.size() > 16 && absl::SimpleAtod(text, &score);
       elements.insert(is_long ? FormatDouble(score) : text);
     }
   } while (cursor != "0");
@@ -52,8 +47,7 @@ std::string ScanToEnd(SocketClient& client, Words scan) {
 
 }  // namespace
 
-testing::AssertionResult ClientPair::Agree(const Words& command,
-                                           const Words& eval) {
+testing::AssertionResult ClientPair::Agree(const Words& command, const Words& eval) {
   replaced_database_ = false;
   Words words = eval;
   words.insert(words.end(), command.begin(), command.end());
@@ -63,17 +57,12 @@ testing::AssertionResult ClientPair::Agree(const Words& command,
   if (actual == "+QUEUED\r\n" && actual == expected) {
     queued_.push_back(command);
     // No other command may see the data before the undo.
-    return forms_.undo.contains(command[0]) ? AgreeOnExec()
-                                            : testing::AssertionSuccess();
+    return forms_.undo.contains(command[0]) ? AgreeOnExec() : testing::AssertionSuccess();
   }
-  if (words == Words{"multi"} && !std::exchange(in_multi_, true))
-    queued_.clear();
-  if (words == Words{"discard"} || expected.starts_with("-EXECABORT"))
-    in_multi_ = false;
-  if (auto settled = Settle(command, actual, expected); !settled)
-    return settled;
-  if (forms_.ComparisonOf(words).rule == Comparison::kCursor &&
-      IsAggregate(expected))
+  if (words == Words{"multi"} && !std::exchange(in_multi_, true)) queued_.clear();
+  if (words == Words{"discard"} || expected.starts_with("-EXECABORT")) in_multi_ = false;
+  if (auto settled = Settle(command, actual, expected); !settled) return settled;
+  if (forms_.ComparisonOf(words).rule == Comparison::kCursor && IsAggregate(expected))
     return AgreeOnScan(words);
   return testing::AssertionSuccess();
 }
@@ -81,13 +70,11 @@ testing::AssertionResult ClientPair::Agree(const Words& command,
 testing::AssertionResult ClientPair::AgreeOnExec() {
   in_multi_ = false;
   const std::string actual = ours("exec");
-  if (std::exchange(watch_may_fail_, false) &&
-      (actual == "*-1\r\n" || actual == "_\r\n"))
+  if (std::exchange(watch_may_fail_, false) && (actual == "*-1\r\n" || actual == "_\r\n"))
     return testing::AssertionResult(theirs("discard") == "+OK\r\n");
   const std::string expected = theirs("exec");
   const Words a = ElementsOf(actual), b = ElementsOf(expected);
-  if (a.empty() || a.size() != b.size())
-    return Settle({"exec"}, actual, expected);
+  if (a.empty() || a.size() != b.size()) return Settle({"exec"}, actual, expected);
   for (size_t i = 0; i < a.size(); ++i) {
     if (auto settled = Settle(queued_.at(i), a[i], b[i]); !settled)
       return settled << "within EXEC\n";
@@ -97,29 +84,21 @@ testing::AssertionResult ClientPair::AgreeOnExec() {
 
 testing::AssertionResult ClientPair::AgreeOnScan(const Words& command) {
   if (command[CursorIndex(command)] != "0") return testing::AssertionSuccess();
-  const std::string actual = ScanToEnd(ours, command),
-                    expected = ScanToEnd(theirs, command);
-  return actual == expected ? testing::AssertionSuccess()
-                            : Differ(command, actual, expected);
+  const std::string actual = ScanToEnd(ours, command), expected = ScanToEnd(theirs, command);
+  return actual == expected ? testing::AssertionSuccess() : Differ(command, actual, expected);
 }
 
-testing::AssertionResult ClientPair::Settle(const Words& command,
-                                            const std::string& actual,
+testing::AssertionResult ClientPair::Settle(const Words& command, const std::string& actual,
                                             const std::string& expected) {
-  if (expected == "no reply" ||
-      !forms_.ComparisonOf(command).Alike(actual, expected))
+  if (expected == "no reply" || !forms_.ComparisonOf(command).Alike(actual, expected))
     return Differ(command, actual, expected);
-  replaced_database_ |=
-      command[0].starts_with("flush") || command[0] == "swapdb";
-  if (!forms_.undo.contains(command[0]) || expected[0] == '-')
-    return testing::AssertionSuccess();
+  replaced_database_ |= command[0].starts_with("flush") || command[0] == "swapdb";
+  if (!forms_.undo.contains(command[0]) || expected[0] == '-') return testing::AssertionSuccess();
 
   Words undo = {forms_.undo.at(command[0]), command.at(1)};
   for (const std::string& reply : {actual, expected}) {
-    for (const std::string& element :
-         IsAggregate(reply) ? ElementsOf(reply) : Words{reply}) {
-      if (element[0] == '$' && element[1] != '-')
-        undo.push_back(BulkOf(element));
+    for (const std::string& element : IsAggregate(reply) ? ElementsOf(reply) : Words{reply}) {
+      if (element[0] == '$' && element[1] != '-') undo.push_back(BulkOf(element));
     }
   }
   return Settle(undo, ours.Call(undo), theirs.Call(undo));
@@ -130,8 +109,7 @@ testing::AssertionResult ClientPair::AgreeOnData() {
     if (auto agreed = Agree({"select", database}); !agreed) return agreed;
     std::vector<Words> reads = {{"keys", "*"}, {"dbsize"}};
     for (const std::string& element : ElementsOf(theirs("keys *"))) {
-      const std::string key = BulkOf(element),
-                        its_type = theirs.Call({"type", key});
+      const std::string key = BulkOf(element), its_type = theirs.Call({"type", key});
       reads.push_back({"type", key});
       reads.push_back({"pexpiretime", key});
       for (const auto& [type, read] : forms_.reads) {
@@ -148,18 +126,14 @@ testing::AssertionResult ClientPair::AgreeOnData() {
 }
 
 testing::AssertionResult ClientPair::AgreeAfterRestoring() {
-  for (const auto& [from, to] :
-       {std::pair(&theirs, &ours), std::pair(&ours, &theirs)}) {
+  for (const auto& [from, to] : {std::pair(&theirs, &ours), std::pair(&ours, &theirs)}) {
     for (SocketClient* client : {from, to}) (*client)("select 0");
     for (const std::string& each : ElementsOf((*from)("keys *"))) {
       const std::string key = BulkOf(each);
       const int64_t at = std::stoll(to->Call({"pexpiretime", key}).substr(1));
-      const Words restore = {"restore",
-                             key,
-                             std::to_string(at < 0 ? 0 : at),
-                             BulkOf(from->Call({"dump", key})),
-                             "replace",
-                             "absttl"};
+      const Words restore = {
+          "restore", key,     std::to_string(at < 0 ? 0 : at), BulkOf(from->Call({"dump", key})),
+          "replace", "absttl"};
       if (const std::string reply = to->Call(restore); reply != "+OK\r\n")
         return testing::AssertionFailure() << Printable(restore) << reply;
     }

@@ -45,8 +45,7 @@ class ClientPair {
   testing::AssertionResult AgreeOnExec();
   testing::AssertionResult AgreeOnScan(const Words& command);
   // Compares the replies to `command`, and undoes what it did at random.
-  testing::AssertionResult Settle(const Words& command,
-                                  const std::string& actual,
+  testing::AssertionResult Settle(const Words& command, const std::string& actual,
                                   const std::string& expected);
 
   const Forms& forms_;

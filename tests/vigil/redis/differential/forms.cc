@@ -52,8 +52,7 @@ void AddLine(Forms& forms, const Words& line) {
     return;
   }
   if (line.size() < 2) RefuseLine(kind);
-  const Words all(line.begin() + 1, line.end()),
-      rest(line.begin() + 2, line.end());
+  const Words all(line.begin() + 1, line.end()), rest(line.begin() + 2, line.end());
   if (kind == "form") {
     forms.own.push_back(all);
   } else if (kind == "pool" && !rest.empty()) {
@@ -63,8 +62,7 @@ void AddLine(Forms& forms, const Words& line) {
   } else if (kind == "read") {
     forms.reads.emplace_back(line[1], rest);
   } else if (kind == "compare" && kRules.contains(line[1])) {
-    for (const std::string& name : rest)
-      forms.rules.emplace_back(name, kRules.at(line[1]));
+    for (const std::string& name : rest) forms.rules.emplace_back(name, kRules.at(line[1]));
   } else if (kind == "mask") {
     for (const std::string& path : rest)
       forms.masks.emplace_back(line[1], Words(absl::StrSplit(path, '/')));
@@ -83,8 +81,7 @@ void AddLine(Forms& forms, const Words& line) {
 bool Fits(const std::string& pattern, const Words& command) {
   const size_t plus = pattern.find('+');
   if (pattern.compare(0, plus, command[0]) != 0) return false;
-  return plus == std::string::npos ||
-         std::ranges::any_of(command, [&](const std::string& word) {
+  return plus == std::string::npos || std::ranges::any_of(command, [&](const std::string& word) {
            return absl::EqualsIgnoreCase(word, pattern.substr(plus + 1));
          });
 }
@@ -92,12 +89,9 @@ bool Fits(const std::string& pattern, const Words& command) {
 }  // namespace
 
 void Forms::DropCommon(const Words& names) {
-  std::erase_if(common, [&](const Words& form) {
-    return std::ranges::count(names, form[0]) > 0;
-  });
-  std::erase_if(reads, [&](const auto& read) {
-    return std::ranges::count(names, read.second[0]) > 0;
-  });
+  std::erase_if(common, [&](const Words& form) { return std::ranges::count(names, form[0]) > 0; });
+  std::erase_if(reads,
+                [&](const auto& read) { return std::ranges::count(names, read.second[0]) > 0; });
 }
 
 Comparison Forms::ComparisonOf(const Words& command) const {
@@ -112,14 +106,12 @@ Comparison Forms::ComparisonOf(const Words& command) const {
 }
 
 bool Forms::MayDamage(const Words& command) const {
-  return std::ranges::none_of(intact, [&](const std::string& pattern) {
-    return Fits(pattern, command);
-  });
+  return std::ranges::none_of(intact,
+                              [&](const std::string& pattern) { return Fits(pattern, command); });
 }
 
 bool HasNewRedis() {
-  static const bool has =
-      std::system("command -v new-redis-server >/dev/null") == 0;
+  static const bool has = std::system("command -v new-redis-server >/dev/null") == 0;
   return has;
 }
 
@@ -139,8 +131,7 @@ Forms ReadForms(const std::string& group) {
   forms.common.swap(forms.own);
   for (const std::string& other : FormGroups()) {
     for (const Words& line : LinesOf(other)) {
-      if (line[0] == "sample")
-        forms.common.emplace_back(line.begin() + 1, line.end());
+      if (line[0] == "sample") forms.common.emplace_back(line.begin() + 1, line.end());
     }
   }
   for (const Words& line : LinesOf(group)) AddLine(forms, line);

@@ -25,10 +25,8 @@ std::vector<Words> CommandGenerator::Fills() {
     const Words head(form.begin(), dots);
     const Words tail(dots == form.end() ? dots : dots + 1, form.end());
     for (repetition_ = 1; repetition_ <= times; ++repetition_) {
-      if (repetition_ == 1 || tail.empty())
-        commands.push_back(ExpandForm(head));
-      for (std::string& word : ExpandForm(tail))
-        commands.back().push_back(std::move(word));
+      if (repetition_ == 1 || tail.empty()) commands.push_back(ExpandForm(head));
+      for (std::string& word : ExpandForm(tail)) commands.back().push_back(std::move(word));
     }
   }
   return commands;
@@ -50,8 +48,7 @@ std::string CommandGenerator::ExpandWord(std::string word) {
     return ExpandWord(pool->second[Below(pool->second.size())]);
   for (size_t open; (open = word.rfind('{')) != std::string::npos;) {
     const size_t length = word.find('}', open) - open;
-    word.replace(open, length + 1,
-                 ExpandBraces(word.substr(open + 1, length - 1)));
+    word.replace(open, length + 1, ExpandBraces(word.substr(open + 1, length - 1)));
   }
   return word;
 }
@@ -59,18 +56,15 @@ std::string CommandGenerator::ExpandWord(std::string word) {
 std::string CommandGenerator::ExpandBraces(const std::string& text) {
   if (text == "i") return std::to_string(repetition_);
   if (text == "next") return std::to_string(++next_);
-  if (text == "ttl")
-    return std::to_string((++ttls_ * 7919 % 100'003 + 1) * 1000);
+  if (text == "ttl") return std::to_string((++ttls_ * 7919 % 100'003 + 1) * 1000);
   if (const size_t star = text.rfind('*'); star != std::string::npos) {
     std::string repeated;
-    for (int n = std::stoi(text.substr(star + 1)); n > 0; --n)
-      repeated.append(text, 0, star);
+    for (int n = std::stoi(text.substr(star + 1)); n > 0; --n) repeated.append(text, 0, star);
     return repeated;
   }
   if (const size_t dots = text.find(".."); dots != std::string::npos) {
     const long low = std::stol(text), high = std::stol(text.substr(dots + 2));
-    return std::to_string(
-        low + static_cast<long>(Below(static_cast<size_t>(high - low + 1))));
+    return std::to_string(low + static_cast<long>(Below(static_cast<size_t>(high - low + 1))));
   }
   return ExpandWord(text);
 }

@@ -14,8 +14,7 @@ namespace vigil::redis {
 
 class CommandGenerator {
  public:
-  CommandGenerator(const Forms& forms, uint64_t seed)
-      : forms_(forms), random_(seed) {}
+  CommandGenerator(const Forms& forms, uint64_t seed) : forms_(forms), random_(seed) {}
 
   bool OneIn(size_t times) { return Below(times) == 0; }
   // A command of one of `choices`, perhaps damaged.

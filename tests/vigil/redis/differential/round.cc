@@ -23,8 +23,7 @@ Words NotificationsSoFar(SocketClient& subscriber, SocketClient& writer) {
   for (const char* line : {"select 9", "set mark x", "select 0"}) writer(line);
   Words events;
   do events.push_back(subscriber.Next());
-  while (events.back().ends_with('\n') &&
-         !events.back().ends_with(":set\r\n$4\r\nmark\r\n"));
+  while (events.back().ends_with('\n') && !events.back().ends_with(":set\r\n$4\r\nmark\r\n"));
   return events;
 }
 
@@ -52,8 +51,7 @@ testing::AssertionResult Round::Run(Start start) {
     }
   }
   for (int i = 0; agreed && i < kCommandsInARound; ++i) agreed = Step(start);
-  if (!agreed)
-    return agreed << "The last commands:\n" << absl::StrJoin(history_, "\n");
+  if (!agreed) return agreed << "The last commands:\n" << absl::StrJoin(history_, "\n");
   agreed = AgreeOnNotifications();
   return agreed ? checker_.AgreeOnData() : agreed;
 }
@@ -70,8 +68,8 @@ testing::AssertionResult Round::Step(Start start) {
     if (kHasScripts && generator_.OneIn(5)) eval = EvalFor(command);
   }
   if (history_.size() == 12) history_.pop_front();
-  history_.push_back((&client == &resp2_ ? "RESP2: " : "RESP3: ") +
-                     Printable(eval) + Printable(command));
+  history_.push_back((&client == &resp2_ ? "RESP2: " : "RESP3: ") + Printable(eval) +
+                     Printable(command));
   const bool trace = std::getenv("VIGIL_TRACE") != nullptr;
   if (trace) std::cout << history_.back() << std::endl;
 
@@ -99,13 +97,11 @@ Words Round::EvalFor(const Words& command) {
 
 testing::AssertionResult Round::AgreeOnNotifications() {
   const Words actual = NotificationsSoFar(subscriber_.ours, checker_.ours);
-  const Words expected =
-      NotificationsSoFar(subscriber_.theirs, checker_.theirs);
+  const Words expected = NotificationsSoFar(subscriber_.theirs, checker_.theirs);
   const auto [a, b] = std::ranges::mismatch(actual, expected);
   if (a == actual.end()) return testing::AssertionSuccess();
   return testing::AssertionFailure()
-         << "Notification " << a - actual.begin() + 1
-         << "\nVigil: " << absl::CHexEscape(*a)
+         << "Notification " << a - actual.begin() + 1 << "\nVigil: " << absl::CHexEscape(*a)
          << "\nRedis: " << absl::CHexEscape(*b) << "\n";
 }
 

@@ -17,15 +17,12 @@ using ::testing::StartsWith;
 
 class ScriptCommands : public RedisTest {
  protected:
-  std::string Eval(const std::string& script) {
-    return client_.Call({"eval", script, "0"});
-  }
+  std::string Eval(const std::string& script) { return client_.Call({"eval", script, "0"}); }
   // A library with one function, both of this name.
   static std::string LibraryOf(const std::string& name, const std::string& body,
                                const std::string& flags = "") {
-    return "#!lua name=" + name + "\nredis.register_function{function_name='" +
-           name + "', flags={" + flags + "}, callback=function(_, a) " + body +
-           " end}";
+    return "#!lua name=" + name + "\nredis.register_function{function_name='" + name +
+           "', flags={" + flags + "}, callback=function(_, a) " + body + " end}";
   }
   std::string Load(const std::string& source) {
     return client_.Call({"function", "load", "replace", source});
@@ -53,8 +50,7 @@ TEST_F(ScriptCommands, AScriptThatIsEndedLeavesNoWriteAndNoMessage) {
   TestClient subscriber(service_);
   subscriber("subscribe news");
   client_("set kept 1");
-  const auto expect_undone = [this](const std::string& ending,
-                                    const std::string& error) {
+  const auto expect_undone = [this](const std::string& ending, const std::string& error) {
     EXPECT_THAT(Eval("redis.call('flushall') redis.call('set', 'new', 1) "
                      "redis.call('publish', 'news', 'early') " +
                      ending),
@@ -92,8 +88,7 @@ TEST_F(ScriptCommands, CommandsCannotFillTheMemoryForAScript) {
   EXPECT_THAT(Eval("local t = {} for i = 1, 7000 do t[i] = 'k' end "
                    "redis.call('mget', unpack(t))"),
               HasSubstr("memory limit"));
-  EXPECT_THAT(Eval("for i = 1, 1e6 do redis.call('copy', 'k', i) end"),
-              StartsWith("-ERR"));
+  EXPECT_THAT(Eval("for i = 1, 1e6 do redis.call('copy', 'k', i) end"), StartsWith("-ERR"));
   EXPECT_EQ(client_("dbsize"), ":1\r\n");
 }
 
@@ -120,16 +115,14 @@ TEST_F(ScriptCommands, AScriptThatCallsInfoWritesOnce) {
   client_("multi");
   client_("incr n");
   Eval("redis.call('incr', 'n') return redis.pcall('info')");
-  EXPECT_THAT(client_("exec"), testing::AllOf(HasSubstr("role:master"),
-                                              HasSubstr("db0:keys=1,")));
+  EXPECT_THAT(client_("exec"), testing::AllOf(HasSubstr("role:master"), HasSubstr("db0:keys=1,")));
   EXPECT_EQ(node_->Get("n")->data, "2");
 }
 
 TEST_F(ScriptCommands, AFunctionThatCallsInfoRunsOnceOrIsRefused) {
   const auto counter = [](const std::string& name, const std::string& command) {
-    return "#!lua name=" + name + "\nlocal n = 0 redis.register_function('" +
-           name + "', function(_, words) n = n + 1 redis.call(" + command +
-           ") return n end)";
+    return "#!lua name=" + name + "\nlocal n = 0 redis.register_function('" + name +
+           "', function(_, words) n = n + 1 redis.call(" + command + ") return n end)";
   };
   Load(counter("named", "'INFO'"));
   Load(counter("passed", "words[1] .. (words[2] or '')"));
@@ -152,10 +145,7 @@ TEST_F(ScriptCommands, FunctionsAreThoseOfTheStoreWhoeverChangesIt) {
   // As replication does it.
   const std::string payload = rdb::LibrariesPayload(
       {{"broken", "#!lua name=broken\n("}, {"f", LibraryOf("f", "return 3")}});
-  ASSERT_TRUE(node_
-                  ->Set(rdb::kLibrariesKey.name, payload,
-                        {.database = kProtectedDatabase})
-                  .ok());
+  ASSERT_TRUE(node_->Set(rdb::kLibrariesKey.name, payload, {.database = kProtectedDatabase}).ok());
   EXPECT_EQ(client_("fcall f 0"), ":3\r\n");
   EXPECT_EQ(client_("function delete broken"), "+OK\r\n");
 }
@@ -164,13 +154,11 @@ TEST_F(ScriptCommands, FunctionsAreThoseOfTheStoreWhoeverChangesIt) {
 TEST_F(ScriptCommands, ANewLibraryIsAppendedToThoseThatAreStored) {
   std::vector<std::string> sources;
   for (const std::string name : {"c", "b", "a"}) {
-    sources.push_back(
-        LibraryOf(name, "return 1 --[[" + std::string(3000, 'x') + "]]"));
+    sources.push_back(LibraryOf(name, "return 1 --[[" + std::string(3000, 'x') + "]]"));
     EXPECT_EQ(BulkOf(Load(sources.back())), name);
   }
-  EXPECT_THAT(
-      Load("#!lua name=d\nredis.register_function('A', function() end)"),
-      HasSubstr("Function A already exists"));
+  EXPECT_THAT(Load("#!lua name=d\nredis.register_function('A', function() end)"),
+              HasSubstr("Function A already exists"));
   client_("multi");
   Load(LibraryOf("undone", "return 1"));
   Eval("io.open('x')");
@@ -187,12 +175,10 @@ TEST_F(ScriptCommands, APauseOfWritesHoldsOnlyWhatMayWrite) {
     const std::string script = "#!lua flags=" + flags + "\nreturn 1";
     const std::string sha(BulkOf(client_.Call({"script", "load", script})));
     Load(LibraryOf(name, "return 1", flags.empty() ? "" : "'" + flags + "'"));
-    return std::vector<Words>{
-        {"eval", script, "0"}, {"evalsha", sha, "0"}, {"fcall", name, "0"}};
+    return std::vector<Words>{{"eval", script, "0"}, {"evalsha", sha, "0"}, {"fcall", name, "0"}};
   };
   const auto readers = calls("r", "no-writes"), writers = calls("w", "");
-  const auto arrived = [&](const std::string& pause, const Words& call,
-                           bool within_multi) {
+  const auto arrived = [&](const std::string& pause, const Words& call, bool within_multi) {
     TestClient other(service_);
     if (within_multi) {
       other("multi");
@@ -209,8 +195,7 @@ TEST_F(ScriptCommands, APauseOfWritesHoldsOnlyWhatMayWrite) {
       EXPECT_THAT(arrived("write", call, multi), testing::EndsWith(":1\r\n"));
       EXPECT_EQ(arrived("all", call, multi), "");
     }
-    for (const Words& call : writers)
-      EXPECT_EQ(arrived("write", call, multi), "");
+    for (const Words& call : writers) EXPECT_EQ(arrived("write", call, multi), "");
   }
 }
 
@@ -224,11 +209,9 @@ TEST_F(ScriptCommands, AFunctionIsShownKilledUndoneAndCalledAgain) {
                  "if a[1] then redis.call('set', 'k', 1) redis.log(2, 'x') "
                  "while true do end end return redis.call('exists', 'k')"));
   TestClient other(service_);
-  auto reply = std::async(std::launch::async,
-                          [this] { return client_("fcall f 0 spin"); });
+  auto reply = std::async(std::launch::async, [this] { return client_("fcall f 0 spin"); });
   running.get_future().wait();
-  EXPECT_THAT(other("function stats"),
-              HasSubstr(EncodeCommand({"fcall", "f", "0", "spin"})));
+  EXPECT_THAT(other("function stats"), HasSubstr(EncodeCommand({"fcall", "f", "0", "spin"})));
   EXPECT_EQ(other("function kill"), "+OK\r\n");
   EXPECT_THAT(reply.get(), StartsWith("-ERR Script killed by user"));
   EXPECT_EQ(other("fcall f 0"), ":0\r\n");

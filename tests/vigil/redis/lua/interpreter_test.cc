@@ -28,8 +28,7 @@ constexpr Limits kAmple = {.time = absl::Minutes(5)};
 constexpr Limits kLittleTime = {.time = absl::Milliseconds(10)};
 // Enough to reach the call that takes long.
 constexpr Limits kSomeTime = {.time = absl::Milliseconds(200)};
-constexpr Limits kLittleMemory = {.time = absl::Minutes(5),
-                                  .memory_bytes = 2 << 20};
+constexpr Limits kLittleMemory = {.time = absl::Minutes(5), .memory_bytes = 2 << 20};
 
 class InterpreterTest : public ::testing::Test, private Host {
  protected:
@@ -38,11 +37,10 @@ class InterpreterTest : public ::testing::Test, private Host {
                   std::vector<std::string_view> arguments = {}) {
     std::string out = "before ";
     Reply reply(out, 3);
-    const auto writes = interpreter_.Run(*Script::Parse(source), {}, arguments,
-                                         limits, *this, reply);
+    const auto writes =
+        interpreter_.Run(*Script::Parse(source), {}, arguments, limits, *this, reply);
     EXPECT_THAT(out, StartsWith("before "));
-    return (writes == Interpreter::Writes::kUndo ? "undo " : "") +
-           out.substr(7);
+    return (writes == Interpreter::Writes::kUndo ? "undo " : "") + out.substr(7);
   }
 
   // By the processor's time, which other processes do not stretch. The bound is
@@ -50,15 +48,13 @@ class InterpreterTest : public ::testing::Test, private Host {
   std::string RunBriefly(std::string_view source, const Limits& limits,
                          const std::vector<std::string>& arguments = {}) {
     const std::clock_t start = std::clock();
-    std::string reply =
-        Run(source, limits, {arguments.begin(), arguments.end()});
-    EXPECT_LT(std::clock() - start, 5 * CLOCKS_PER_SEC)
-        << source.substr(0, 200);
+    std::string reply = Run(source, limits, {arguments.begin(), arguments.end()});
+    EXPECT_LT(std::clock() - start, 5 * CLOCKS_PER_SEC) << source.substr(0, 200);
     return reply;
   }
 
-  void ExpectEnded(std::initializer_list<std::string> sources,
-                   const Limits& limits, const std::string& error) {
+  void ExpectEnded(std::initializer_list<std::string> sources, const Limits& limits,
+                   const std::string& error) {
     for (const std::string& source : sources) {
       const std::string reply = RunBriefly(source, limits);
       EXPECT_THAT(reply, StartsWith("undo -ERR")) << source;
@@ -74,8 +70,7 @@ class InterpreterTest : public ::testing::Test, private Host {
   }
   std::optional<bool> MayCall(Words) override { return true; }
   void Log(LogLevel level, std::string_view message) override {
-    log_.push_back(
-        absl::StrCat(static_cast<int>(level), " ", std::string(message)));
+    log_.push_back(absl::StrCat(static_cast<int>(level), " ", std::string(message)));
   }
 
   Interpreter interpreter_{/*seed=*/1};
@@ -85,13 +80,10 @@ class InterpreterTest : public ::testing::Test, private Host {
 
 TEST_F(InterpreterTest, EachKindOfReplyPassesThroughAScriptUnchanged) {
   for (const std::string reply :
-       {":-7\r\n", "$4\r\na\r\nb\r\n", "+OK\r\n", "-NO way\r\n", "_\r\n",
-        "#t\r\n", "#f\r\n", ",1.5\r\n", ",-inf\r\n", "(123\r\n",
-        "=6\r\ntxt:hi\r\n", "*2\r\n*0\r\n:1\r\n", "%1\r\n$1\r\na\r\n:1\r\n",
-        "~1\r\n:5\r\n"}) {
-    EXPECT_EQ(
-        Run("redis.setresp(3) return redis.pcall(ARGV[1])", kAmple, {reply}),
-        reply);
+       {":-7\r\n", "$4\r\na\r\nb\r\n", "+OK\r\n", "-NO way\r\n", "_\r\n", "#t\r\n", "#f\r\n",
+        ",1.5\r\n", ",-inf\r\n", "(123\r\n", "=6\r\ntxt:hi\r\n", "*2\r\n*0\r\n:1\r\n",
+        "%1\r\n$1\r\na\r\n:1\r\n", "~1\r\n:5\r\n"}) {
+    EXPECT_EQ(Run("redis.setresp(3) return redis.pcall(ARGV[1])", kAmple, {reply}), reply);
   }
 }
 
@@ -106,14 +98,12 @@ TEST_F(InterpreterTest, OrdinaryErrorsKeepTheWrites) {
 TEST_F(InterpreterTest, EndlessLoopIsEndedWhereverItHides) {
   const std::string spin = "local function spin() while true do end end ";
   ExpectEnded(
-      {spin + "spin()", "local function f() return f() end f()",
-       spin + "pcall(spin) return 1", spin + "while true do pcall(spin) end",
-       spin + "xpcall(spin, spin)", spin + "xpcall(error, spin)",
-       spin + "coroutine.wrap(spin)()",
+      {spin + "spin()", "local function f() return f() end f()", spin + "pcall(spin) return 1",
+       spin + "while true do pcall(spin) end", spin + "xpcall(spin, spin)",
+       spin + "xpcall(error, spin)", spin + "coroutine.wrap(spin)()",
        spin + "while true do coroutine.resume(coroutine.create(spin)) end",
-       spin + "local function f() pcall(f) pcall(f) spin() end f()",
-       spin + "load(spin)", "load(math.random)", spin + "('a'):gsub('.', spin)",
-       spin + "table.sort({1, 2}, spin)",
+       spin + "local function f() pcall(f) pcall(f) spin() end f()", spin + "load(spin)",
+       "load(math.random)", spin + "('a'):gsub('.', spin)", spin + "table.sort({1, 2}, spin)",
        spin + "return setmetatable({}, {__index = spin}).x",
        "while true do redis.pcall(':1\\r\\n') end"},
       kLittleTime, "exceeded its time limit of 10 ms");
@@ -125,14 +115,12 @@ TEST_F(InterpreterTest, LongWorkInCIsEnded) {
   const std::string zeros =
       "local s = ('\\0'):rep(1e5) local t = {} "
       "for i = 1, 1e4 do t[i] = s end ";
-  ExpectEnded(
-      {text + "s:find(p)", text + "s:match(p)", text + "s:gsub(p, '')",
-       text + "s:gmatch(p)()", text + "s:find('.-.-.-b')",
-       text + "s:find('[' .. ('b'):rep(1e5) .. 'a]*c')",
-       "('('):rep(1e6):find('%b()')", zeros + "table.sort(t)",
-       "while true do (''):rep(2^31 - 1) end",
-       "loadstring(('if ' .. ('a or '):rep(4e4) .. 'a then end '):rep(40))"},
-      kLittleTime, "exceeded its time limit");
+  ExpectEnded({text + "s:find(p)", text + "s:match(p)", text + "s:gsub(p, '')",
+               text + "s:gmatch(p)()", text + "s:find('.-.-.-b')",
+               text + "s:find('[' .. ('b'):rep(1e5) .. 'a]*c')", "('('):rep(1e6):find('%b()')",
+               zeros + "table.sort(t)", "while true do (''):rep(2^31 - 1) end",
+               "loadstring(('if ' .. ('a or '):rep(4e4) .. 'a then end '):rep(40))"},
+              kLittleTime, "exceeded its time limit");
   EXPECT_EQ(Run("local s = ('a'):rep(4e6) "
                 "return (s .. s):find(s .. 'b', 1, true)"),
             "_\r\n");
@@ -141,12 +129,11 @@ TEST_F(InterpreterTest, LongWorkInCIsEnded) {
 TEST_F(InterpreterTest, ShiftingElementsThatAreNotThereIsEnded) {
   std::string sparse = "local t = {1, 2, 3, 4, [5] = 1";
   for (int i = 0; i < 28; ++i) absl::StrAppend(&sparse, ",[", 5 << i, "]=1");
-  ExpectEnded(
-      {"local t = {} for i = 1, 4095 do t[i + .5] = 1 end "
-       "table.insert(t, -16000000, 1)",
-       "table.insert({}, -2^31 + 1, 1)", sparse + "} table.remove(t, 1)",
-       sparse + "} table.insert(t, 1, 1)"},
-      kSomeTime, "exceeded its time limit");
+  ExpectEnded({"local t = {} for i = 1, 4095 do t[i + .5] = 1 end "
+               "table.insert(t, -16000000, 1)",
+               "table.insert({}, -2^31 + 1, 1)", sparse + "} table.remove(t, 1)",
+               sparse + "} table.insert(t, 1, 1)"},
+              kSomeTime, "exceeded its time limit");
 }
 
 TEST_F(InterpreterTest, EncodingTheGapsBetweenKeysThatCollideIsEnded) {
@@ -167,15 +154,13 @@ TEST_F(InterpreterTest, SimilarLongStringsTakeLinearTime) {
   std::string json, reply = "*100000\r\n";
   for (int i = 100'000; i < 200'000; ++i) {
     const std::string digits = std::to_string(i);
-    const std::string& text =
-        strings.emplace_back(std::string(174, 'x') + digits.substr(0, 5) + "x" +
-                             digits[5] + "xxxxx");
+    const std::string& text = strings.emplace_back(std::string(174, 'x') + digits.substr(0, 5) +
+                                                   "x" + digits[5] + "xxxxx");
     absl::StrAppend(&json, json.empty() ? "[\"" : ",\"", text, "\"");
     absl::StrAppend(&reply, "$186\r\n", text, "\r\n");
   }
   const std::string all = ":100000\r\n";
-  EXPECT_EQ(RunBriefly("return #cjson.decode(ARGV[1])", kAmple, {json + "]"}),
-            all);
+  EXPECT_EQ(RunBriefly("return #cjson.decode(ARGV[1])", kAmple, {json + "]"}), all);
   EXPECT_EQ(RunBriefly("return #redis.call(ARGV[1])", kAmple, {reply}), all);
   EXPECT_EQ(RunBriefly("return #ARGV", kAmple, strings), all);
   EXPECT_EQ(RunBriefly("local t, head = {}, ('x'):rep(174) "
@@ -196,8 +181,7 @@ std::vector<std::string> CollidingStrings(int blocks) {
                                  static_cast<char>('0' + i / 43 % 43),
                                  static_cast<char>('0' + i / 43 / 43)};
       unsigned next = hash;
-      for (const char c : {block[2], block[1], block[0]})
-        next ^= (next << 5) + (next >> 2) + c;
+      for (const char c : {block[2], block[1], block[0]}) next ^= (next << 5) + (next >> 2) + c;
       const auto [other, is_new] = tried.emplace(next, block);
       if (is_new) continue;
       for (size_t j = strings.size(); j-- > 0;) {
@@ -213,8 +197,7 @@ std::vector<std::string> CollidingStrings(int blocks) {
 
 TEST_F(InterpreterTest, DecodingStringsThatWereMadeToCollideIsEnded) {
   std::string json = "{";
-  for (const std::string& key : CollidingStrings(17))
-    absl::StrAppend(&json, "\"", key, "\":1,");
+  for (const std::string& key : CollidingStrings(17)) absl::StrAppend(&json, "\"", key, "\":1,");
   json.back() = '}';
   EXPECT_THAT(RunBriefly("cjson.decode(ARGV[1])", kSomeTime, {json}),
               HasSubstr("exceeded its time limit"));
@@ -223,18 +206,15 @@ TEST_F(InterpreterTest, DecodingStringsThatWereMadeToCollideIsEnded) {
 TEST_F(InterpreterTest, KillEndsOnlyTheScriptThatIsRunning) {
   EXPECT_FALSE(interpreter_.Kill());
   on_call_ = [this] { EXPECT_TRUE(interpreter_.Kill()); };
-  ExpectEnded({"redis.call(':1\\r\\n') while true do end"}, kAmple,
-              "killed by user");
+  ExpectEnded({"redis.call(':1\\r\\n') while true do end"}, kAmple, "killed by user");
 }
 
 TEST_F(InterpreterTest, ScriptThatEatsMemoryIsEnded) {
   const std::string shared = "local t = {'x'} for i = 1, 60 do t = {t, t} end ";
   ExpectEnded(
-      {"local s = 'x' while true do s = s .. s end",
-       "local t = {} while true do t[#t + 1] = 1 end",
+      {"local s = 'x' while true do s = s .. s end", "local t = {} while true do t[#t + 1] = 1 end",
        "local t while true do t = {t} end", "return ('x'):rep(2^31 - 1)",
-       "pcall(string.rep, 'x', 1e9) return 1",
-       "local s = ('x'):rep(1e5) s:gsub('.', s)",
+       "pcall(string.rep, 'x', 1e9) return 1", "local s = ('x'):rep(1e5) s:gsub('.', s)",
        "local s = ('x'):rep(1e5) table.concat({s:byte(1, 7000)}, s)",
        "local t = {} while true do "
        "  local c = coroutine.wrap(function() while true do coroutine.yield() "
@@ -249,17 +229,13 @@ TEST_F(InterpreterTest, ScriptThatEatsMemoryIsEnded) {
 }
 
 TEST_F(InterpreterTest, PackingAndUnpackingStayWithinTheBudget) {
-  const std::string cycle =
-      "local t = {} for i = 1, 9 do t[i] = t end cmsgpack.pack(t)";
+  const std::string cycle = "local t = {} for i = 1, 9 do t[i] = t end cmsgpack.pack(t)";
   ExpectEnded({cycle}, kLittleTime, "exceeded its time limit");
-  const std::string copies =
-      "local s, t = ('x'):rep(1e5), {} for i = 1, 99 do t[i] = s end ";
-  ExpectEnded({copies + "cmsgpack.pack(t)",
-               copies + "struct.pack(('s'):rep(99), unpack(t))",
+  const std::string copies = "local s, t = ('x'):rep(1e5), {} for i = 1, 99 do t[i] = s end ";
+  ExpectEnded({copies + "cmsgpack.pack(t)", copies + "struct.pack(('s'):rep(99), unpack(t))",
                "cmsgpack.unpack('\\221' .. ('\\144'):rep(1e5))"},
               kLittleMemory, "exceeded its memory limit");
-  EXPECT_THAT(Run("cmsgpack.unpack(('\\145'):rep(1e6))"),
-              HasSubstr("Excessive nesting"));
+  EXPECT_THAT(Run("cmsgpack.unpack(('\\145'):rep(1e6))"), HasSubstr("Excessive nesting"));
 }
 
 // For the sanitizers.
@@ -293,19 +269,16 @@ TEST_F(InterpreterTest, GarbageDoesNotCountAsMemory) {
 }
 
 TEST_F(InterpreterTest, RecursionEndsBeforeTheStackDoes) {
-  ExpectEnded({"local function f() return 1 + f() end f()",
-               "local function f() ('a'):gsub('.', f) end f()",
-               "local function f() table.sort({1, 2}, f) end f()",
-               "local function f() coroutine.wrap(f)() end f()"},
-              kAmple, "stack overflow");
-  EXPECT_THAT(Run("('a'):rep(3e5):find(('a?'):rep(3e5))"),
-              HasSubstr("pattern too complex"));
-  EXPECT_THAT(Run("return " + std::string(100000, '(')),
-              HasSubstr("too many syntax levels"));
+  ExpectEnded(
+      {"local function f() return 1 + f() end f()", "local function f() ('a'):gsub('.', f) end f()",
+       "local function f() table.sort({1, 2}, f) end f()",
+       "local function f() coroutine.wrap(f)() end f()"},
+      kAmple, "stack overflow");
+  EXPECT_THAT(Run("('a'):rep(3e5):find(('a?'):rep(3e5))"), HasSubstr("pattern too complex"));
+  EXPECT_THAT(Run("return " + std::string(100000, '(')), HasSubstr("too many syntax levels"));
   EXPECT_THAT(Run("local t = {} t[1] = t return t"),
               HasSubstr("*1\r\n-ERR reached lua stack limit\r\n"));
-  EXPECT_THAT(Run("local t = {} t[1] = t cjson.encode(t)"),
-              HasSubstr("excessive nesting (1001)"));
+  EXPECT_THAT(Run("local t = {} t[1] = t cjson.encode(t)"), HasSubstr("excessive nesting (1001)"));
   EXPECT_THAT(Run("cjson.decode_max_depth(1e9) cjson.decode(('['):rep(1e6))"),
               HasSubstr("too many nested data structures"));
 }
@@ -317,35 +290,32 @@ TEST_F(InterpreterTest, ArgumentsThatCrashOrHangLuaAreRefused) {
 
 TEST_F(InterpreterTest, BytecodeIsNotLoaded) {
   const std::string dump = "local code = string.dump(function() end) ";
-  ExpectEnded({dump + "assert(loadstring(code))",
-               dump + "assert(load(function() local c = code code = nil "
-                      "return c end))"},
-              kAmple, "unexpected symbol");
+  ExpectEnded(
+      {dump + "assert(loadstring(code))", dump + "assert(load(function() local c = code code = nil "
+                                                 "return c end))"},
+      kAmple, "unexpected symbol");
   EXPECT_THAT(Run("\x1bLuaQ"), HasSubstr("unexpected symbol"));
 }
 
 TEST_F(InterpreterTest, NothingLeadsToTheSystem) {
-  ExpectEnded({"io.open('/etc/passwd')", "dofile('/etc/passwd')",
-               "loadfile('/etc/passwd')", "require('os')", "print(1)",
-               "package.loadlib('libc.so.6', 'abort')", "debug.sethook()",
-               "getfenv(0)", "newproxy(true)", "loadstring('return io')()",
+  ExpectEnded({"io.open('/etc/passwd')", "dofile('/etc/passwd')", "loadfile('/etc/passwd')",
+               "require('os')", "print(1)", "package.loadlib('libc.so.6', 'abort')",
+               "debug.sethook()", "getfenv(0)", "newproxy(true)", "loadstring('return io')()",
                "coroutine.wrap(function() return io end)()"},
               kAmple, "nonexistent global variable");
-  EXPECT_EQ(
-      Run("local names = {} for name in pairs(_G) do "
-          "names[#names + 1] = name end "
-          "table.sort(names) return {ok = table.concat(names, ' ')}"),
-      "+ARGV KEYS _G _VERSION assert bit cjson cmsgpack collectgarbage "
-      "coroutine "
-      "error gcinfo getmetatable ipairs load loadstring math next os pairs "
-      "pcall rawequal rawget rawset redis select setmetatable string "
-      "struct table tonumber tostring type unpack xpcall\r\n");
+  EXPECT_EQ(Run("local names = {} for name in pairs(_G) do "
+                "names[#names + 1] = name end "
+                "table.sort(names) return {ok = table.concat(names, ' ')}"),
+            "+ARGV KEYS _G _VERSION assert bit cjson cmsgpack collectgarbage "
+            "coroutine "
+            "error gcinfo getmetatable ipairs load loadstring math next os pairs "
+            "pcall rawequal rawget rawset redis select setmetatable string "
+            "struct table tonumber tostring type unpack xpcall\r\n");
 }
 
 TEST_F(InterpreterTest, GlobalsAndLibrariesCannotBeChanged) {
-  ExpectEnded({"x = 1", "redis = 1", "_G._G.x = 1", "string.format = nil",
-               "rawset(_G, 'x', 1)", "rawget(_G, 'math').pi = 3",
-               "table.insert(cjson, 1)", "setmetatable(_G, nil)",
+  ExpectEnded({"x = 1", "redis = 1", "_G._G.x = 1", "string.format = nil", "rawset(_G, 'x', 1)",
+               "rawget(_G, 'math').pi = 3", "table.insert(cjson, 1)", "setmetatable(_G, nil)",
                "getmetatable(_G).__index = {}", "getmetatable('').__index = {}",
                "select(2, pairs(string)).format = nil", "loadstring('x = 1')()",
                "coroutine.wrap(function() x = 1 end)()"},
@@ -361,8 +331,7 @@ TEST_F(InterpreterTest, SettingsEndWithTheirScript) {
   EXPECT_EQ(Run("cjson.encode_number_precision(2) redis.setresp(3) KEYS.x = 1 "
                 "return cjson.encode(1.234)"),
             "$3\r\n1.2\r\n");
-  EXPECT_EQ(Run("return {cjson.encode(1.234), true, KEYS.x}"),
-            "*2\r\n$5\r\n1.234\r\n:1\r\n");
+  EXPECT_EQ(Run("return {cjson.encode(1.234), true, KEYS.x}"), "*2\r\n$5\r\n1.234\r\n:1\r\n");
   const auto after_seeding = [this] {
     EXPECT_EQ(Run("math.randomseed(10) return math.random(1e6)"),
               ":878852\r\n");  // as in Redis
@@ -425,8 +394,7 @@ TEST_F(InterpreterTest, PatternsMatchAsLuasOwn) {
   lua_close(L);
   const std::string actual = Run(kScript);
   // Around the first difference: gtest's own diff is quadratic.
-  const size_t at =
-      std::ranges::mismatch(actual, expected).in1 - actual.begin();
+  const size_t at = std::ranges::mismatch(actual, expected).in1 - actual.begin();
   const size_t from = at - std::min<size_t>(at, 100);
   EXPECT_EQ(actual.substr(from, 200), expected.substr(from, 200));
 }

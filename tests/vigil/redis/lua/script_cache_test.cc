@@ -12,8 +12,7 @@ TEST(ScriptCache, EvictsTheOldestScriptsOfEvalBeforeLoadedOnes) {
   using enum ScriptCache::Origin;
   ScriptCache cache(35'000);
   const auto add = [&](const char* sha, ScriptCache::Origin origin) {
-    cache.Add(std::make_shared<Script>(
-                  Script{.sha = sha, .body = std::string(10'000, ' ')}),
+    cache.Add(std::make_shared<Script>(Script{.sha = sha, .body = std::string(10'000, ' ')}),
               origin);
     std::string kept;
     for (const char* name : {"a", "b", "c", "d", "e", "f"}) {

@@ -29,18 +29,14 @@ class Aof : public testing::Test {
   }
 
   TempDir dir_;
-  const std::unique_ptr<Node> node_ =
-      Node::Open({.max_value_bytes = 1024}).value();
+  const std::unique_ptr<Node> node_ = Node::Open({.max_value_bytes = 1024}).value();
 };
 
 TEST_F(Aof, CommandsFindWhatHasExpiredSince) {
   ASSERT_EQ(
-      Load(
-          kSmallRdb +
-          StreamOf(
-              "pexpireat n 9; incr n; persist n; set gone 1 pxat 9; incr gone; "
-              "hsetex h fnx pxat 9 fields 2 a 1 b 1; hsetex h keepttl fields 1 "
-              "b 2; hincrby h a 1; hpersist h fields 1 a")),
+      Load(kSmallRdb + StreamOf("pexpireat n 9; incr n; persist n; set gone 1 pxat 9; incr gone; "
+                                "hsetex h fnx pxat 9 fields 2 a 1 b 1; hsetex h keepttl fields 1 "
+                                "b 2; hincrby h a 1; hpersist h fields 1 a")),
       absl::OkStatus());
   EXPECT_EQ(Get("n") + Get("gone"), "6none");
   EXPECT_EQ(node_->Hash("h").Get("a").value(), "2");
@@ -49,10 +45,10 @@ TEST_F(Aof, CommandsFindWhatHasExpiredSince) {
 
 TEST_F(Aof, AKeyIsRestoredAlthoughItHasExpiredSince) {
   const std::string payload("\0\1v\x09\0\x41\xfa\x9f\x7e\x4d\xbe\xe9\x7f", 13);
-  ASSERT_EQ(Load(EncodeRequest({"restore", "k", "9", payload, "absttl"}) +
-                 EncodeRequest({"restore", "gone", "9", payload, "absttl"}) +
-                 StreamOf("persist k")),
-            absl::OkStatus());
+  ASSERT_EQ(
+      Load(EncodeRequest({"restore", "k", "9", payload, "absttl"}) +
+           EncodeRequest({"restore", "gone", "9", payload, "absttl"}) + StreamOf("persist k")),
+      absl::OkStatus());
   EXPECT_EQ(Get("k") + Get("gone"), "vnone");
 }
 
@@ -63,14 +59,12 @@ TEST_F(Aof, LibrariesAreReplayedAndReplaceThoseOfTheStore) {
   const auto load = [&](const std::string& name) {
     return EncodeRequest({"function", "load", library(name)[name]});
   };
-  const auto stored = [&] {
-    return Get(std::string(rdb::kLibrariesKey.name), kProtectedDatabase);
-  };
+  const auto stored = [&] { return Get(std::string(rdb::kLibrariesKey.name), kProtectedDatabase); };
   const std::string c = rdb::LibrariesPayload(library("c"));
-  ASSERT_EQ(Load(load("a") + StreamOf("function flush") + load("b") +
-                 EncodeRequest({"function", "restore", c}) +
-                 StreamOf("function delete b; flushall")),
-            absl::OkStatus());
+  ASSERT_EQ(
+      Load(load("a") + StreamOf("function flush") + load("b") +
+           EncodeRequest({"function", "restore", c}) + StreamOf("function delete b; flushall")),
+      absl::OkStatus());
   EXPECT_EQ(stored(), c);
   EXPECT_FALSE(Load(load("a") + "junk").ok());
   EXPECT_EQ(stored(), "none");
@@ -107,10 +101,8 @@ TEST_F(Aof, AnErrorNamesItsPlaceAndLeavesNothing) {
   for (const std::string& bad :
        {StreamOf("json.set k . 1"), StreamOf("lpush n a"), StreamOf("shutdown"),
         StreamOf("select 99"), std::string("junk")}) {
-    const absl::Status status =
-        Load(StreamOf("incr n") + bad + StreamOf("incr n"));
-    EXPECT_NE(status.message().find("a.aof, at offset 21: "), std::string::npos)
-        << status;
+    const absl::Status status = Load(StreamOf("incr n") + bad + StreamOf("incr n"));
+    EXPECT_NE(status.message().find("a.aof, at offset 21: "), std::string::npos) << status;
     EXPECT_EQ(node_->KeyCount().value(), 0u);
   }
 }
@@ -118,40 +110,34 @@ TEST_F(Aof, AnErrorNamesItsPlaceAndLeavesNothing) {
 TEST_F(Aof, ACommandIsReplayedOnlyIfTheDataDetermineItsResult) {
   const auto load = [&](const std::string& command) {
     EXPECT_TRUE(node_->FlushAll().ok());
-    return Load(StreamOf(
-        "rpush l a b c d; mset wa 1 wb 2 wc 2 wd 3; zadd z 0 a 0 b; "
-        "geoadd g 1 1 count 2 2 b 2 2 c; xadd x 1 f v; xgroup create x g 0; "
-        "xclaim x g c 0 1 force; " +
-        command));
+    return Load(
+        StreamOf("rpush l a b c d; mset wa 1 wb 2 wc 2 wd 3; zadd z 0 a 0 b; "
+                 "geoadd g 1 1 count 2 2 b 2 2 c; xadd x 1 f v; xgroup create x g 0; "
+                 "xclaim x g c 0 1 force; " +
+                 command));
   };
   for (const char* command :
        {"sort l by w* alpha store o", "sort l by w* alpha limit 0 2 store o",
         "sort l by w* alpha desc limit 2 2 store o",
         "geosearchstore o g frommember count byradius 999 km storedist count 2",
         "georadius g 1 1 999 km store o desc count 1",
-        "georadiusbymember g count 999 km count 1 any storedist o",
-        "xdel x 1; xclaim x g d 0 1", "zremrangebylex g [b [c",
-        "zrangestore o g [b [c bylex"})
-    EXPECT_NE(load(command).message().find("do not determine"),
-              std::string::npos)
-        << command;
+        "georadiusbymember g count 999 km count 1 any storedist o", "xdel x 1; xclaim x g d 0 1",
+        "zremrangebylex g [b [c", "zrangestore o g [b [c bylex"})
+    EXPECT_NE(load(command).message().find("do not determine"), std::string::npos) << command;
   for (const char* command :
        {"sort l by w* store alpha", "sort l by w* alpha limit 0 1 store o",
         "sort l by w* alpha limit 3 9 store o", "sort l by none alpha store o",
         "geosearchstore o g frommember count byradius 999 km storedist count 1",
         "georadius g 1 1 999 km store any desc count 2",
-        "georadiusbymember g count 999 km count 3 any storedist o",
-        "xclaim x g d 0 1", "zremrangebylex z [b [c",
-        "zrangestore o none [b [c bylex"})
+        "georadiusbymember g count 999 km count 3 any storedist o", "xclaim x g d 0 1",
+        "zremrangebylex z [b [c", "zrangestore o none [b [c bylex"})
     EXPECT_EQ(load(command), absl::OkStatus()) << command;
 }
 
 TEST_F(Aof, AnIdempotentProducerAddsEachEntryOnce) {
-  ASSERT_EQ(
-      Load(StreamOf(
-          "xadd x idmp p i 1-0 f v; xadd x idmp p i * f v; "
-          "xcfgset x idmp-duration 9; xadd x idmpauto p maxlen 9 2-0 f v")),
-      absl::OkStatus());
+  ASSERT_EQ(Load(StreamOf("xadd x idmp p i 1-0 f v; xadd x idmp p i * f v; "
+                          "xcfgset x idmp-duration 9; xadd x idmpauto p maxlen 9 2-0 f v")),
+            absl::OkStatus());
   EXPECT_EQ(node_->Stream("x").Size().value(), 2u);
 }
 
@@ -172,8 +158,7 @@ TEST_F(Aof, TheStoreMustBeEmptyAndServesNobodyMeanwhile) {
     EXPECT_EQ(ReasonOf(node_->Set("n", "").status()), Reason::kExternalReplica);
     return absl::OkStatus();
   };
-  ASSERT_EQ(Load(StreamOf("incr n; rpush l a"), {.on_progress = look}),
-            absl::OkStatus());
+  ASSERT_EQ(Load(StreamOf("incr n; rpush l a"), {.on_progress = look}), absl::OkStatus());
   EXPECT_TRUE(absl::IsFailedPrecondition(Load("")));
   EXPECT_EQ(Get("n"), "1");
 }

@@ -21,12 +21,10 @@ const std::string kStreamId(40, 'a');
 class ScriptedRedis {
  public:
   ScriptedRedis() {
-    sockaddr_in own{.sin_family = AF_INET,
-                    .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    sockaddr_in own{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t size = sizeof own;
     auto* const any = reinterpret_cast<sockaddr*>(&own);
-    EXPECT_TRUE(bind(port_.get(), any, size) == 0 &&
-                listen(port_.get(), 8) == 0 &&
+    EXPECT_TRUE(bind(port_.get(), any, size) == 0 && listen(port_.get(), 8) == 0 &&
                 getsockname(port_.get(), any, &size) == 0);
     SetTimeout(port_, absl::Minutes(1));
     address = absl::StrCat("127.0.0.1:", ntohs(own.sin_port));
@@ -46,11 +44,10 @@ class ScriptedRedis {
       } else if (words[0] != "PSYNC") {
         Write("+OK\r\n");
       } else if (words[1] == kStreamId) {
-        Write("+CONTINUE " + kStreamId + "\r\n" +
-              stream_.substr(std::stoul(words[2]) - 1));
+        Write("+CONTINUE " + kStreamId + "\r\n" + stream_.substr(std::stoul(words[2]) - 1));
       } else {
-        Write(absl::StrCat("+FULLRESYNC ", kStreamId, " ", stream_.size(),
-                           "\r\n$", kSmallRdb.size(), "\r\n", kSmallRdb));
+        Write(absl::StrCat("+FULLRESYNC ", kStreamId, " ", stream_.size(), "\r\n$",
+                           kSmallRdb.size(), "\r\n", kSmallRdb));
       }
     }
   }
@@ -77,8 +74,7 @@ class ScriptedRedis {
   std::vector<std::string> Read() {
     for (char block[256];;) {
       if (const auto request = parser_.Next().value()) return request->words;
-      if (const ssize_t got = recv(link_.get(), block, sizeof block, 0);
-          got > 0) {
+      if (const ssize_t got = recv(link_.get(), block, sizeof block, 0); got > 0) {
         parser_.Append({block, static_cast<size_t>(got)});
         continue;
       }
@@ -97,8 +93,7 @@ TEST(RedisFollowerInAGroup, TheNextMasterResumesWhereItsDataEnd) {
   ScriptedRedis source;
   testing::Group group(3);
   std::vector<std::unique_ptr<RedisFollower>> followers;
-  for (int i = 0; i < group.size(); ++i)
-    followers.push_back(RedisFollower::Attach(group[i]));
+  for (int i = 0; i < group.size(); ++i) followers.push_back(RedisFollower::Attach(group[i]));
   const int first = group.master();
   ASSERT_EQ(followers[first]->Follow(source.address), absl::OkStatus());
   source.Replicate("ping");
@@ -108,8 +103,7 @@ TEST(RedisFollowerInAGroup, TheNextMasterResumesWhereItsDataEnd) {
                     .Read(
                         Freshness::Linearizable(), [] {}, absl::Minutes(1))
                     .ok());
-    EXPECT_EQ(ReasonOf(group[replica].Set("k", "").status()),
-              Reason::kExternalReplica);
+    EXPECT_EQ(ReasonOf(group[replica].Set("k", "").status()), Reason::kExternalReplica);
   }
   group.Isolate(first);
   source.Replicate("incr n");  // which the failover loses
@@ -119,15 +113,12 @@ TEST(RedisFollowerInAGroup, TheNextMasterResumesWhereItsDataEnd) {
   source.Replicate("incr n; persist n");
   ASSERT_EQ(followers[second]->Promote(), absl::OkStatus());
   EXPECT_EQ(group[second].Increment("n", 1, {.database = 2}).value().value, 4);
-  EXPECT_TRUE(
-      absl::IsFailedPrecondition(followers[second]->Follow(source.address)));
+  EXPECT_TRUE(absl::IsFailedPrecondition(followers[second]->Follow(source.address)));
 }
 
 class RedisFollowerAlone : public testing::Test {
  protected:
-  RedisFollowerAlone() {
-    EXPECT_EQ(follower_->Follow(source_.address), absl::OkStatus());
-  }
+  RedisFollowerAlone() { EXPECT_EQ(follower_->Follow(source_.address), absl::OkStatus()); }
 
   static std::string Sets(int kilobytes) {
     std::string commands;
@@ -137,10 +128,8 @@ class RedisFollowerAlone : public testing::Test {
   }
 
   ScriptedRedis source_;
-  const std::unique_ptr<Node> node_ =
-      Node::Open({.max_value_bytes = 1024}).value();
-  const std::unique_ptr<RedisFollower> follower_ =
-      RedisFollower::Attach(*node_);
+  const std::unique_ptr<Node> node_ = Node::Open({.max_value_bytes = 1024}).value();
+  const std::unique_ptr<RedisFollower> follower_ = RedisFollower::Attach(*node_);
 };
 
 TEST_F(RedisFollowerAlone, WithoutACopyItNeitherServesNorIsPromoted) {
@@ -152,8 +141,7 @@ TEST_F(RedisFollowerAlone, WithoutACopyItNeitherServesNorIsPromoted) {
 }
 
 TEST_F(RedisFollowerAlone, NothingIsEvicted) {
-  ASSERT_EQ(node_->admin().ConfigSet(
-                {{"max_memory", "1mb"}, {"eviction", "allkeys-lru"}}),
+  ASSERT_EQ(node_->admin().ConfigSet({{"max_memory", "1mb"}, {"eviction", "allkeys-lru"}}),
             absl::OkStatus());
   source_.Replicate("ping");
   source_.Replicate(Sets(2000) + "del n");

@@ -32,9 +32,7 @@ TEST(GoldenBytes, OfASourceOffset) {
                          .stamp = 5,
                          .stopped = true}),
             "06686f73743a31026964d804080a0200");
-  EXPECT_EQ(
-      HexOfStored({.phase = SourceOffset::kLoading, .from_redis_6 = true}),
-      "00000000000002");
+  EXPECT_EQ(HexOfStored({.phase = SourceOffset::kLoading, .from_redis_6 = true}), "00000000000002");
   EXPECT_EQ(static_cast<int>(SourceOffset::kLoading), 1);
   EXPECT_EQ(static_cast<int>(SourceOffset::kFollowing), 2);
 }

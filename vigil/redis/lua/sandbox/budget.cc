@@ -103,20 +103,17 @@ bool Budget::Grant(size_t size, size_t new_size) {
   Update(new_size - size);
   // Lua makes short strings and doubles a coroutine's stack in places where it
   // cannot raise an error. Such requests are granted, and the hook raises it.
-  return overrun_ == Overrun::kNone || uninterrupted_ ||
-         new_size <= 2 * size + kLargeBytes;
+  return overrun_ == Overrun::kNone || uninterrupted_ || new_size <= 2 * size + kLargeBytes;
 }
 
-void* Budget::Allocate(void* budget, void* block, size_t size,
-                       size_t new_size) {
+void* Budget::Allocate(void* budget, void* block, size_t size, size_t new_size) {
   Budget& self = *static_cast<Budget*>(budget);
   if (new_size == 0) {
     std::free(block);
     self.used_bytes_ -= size;
     return nullptr;
   }
-  void* moved =
-      self.Grant(size, new_size) ? std::realloc(block, new_size) : nullptr;
+  void* moved = self.Grant(size, new_size) ? std::realloc(block, new_size) : nullptr;
   if (moved != nullptr) {
     self.used_bytes_ += new_size - size;
   } else if (self.overrun_ == Overrun::kNone) {
@@ -127,15 +124,13 @@ void* Budget::Allocate(void* budget, void* block, size_t size,
 
 void Budget::Hook(lua_State* L, lua_Debug*) {
   Budget& self = Of(L);
-  const int interval =
-      self.had_large_ || L != self.main_ ? kShortHookInterval : kHookInterval;
+  const int interval = self.had_large_ || L != self.main_ ? kShortHookInterval : kHookInterval;
   if (lua_gethookcount(L) != interval) {
     lua_sethook(L, Hook, kHookEvents, interval);
   }
   // Lua 5.1 does not collect when memory is short, and its incremental
   // collector falls far behind a script that makes large strings.
-  if (self.used_bytes_ > self.collect_at_bytes_ &&
-      self.overrun_ == Overrun::kNone) {
+  if (self.used_bytes_ > self.collect_at_bytes_ && self.overrun_ == Overrun::kNone) {
     lua_gc(L, LUA_GCCOLLECT, 0);
     self.collect_at_bytes_ = (self.used_bytes_ + self.limit_bytes_) / 2;
   }

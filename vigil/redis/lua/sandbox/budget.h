@@ -49,8 +49,7 @@ class Budget {
   bool lean() const;
 
  private:
-  static void* Allocate(void* budget, void* block, size_t size,
-                        size_t new_size);
+  static void* Allocate(void* budget, void* block, size_t size, size_t new_size);
   static void Hook(lua_State* L, lua_Debug* event);
   bool Grant(size_t size, size_t new_size);
   void Update(size_t more_bytes);

@@ -102,9 +102,8 @@ int DecodeJson(lua_State* L) {
   // Each of these begins a value, which takes about this much in a table.
   constexpr size_t kValueBytes = 64;
   const std::string_view text = ToString(L, 1);
-  const size_t values = std::ranges::count_if(text, [](char c) {
-    return c == '[' || c == '{' || c == ',' || c == ':';
-  });
+  const size_t values = std::ranges::count_if(
+      text, [](char c) { return c == '[' || c == '{' || c == ',' || c == ':'; });
   Budget::Of(L).Check(L, text.size() + values * kValueBytes);
   return Budget::Of(L).Uninterrupted(L, CallWrapped);
 }
@@ -123,10 +122,9 @@ void OpenCjson(lua_State* L) {
   lua_setfield(L, LUA_REGISTRYINDEX, kSparseSettings);
   Wrap(L, "encode", EncodeJson);
   Wrap(L, "decode", DecodeJson);
-  for (const char* name :
-       {"decode_invalid_numbers", "decode_max_depth", "encode_invalid_numbers",
-        "encode_keep_buffer", "encode_max_depth", "encode_number_precision",
-        "encode_sparse_array"}) {
+  for (const char* name : {"decode_invalid_numbers", "decode_max_depth", "encode_invalid_numbers",
+                           "encode_keep_buffer", "encode_max_depth", "encode_number_precision",
+                           "encode_sparse_array"}) {
     Wrap(L, name, ConfigureJson);
   }
   lua_pushnil(L);

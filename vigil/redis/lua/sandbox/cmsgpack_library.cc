@@ -49,10 +49,8 @@ class Encoder {
     const int type = lua_type(L_, index);
     if (type == LUA_TNUMBER) return Number(lua_tonumber(L_, index));
     if (type == LUA_TSTRING) return String(ToString(L_, index));
-    if (type == LUA_TBOOLEAN)
-      return Byte(lua_toboolean(L_, index) ? kTrue : kFalse);
-    if (type == LUA_TTABLE && depth < kPackDepthMax)
-      return Table(index, depth + 1);
+    if (type == LUA_TBOOLEAN) return Byte(lua_toboolean(L_, index) ? kTrue : kFalse);
+    if (type == LUA_TTABLE && depth < kPackDepthMax) return Table(index, depth + 1);
     Byte(kNil);
   }
   std::string_view bytes() const { return out_.bytes(); }
@@ -97,10 +95,8 @@ class Encoder {
     double last = 0;
     for (lua_pushnil(L_); lua_next(L_, table) != 0; lua_pop(L_, 1), ++count) {
       Budget::Of(L_).Check(L_);
-      const double key =
-          lua_type(L_, -2) == LUA_TNUMBER ? lua_tonumber(L_, -2) : 0;
-      last =
-          key >= 1 && key == std::trunc(key) ? std::max(last, key) : HUGE_VAL;
+      const double key = lua_type(L_, -2) == LUA_TNUMBER ? lua_tonumber(L_, -2) : 0;
+      last = key >= 1 && key == std::trunc(key) ? std::max(last, key) : HUGE_VAL;
     }
     if (last == count) {
       if (count < 16) {
@@ -138,11 +134,9 @@ class Decoder {
     Budget::Of(L_).Check(L_);
     if (depth > kUnpackDepthMax) luaL_error(L_, "Excessive nesting in input.");
     luaL_checkstack(L_, 2,
-                    "too many return values at once; use unpack_one or "
-                    "unpack_limit instead.");
+                    "too many return values at once; use unpack_one or unpack_limit instead.");
     const auto tag = static_cast<uint8_t>(Unsigned(1));
-    if (tag < kFixMap || tag >= kNegativeFixInt)
-      return Integer(static_cast<int8_t>(tag));
+    if (tag < kFixMap || tag >= kNegativeFixInt) return Integer(static_cast<int8_t>(tag));
     if (tag < kFixArray) return Map(tag - kFixMap, depth);
     if (tag < kFixString) return Array(tag - kFixArray, depth);
     if (tag < kNil) return Push(L_, Take(tag - kFixString));
@@ -151,13 +145,10 @@ class Decoder {
     if (tag >= kMap16) return Map(Unsigned(2 << (tag - kMap16)), depth);
     if (tag >= kArray16) return Array(Unsigned(2 << (tag - kArray16)), depth);
     if (tag >= kString8) return Push(L_, Take(Unsigned(1 << (tag - kString8))));
-    if (tag < kFloat32 || tag > kInt64)
-      luaL_error(L_, "Bad data format in input.");
-    if (tag >= kInt8)
-      return Integer(ReadSigned(Take(1 << (tag - kInt8)), kOrder));
+    if (tag < kFloat32 || tag > kInt64) luaL_error(L_, "Bad data format in input.");
+    if (tag >= kInt8) return Integer(ReadSigned(Take(1 << (tag - kInt8)), kOrder));
     // From 2^63 on it turns negative, as in Redis.
-    if (tag >= kUint8)
-      return Integer(static_cast<int64_t>(Unsigned(1 << (tag - kUint8))));
+    if (tag >= kUint8) return Integer(static_cast<int64_t>(Unsigned(1 << (tag - kUint8))));
     lua_pushnumber(L_, ReadFloat(Take(tag == kFloat32 ? 4 : 8), kOrder));
   }
   size_t left() const { return rest_.size(); }
@@ -170,9 +161,7 @@ class Decoder {
     return taken;
   }
   uint64_t Unsigned(size_t size) { return ReadUnsigned(Take(size), kOrder); }
-  void Integer(int64_t number) {
-    lua_pushnumber(L_, static_cast<double>(number));
-  }
+  void Integer(int64_t number) { lua_pushnumber(L_, static_cast<double>(number)); }
 
   // `count` may be a lie, so no room is reserved.
   void Array(uint64_t count, int depth) {
@@ -210,21 +199,15 @@ int Unpack(lua_State* L, int limit, int offset) {
   const std::string_view bytes = CheckString(L, 1);
   const int size = static_cast<int>(bytes.size());
   if (offset < 0 || limit < 0) {
-    luaL_error(L,
-               "Invalid request to unpack with offset of %d and limit of %d.",
-               offset, limit);
+    luaL_error(L, "Invalid request to unpack with offset of %d and limit of %d.", offset, limit);
   }
-  if (offset > size)
-    luaL_error(L, "Start offset %d greater than input length %d.", offset,
-               size);
+  if (offset > size) luaL_error(L, "Start offset %d greater than input length %d.", offset, size);
   const bool all = limit == 0 && offset == 0;
   Decoder decoder(L, bytes.substr(offset));
   int count = 0;
-  for (; decoder.left() > 0 && (all || count < limit); ++count)
-    decoder.Value(0);
+  for (; decoder.left() > 0 && (all || count < limit); ++count) decoder.Value(0);
   if (all) return count;
-  lua_pushinteger(
-      L, decoder.left() == 0 ? -1 : size - static_cast<int>(decoder.left()));
+  lua_pushinteger(L, decoder.left() == 0 ? -1 : size - static_cast<int>(decoder.left()));
   lua_insert(L, -1 - count);
   return count + 1;
 }

@@ -23,8 +23,7 @@ class KillSwitch {
   // Returns whether a script was running.
   bool Kill() {
     State found = State::kArmed;
-    return state_.compare_exchange_strong(found, State::kKilled) ||
-           found == State::kKilled;
+    return state_.compare_exchange_strong(found, State::kKilled) || found == State::kKilled;
   }
   bool killed() const { return state_ == State::kKilled; }
 

@@ -35,9 +35,7 @@ bool InSet(unsigned char c, const char* p, const char* end) {
   std::string_view items(p + 1, end - 1);
   const bool wanted = !items.starts_with('^');
   if (!wanted) items.remove_prefix(1);
-  const auto at = [&](size_t i) {
-    return static_cast<unsigned char>(items.data()[i]);
-  };
+  const auto at = [&](size_t i) { return static_cast<unsigned char>(items.data()[i]); };
   for (size_t i = 0; i < items.size(); ++i) {
     if (at(i) == '%') {
       if (InClass(c, at(++i))) return wanted;
@@ -123,8 +121,7 @@ const char* Matcher::Match(const char* s, const char* p, int depth) {
   return nullptr;
 }
 
-const char* Matcher::Repeat(const char* s, const char* p, const char* end,
-                            int depth) {
+const char* Matcher::Repeat(const char* s, const char* p, const char* end, int depth) {
   const char quantifier = *end;
   if (quantifier == '-') {
     for (;; ++s) {
@@ -145,8 +142,7 @@ const char* Matcher::Repeat(const char* s, const char* p, const char* end,
 const char* Matcher::Open(const char* s, const char* p, int depth) {
   if (captures_ == LUA_MAXCAPTURES) luaL_error(L_, "too many captures");
   const bool position = *p == ')';
-  capture_[captures_++] = {
-      position ? Capture::Kind::kPosition : Capture::Kind::kOpen, s, 0};
+  capture_[captures_++] = {position ? Capture::Kind::kPosition : Capture::Kind::kOpen, s, 0};
   const char* found = Match(s, position ? p + 1 : p, depth);
   if (found == nullptr) --captures_;
   return found;
@@ -181,16 +177,14 @@ const char* Matcher::Balanced(const char* s, const char* delimiters) {
 }
 
 const char* Matcher::BackReference(const char* s, int number) {
-  if (number < 0 || number >= captures_ ||
-      capture_[number].kind == Capture::Kind::kOpen) {
+  if (number < 0 || number >= captures_ || capture_[number].kind == Capture::Kind::kOpen) {
     luaL_error(L_, "invalid capture index");
   }
   const Capture& capture = capture_[number];
   if (capture.kind == Capture::Kind::kPosition) return nullptr;
   Charge(capture.size);
   const std::string_view rest(s, subject_end());
-  return rest.starts_with({capture.begin, capture.size}) ? s + capture.size
-                                                         : nullptr;
+  return rest.starts_with({capture.begin, capture.size}) ? s + capture.size : nullptr;
 }
 
 // Where the class of single characters that begins at `p` ends.

@@ -54,9 +54,7 @@ class Matcher {
   const char* ClassEnd(const char* p);
   bool Accepts(const char* s, const char* p, const char* end);
   const char* subject_end() const { return subject_.data() + subject_.size(); }
-  size_t Offset(const char* s) const {
-    return static_cast<size_t>(s - subject_.data());
-  }
+  size_t Offset(const char* s) const { return static_cast<size_t>(s - subject_.data()); }
 
   lua_State* const L_;
   const std::string_view subject_;

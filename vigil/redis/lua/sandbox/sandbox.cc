@@ -19,9 +19,7 @@ int RefuseUnknownGlobal(lua_State* L) {
   for (const char* withheld : kWithheldGlobals) {
     if (name == withheld) Sandbox::Of(L).ReportViolation();
   }
-  return luaL_error(
-      L, "Script attempted to access nonexistent global variable '%s'",
-      name.data());
+  return luaL_error(L, "Script attempted to access nonexistent global variable '%s'", name.data());
 }
 
 // Replaces the table on top of the stack by its proxy. getmetatable returns
@@ -52,8 +50,7 @@ void RefuseUnknownNames(lua_State* L) {
   lua_setmetatable(L, -2);
 }
 
-void OpenLibraries(lua_State* L,
-                   const std::function<void(lua_State*)>& open_redis) {
+void OpenLibraries(lua_State* L, const std::function<void(lua_State*)>& open_redis) {
   constexpr int kFacade = 1;
   constexpr int kGlobals = 2;
   lua_newtable(L);
@@ -92,9 +89,8 @@ void OpenLibraries(lua_State* L,
 
 }  // namespace
 
-std::unique_ptr<Sandbox> Sandbox::Create(
-    const KillSwitch& kill_switch,
-    const std::function<void(lua_State*)>& open_redis) {
+std::unique_ptr<Sandbox> Sandbox::Create(const KillSwitch& kill_switch,
+                                         const std::function<void(lua_State*)>& open_redis) {
   std::unique_ptr<Sandbox> sandbox(new Sandbox(kill_switch));
   lua_State* L = sandbox->state_;
   if (L == nullptr) return nullptr;
@@ -148,8 +144,7 @@ bool Compile(lua_State* L, std::string_view source, const char* name) {
     constexpr size_t kPieceBytes = 256;
     Budget::Of(state).Check(state);
     Input& in = *static_cast<Input*>(data);
-    const std::string_view piece =
-        std::exchange(in.next, in.rest.substr(0, kPieceBytes));
+    const std::string_view piece = std::exchange(in.next, in.rest.substr(0, kPieceBytes));
     in.rest.remove_prefix(in.next.size());
     *size = piece.size();
     return piece.data();

@@ -20,16 +20,15 @@
 namespace vigil::redis::lua {
 
 // What leads to the system, or to the insides of functions and the collector.
-inline constexpr const char* kWithheldGlobals[] = {
-    "debug",    "dofile",  "getfenv", "io",      "loadfile", "module",
-    "newproxy", "package", "print",   "require", "setfenv"};
+inline constexpr const char* kWithheldGlobals[] = {"debug",    "dofile",  "getfenv",  "io",
+                                                   "loadfile", "module",  "newproxy", "package",
+                                                   "print",    "require", "setfenv"};
 
 class Sandbox {
  public:
   // `open_redis` pushes the table `redis`. Null if there is no memory.
-  static std::unique_ptr<Sandbox> Create(
-      const KillSwitch& kill_switch,
-      const std::function<void(lua_State*)>& open_redis);
+  static std::unique_ptr<Sandbox> Create(const KillSwitch& kill_switch,
+                                         const std::function<void(lua_State*)>& open_redis);
   static Sandbox& Of(lua_State* L);
   ~Sandbox();
 
@@ -47,9 +46,7 @@ class Sandbox {
 
   // The script has changed something that the next one must not find.
   void Retire() { retired_ = true; }
-  bool reusable() const {
-    return !retired_ && overrun() == Overrun::kNone && budget_.lean();
-  }
+  bool reusable() const { return !retired_ && overrun() == Overrun::kNone && budget_.lean(); }
 
   // POSIX's srand48 and lrand48.
   void Seed(uint32_t seed) { random_ = uint64_t{seed} << 16 | 0x330E; }

@@ -69,9 +69,7 @@ inline void Wrap(lua_State* L, const char* name, lua_CFunction wrapper) {
   lua_setfield(L, -2, name);
 }
 
-inline int CallWrapped(lua_State* L) {
-  return lua_tocfunction(L, lua_upvalueindex(2))(L);
-}
+inline int CallWrapped(lua_State* L) { return lua_tocfunction(L, lua_upvalueindex(2))(L); }
 
 }  // namespace vigil::redis::lua
 

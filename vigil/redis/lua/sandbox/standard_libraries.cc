@@ -61,8 +61,7 @@ int LoadPieces(lua_State* L) {
 // As in Redis, it returns the error of a command as a string.
 int Pcall(lua_State* L) {
   const int results = CallWrapped(L);
-  if (!lua_toboolean(L, 1) && lua_istable(L, 2) &&
-      PushField(L, 2, "err", LUA_TSTRING)) {
+  if (!lua_toboolean(L, 1) && lua_istable(L, 2) && PushField(L, 2, "err", LUA_TSTRING)) {
     lua_replace(L, 2);
   }
   return results;
@@ -143,8 +142,7 @@ int TableSort(lua_State* L) {
 
 // Redis' sequence for each seed. Lua's own would use the process' rand().
 int Random(lua_State* L) {
-  const double fraction =
-      static_cast<double>(Sandbox::Of(L).Random() % INT_MAX) / INT_MAX;
+  const double fraction = static_cast<double>(Sandbox::Of(L).Random() % INT_MAX) / INT_MAX;
   const int arguments = lua_gettop(L);
   if (arguments > 2) return luaL_error(L, "wrong number of arguments");
   if (arguments == 0) {

@@ -34,16 +34,13 @@ int Search(lua_State* L, bool find) {
   const std::string_view pattern = CheckString(L, 2);
   const auto size = static_cast<lua_Integer>(subject.size());
   const lua_Integer first = luaL_optinteger(L, 3, 1);
-  size_t offset =
-      std::clamp<lua_Integer>(first < 0 ? size + first : first - 1, 0, size);
-  if (find && (lua_toboolean(L, 4) ||
-               std::strpbrk(pattern.data(), "^$*+?.([%-") == nullptr)) {
+  size_t offset = std::clamp<lua_Integer>(first < 0 ? size + first : first - 1, 0, size);
+  if (find && (lua_toboolean(L, 4) || std::strpbrk(pattern.data(), "^$*+?.([%-") == nullptr)) {
     // Unlike string_view::find, it takes linear time.
-    const void* found = memmem(subject.data() + offset, subject.size() - offset,
-                               pattern.data(), pattern.size());
+    const void* found =
+        memmem(subject.data() + offset, subject.size() - offset, pattern.data(), pattern.size());
     if (found == nullptr) return PushNil(L);
-    return PushRange(L, static_cast<const char*>(found) - subject.data(),
-                     pattern.size());
+    return PushRange(L, static_cast<const char*>(found) - subject.data(), pattern.size());
   }
   const bool anchored = pattern.starts_with('^');
   Matcher matcher(L, subject, pattern.data() + anchored);
@@ -59,8 +56,7 @@ int Search(lua_State* L, bool find) {
 int NextMatch(lua_State* L) {
   const std::string_view subject = ToString(L, lua_upvalueindex(1));
   Matcher matcher(L, subject, lua_tostring(L, lua_upvalueindex(2)));
-  for (size_t offset = lua_tointeger(L, lua_upvalueindex(3));
-       offset <= subject.size(); ++offset) {
+  for (size_t offset = lua_tointeger(L, lua_upvalueindex(3)); offset <= subject.size(); ++offset) {
     if (!matcher.MatchAt(offset)) continue;
     lua_pushinteger(L, std::max(matcher.match_end(), offset + 1));
     lua_replace(L, lua_upvalueindex(3));
@@ -121,9 +117,8 @@ int Gsub(lua_State* L) {
   const std::string_view subject = CheckString(L, 1);
   const std::string_view pattern = CheckString(L, 2);
   const int most = luaL_optint(L, 4, subject.size() + 1);
-  luaL_argcheck(L,
-                lua_isstring(L, 3) || lua_istable(L, 3) || lua_isfunction(L, 3),
-                3, "string/function/table expected");
+  luaL_argcheck(L, lua_isstring(L, 3) || lua_istable(L, 3) || lua_isfunction(L, 3), 3,
+                "string/function/table expected");
   const bool anchored = pattern.starts_with('^');
   Matcher matcher(L, subject, pattern.data() + anchored);
   // Not on the stack: it has 8 KiB, and calls can nest 200 deep.

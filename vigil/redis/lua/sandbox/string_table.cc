@@ -43,8 +43,8 @@ struct InternedString {
   char* bytes() { return reinterpret_cast<char*>(this + 1); }
 };
 
-InternedString* Intern(lua_State* L, const char* bytes, size_t size) asm(
-    "__wrap__Z12luaS_newlstrP9lua_StatePKcm");
+InternedString* Intern(lua_State* L, const char* bytes,
+                       size_t size) asm("__wrap__Z12luaS_newlstrP9lua_StatePKcm");
 
 namespace {
 
@@ -78,12 +78,9 @@ unsigned HashAllBytes(std::string_view text) {
   return hash;
 }
 
-InternedString* FindString(GlobalState& global, std::string_view text,
-                           unsigned hash) {
+InternedString* FindString(GlobalState& global, std::string_view text, unsigned hash) {
   for (auto* each = global.BucketOf(hash); each != nullptr; each = each->next) {
-    if (each->hash != hash ||
-        text != std::string_view(each->bytes(), each->size))
-      continue;
+    if (each->hash != hash || text != std::string_view(each->bytes(), each->size)) continue;
     const bool garbage = each->colour & kWhites & ~global.current_white;
     if (garbage) each->colour ^= kWhites;  // not swept yet, so it lives again
     return each;
@@ -104,8 +101,8 @@ InternedString* Intern(lua_State* L, const char* bytes, size_t size) {
     hash = HashAllBytes(text);
     if (InternedString* found = FindString(global, text, hash)) return found;
   }
-  auto* const made = static_cast<InternedString*>(
-      luaM_realloc_(L, nullptr, 0, sizeof(InternedString) + size + 1));
+  auto* const made =
+      static_cast<InternedString*>(luaM_realloc_(L, nullptr, 0, sizeof(InternedString) + size + 1));
   InternedString*& bucket = global.BucketOf(hash);
   const auto white = static_cast<uint8_t>(global.current_white & kWhites);
   *made = {bucket, LUA_TSTRING, white, 0, hash, size};

@@ -48,12 +48,10 @@ class StructFormat {
       } else if (letter == '!') {
         alignment_ = NumberOr(8);
         if (!std::has_single_bit(alignment_))
-          luaL_error(L_, "alignment %d is not a power of 2",
-                     static_cast<int>(alignment_));
+          luaL_error(L_, "alignment %d is not a power of 2", static_cast<int>(alignment_));
       } else if (letter != ' ') {
         const size_t size = SizeOf(letter);
-        const size_t unit =
-            letter == 'c' ? 1 : std::clamp<size_t>(size, 1, alignment_);
+        const size_t unit = letter == 'c' ? 1 : std::clamp<size_t>(size, 1, alignment_);
         const size_t padding = (unit - (offset & (unit - 1))) & (unit - 1);
         return StructField{letter, size, padding, order_};
       }
@@ -75,12 +73,10 @@ class StructFormat {
     if (among("lLTd")) return 8;
     if (among("c")) return NumberOr(1);
     if (!among("iI"))
-      luaL_argerror(L_, 1,
-                    lua_pushfstring(L_, "invalid format option '%c'", letter));
+      luaL_argerror(L_, 1, lua_pushfstring(L_, "invalid format option '%c'", letter));
     const int size = NumberOr(4);
     if (size > kIntegerBytesMax)
-      luaL_error(L_, "integral size %d is larger than limit of %d", size,
-                 kIntegerBytesMax);
+      luaL_error(L_, "integral size %d is larger than limit of %d", size, kIntegerBytesMax);
     return size;
   }
 
@@ -120,26 +116,22 @@ int PackStruct(lua_State* L) {
       if (field->letter == 's') out.AppendNumber(0, 1, field->order);
       continue;
     }
-    const double number =
-        field->letter == 'x' ? 0 : luaL_checknumber(L, next++);
-    out.AppendNumber(field->is_float() ? FloatBits(number, field->size)
-                                       : IntegerBits(number),
+    const double number = field->letter == 'x' ? 0 : luaL_checknumber(L, next++);
+    out.AppendNumber(field->is_float() ? FloatBits(number, field->size) : IntegerBits(number),
                      field->size, field->order);
   }
   Push(L, out.bytes());
   return 1;
 }
 
-void PushStructField(lua_State* L, const StructField& field,
-                     std::string_view bytes) {
+void PushStructField(lua_State* L, const StructField& field, std::string_view bytes) {
   if (field.letter == 'x') return;
   if (field.letter == 's') bytes.remove_suffix(1);
   if (field.is_string()) return Push(L, bytes);
   if (field.is_float()) return lua_pushnumber(L, ReadFloat(bytes, field.order));
-  lua_pushnumber(L,
-                 absl::ascii_islower(field.letter)
-                     ? static_cast<double>(ReadSigned(bytes, field.order))
-                     : static_cast<double>(ReadUnsigned(bytes, field.order)));
+  lua_pushnumber(L, absl::ascii_islower(field.letter)
+                        ? static_cast<double>(ReadSigned(bytes, field.order))
+                        : static_cast<double>(ReadUnsigned(bytes, field.order)));
 }
 
 // Returns the values, and then the position of the first byte that was not read.
@@ -182,8 +174,7 @@ int StructSize(lua_State* L) {
   size_t size = 0;
   while (const auto field = format.Next(size)) {
     luaL_argcheck(L, field->letter != 's', 1, "option 's' has no fixed size");
-    luaL_argcheck(L, field->letter != 'c' || field->size > 0, 1,
-                  "option 'c0' has no fixed size");
+    luaL_argcheck(L, field->letter != 'c' || field->size > 0, 1, "option 'c0' has no fixed size");
     size += field->padding + field->size;
   }
   lua_pushinteger(L, static_cast<lua_Integer>(size));

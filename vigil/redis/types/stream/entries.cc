@@ -14,34 +14,29 @@ namespace vigil::redis {
 namespace {
 
 // MAXLEN or MINID at `i`, which moves to the threshold.
-bool ParseTrimThreshold(Call& call, size_t& i,
-                        std::optional<StreamTrim>& trim) {
+bool ParseTrimThreshold(Call& call, size_t& i, std::optional<StreamTrim>& trim) {
   if (trim)
     return Reject(call,
-                  "ERR syntax error, MAXLEN and MINID options at the same time "
-                  "are not compatible");
+                  "ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
   trim.emplace();
   const bool by_size = Is(call[i++], "maxlen");
   if (i + 1 < call.size() && (call[i] == "~" || call[i] == "="))
     trim->approximate = call[i++] == "~";
-  return by_size ? ParseStreamCount(call, i, trim->max_size,
-                                    "ERR The MAXLEN argument must be >= 0.")
-                 : ParseStreamId(call, call[i], trim->min_id);
+  return by_size
+             ? ParseStreamCount(call, i, trim->max_size, "ERR The MAXLEN argument must be >= 0.")
+             : ParseStreamId(call, call[i], trim->min_id);
 }
 
 // "*", "5-*" or "5-1".
-bool ParseNewEntryId(Call& call, std::string_view word,
-                     StreamAddOptions& options) {
+bool ParseNewEntryId(Call& call, std::string_view word, StreamAddOptions& options) {
   if (word == "*") return true;
-  options.next_sequence =
-      word.ends_with("-*") && word.find('-') == word.size() - 2;
+  options.next_sequence = word.ends_with("-*") && word.find('-') == word.size() - 2;
   if (options.next_sequence) word.remove_suffix(2);
   return ParseStreamId(call, word, options.id.emplace());
 }
 
 // The options of XADD, which leave `i` at the id, or those of XTRIM.
-bool ParseAddOrTrim(Call& call, bool adds, size_t& i,
-                    StreamAddOptions& options) {
+bool ParseAddOrTrim(Call& call, bool adds, size_t& i, StreamAddOptions& options) {
   constexpr uint64_t kDefaultLimit = 10'000;  // Redis'
   std::optional<uint64_t> limit;
   for (; i < call.size(); ++i) {
@@ -49,8 +44,7 @@ bool ParseAddOrTrim(Call& call, bool adds, size_t& i,
     if (more && (Is(call[i], "maxlen") || Is(call[i], "minid"))) {
       if (!ParseTrimThreshold(call, i, options.trim)) return false;
     } else if (more && Is(call[i], "limit")) {
-      if (!ParseStreamCount(call, ++i, limit.emplace(),
-                            "ERR The LIMIT argument must be >= 0."))
+      if (!ParseStreamCount(call, ++i, limit.emplace(), "ERR The LIMIT argument must be >= 0."))
         return false;
     } else if (!adds) {
       return Reject(call, kSyntaxError);
@@ -63,19 +57,13 @@ bool ParseAddOrTrim(Call& call, bool adds, size_t& i,
   }
   if (!options.trim && limit > 0u)
     return Reject(call,
-                  "ERR syntax error, LIMIT cannot be used without specifying a "
-                  "trimming strategy");
+                  "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
   if (!options.trim && !adds)
-    return Reject(
-        call,
-        "ERR syntax error, XTRIM must be called with a trimming strategy");
+    return Reject(call, "ERR syntax error, XTRIM must be called with a trimming strategy");
   const bool approximate = options.trim && options.trim->approximate;
   if (limit && !approximate)
-    return Reject(
-        call,
-        "ERR syntax error, LIMIT cannot be used without the special ~ option");
-  if (approximate && limit != 0u)
-    options.trim->max_count = limit.value_or(kDefaultLimit);
+    return Reject(call, "ERR syntax error, LIMIT cannot be used without the special ~ option");
+  if (approximate && limit != 0u) options.trim->max_count = limit.value_or(kDefaultLimit);
   return true;
 }
 
@@ -84,20 +72,16 @@ void XAdd(Call& call) {
   size_t i = 2;
   if (!ParseAddOrTrim(call, /*adds=*/true, i, options)) return;
   absl::InlinedVector<std::pair<std::string_view, std::string_view>, 8> fields;
-  for (++i; i + 1 < call.size(); i += 2)
-    fields.emplace_back(call[i], call[i + 1]);
-  if (fields.empty() || i != call.size())
-    return call.reply.Error(WrongArityError("xadd"));
+  for (++i; i + 1 < call.size(); i += 2) fields.emplace_back(call[i], call[i + 1]);
+  if (fields.empty() || i != call.size()) return call.reply.Error(WrongArityError("xadd"));
   if (options.id == StreamId{} && !options.next_sequence)
-    return call.reply.Error(
-        "ERR The ID specified in XADD must be greater than 0-0");
+    return call.reply.Error("ERR The ID specified in XADD must be greater than 0-0");
   const auto added = StreamAt(call, 1).Add(fields, options);
   if (absl::IsNotFound(added.status())) return call.reply.Null();
   if (!call.Check(added)) return;
   call.reply.Bulk(added->value.id.ToString());
   call.Notify(EventClass::kStream, "xadd", call[1]);
-  if (added->value.trimmed > 0)
-    call.Notify(EventClass::kStream, "xtrim", call[1]);
+  if (added->value.trimmed > 0) call.Notify(EventClass::kStream, "xtrim", call[1]);
 }
 
 void XTrim(Call& call) {
@@ -116,8 +100,7 @@ void XDel(Call& call) {
     if (!call.Check(info)) return;
     if (info->exists) return call.reply.Error(kInvalidStreamIdError);
   }
-  if (ReplyCount(call, stream.Remove(ids)))
-    call.Notify(EventClass::kStream, "xdel", call[1]);
+  if (ReplyCount(call, stream.Remove(ids))) call.Notify(EventClass::kStream, "xdel", call[1]);
 }
 
 void XSetId(Call& call) {
@@ -131,12 +114,10 @@ void XSetId(Call& call) {
                             "ERR entries_added must be positive"))
         return;
     } else if (more && Is(call[i], "maxdeletedid")) {
-      if (!ParseStreamId(call, call[i + 1], options.max_deleted_id.emplace()))
-        return;
+      if (!ParseStreamId(call, call[i + 1], options.max_deleted_id.emplace())) return;
       if (id < *options.max_deleted_id)
         return call.reply.Error(
-            "ERR The ID specified in XSETID is smaller than the provided "
-            "max_deleted_entry_id");
+            "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id");
     } else {
       return call.reply.Error(kSyntaxError);
     }
@@ -156,8 +137,7 @@ void XRange(Call& call) {
       !ParseLastId(call, kReverse ? 2 : 3, range.last))
     return;
   for (size_t i = 4; i < call.size(); i += 2) {
-    if (i + 1 == call.size() || !Is(call[i], "count"))
-      return call.reply.Error(kSyntaxError);
+    if (i + 1 == call.size() || !Is(call[i], "count")) return call.reply.Error(kSyntaxError);
     if (!ParseStreamCount(call, i + 1, range.count)) return;
   }
   const auto entries = StreamAt(call, 1).Range(range);

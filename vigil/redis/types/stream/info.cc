@@ -13,15 +13,13 @@ namespace vigil::redis {
 namespace {
 
 int64_t IdleMsSince(Call& call, absl::Time then) {
-  return std::max<int64_t>(absl::ToInt64Milliseconds(call.data().now() - then),
-                           0);
+  return std::max<int64_t>(absl::ToInt64Milliseconds(call.data().now() - then), 0);
 }
 
 // A reply that is written between several reads. If one fails, its error replaces the reply.
 class XInfoReply {
  public:
-  explicit XInfoReply(Call& call)
-      : reply(call.reply), call_(call), begin_(reply.size()) {}
+  explicit XInfoReply(Call& call) : reply(call.reply), call_(call), begin_(reply.size()) {}
   ~XInfoReply() {
     if (!status_.ok()) reply.Truncate(begin_);
     call_.Check(status_);
@@ -47,11 +45,9 @@ class XInfoReply {
   absl::Status status_;
 };
 
-std::optional<StreamInfo> FindXInfoStream(Call& call,
-                                          const StreamHandle<>& stream) {
+std::optional<StreamInfo> FindXInfoStream(Call& call, const StreamHandle<>& stream) {
   const auto info = stream.Info();
-  if (call.Check(info) && (info->exists || Reject(call, "ERR no such key")))
-    return *info;
+  if (call.Check(info) && (info->exists || Reject(call, "ERR no such key"))) return *info;
   return std::nullopt;
 }
 
@@ -61,8 +57,8 @@ void AddGroupPosition(Reply& reply, const ConsumerGroupInfo& group) {
   reply.Field("lag", group.lag);
 }
 
-void AddPendingEntries(XInfoReply& out, const ConsumerGroupHandle<>& group,
-                       uint64_t total, const PendingRange& range) {
+void AddPendingEntries(XInfoReply& out, const ConsumerGroupHandle<>& group, uint64_t total,
+                       const PendingRange& range) {
   out.reply.Field("pel-count", total);
   out.reply.Bulk("pending");
   for (const PendingStreamEntry& entry : out.ArrayOf(group.Pending(range))) {
@@ -74,8 +70,7 @@ void AddPendingEntries(XInfoReply& out, const ConsumerGroupHandle<>& group,
   }
 }
 
-void AddFullStream(XInfoReply& out, const StreamHandle<>& stream,
-                   uint64_t count) {
+void AddFullStream(XInfoReply& out, const StreamHandle<>& stream, uint64_t count) {
   out.reply.Bulk("entries");
   ReplyStreamEntries(out.reply, out.ValueOf(stream.Range({.count = count})));
   out.reply.Bulk("groups");
@@ -90,11 +85,9 @@ void AddFullStream(XInfoReply& out, const StreamHandle<>& stream,
       out.reply.Map(5);
       out.reply.Field("name", consumer.name);
       out.reply.Field("seen-time", absl::ToUnixMillis(consumer.seen_at));
-      out.reply.Field(
-          "active-time",
-          consumer.active_at ? absl::ToUnixMillis(*consumer.active_at) : -1);
-      AddPendingEntries(out, group, consumer.pending,
-                        {.count = count, .consumer = consumer.name});
+      out.reply.Field("active-time",
+                      consumer.active_at ? absl::ToUnixMillis(*consumer.active_at) : -1);
+      AddPendingEntries(out, group, consumer.pending, {.count = count, .consumer = consumer.name});
     }
   }
 }
@@ -152,8 +145,7 @@ void XInfoGroups(Call& call) {
 void XInfoConsumers(Call& call) {
   const auto stream = StreamAt(call, 2);
   if (!FindXInfoStream(call, stream)) return;
-  const auto group =
-      FindConsumerGroup(call, stream, call[3], NoGroupError::kGroup);
+  const auto group = FindConsumerGroup(call, stream, call[3], NoGroupError::kGroup);
   if (!group) return;
   XInfoReply out(call);
   for (const ConsumerInfo& consumer : out.ArrayOf(group->Consumers())) {
@@ -161,9 +153,7 @@ void XInfoConsumers(Call& call) {
     out.reply.Field("name", consumer.name);
     out.reply.Field("pending", consumer.pending);
     out.reply.Field("idle", IdleMsSince(call, consumer.seen_at));
-    out.reply.Field("inactive", consumer.active_at
-                                    ? IdleMsSince(call, *consumer.active_at)
-                                    : -1);
+    out.reply.Field("inactive", consumer.active_at ? IdleMsSince(call, *consumer.active_at) : -1);
   }
 }
 
@@ -178,8 +168,7 @@ bool ParsePendingRange(Call& call, PendingRange& range) {
     i += 2;
   }
   if (i + 3 < call.size()) range.consumer = call[i + 3];
-  return ParseStreamCount(call, i + 2, range.count) &&
-         ParseFirstId(call, i, range.first) &&
+  return ParseStreamCount(call, i + 2, range.count) && ParseFirstId(call, i, range.first) &&
          ParseLastId(call, i + 1, range.last);
 }
 
@@ -222,13 +211,12 @@ void XPending(Call& call) {
 }  // namespace
 
 void AddStreamInfoCommands(CommandTable& table) {
-  table.Add("stream",
-            {
-                {"xinfo|consumers", 4, kReadOnly, XInfoConsumers, kSecondKey},
-                {"xinfo|groups", 3, kReadOnly, XInfoGroups, kSecondKey},
-                {"xinfo|stream", -3, kReadOnly, XInfoStream, kSecondKey},
-                {"xpending", -3, kReadOnly, XPending, kKey},
-            });
+  table.Add("stream", {
+                          {"xinfo|consumers", 4, kReadOnly, XInfoConsumers, kSecondKey},
+                          {"xinfo|groups", 3, kReadOnly, XInfoGroups, kSecondKey},
+                          {"xinfo|stream", -3, kReadOnly, XInfoStream, kSecondKey},
+                          {"xpending", -3, kReadOnly, XPending, kKey},
+                      });
 }
 
 }  // namespace vigil::redis

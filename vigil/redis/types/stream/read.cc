@@ -23,15 +23,14 @@ struct XReadArguments {
   size_t streams = 0;  // so many keys, then so many ids
 };
 
-constexpr char kXReadTooLargeError[] =
-    "ERR the reply takes more than 512 MiB; use a smaller COUNT";
+constexpr char kXReadTooLargeError[] = "ERR the reply takes more than 512 MiB; use a smaller COUNT";
 
 bool ParseXRead(Call& call, XReadArguments& read) {
   const auto allowed = [&](std::string_view option) {
     return call.command.has(kWrite) ||
-           Reject(call, Concat({"ERR The ", option,
-                                " option is only supported by XREADGROUP. You "
-                                "called XREAD instead."}));
+           Reject(call,
+                  Concat({"ERR The ", option,
+                          " option is only supported by XREADGROUP. You called XREAD instead."}));
   };
   for (size_t i = 1; i < call.size(); ++i) {
     const size_t more = call.size() - i - 1;
@@ -52,12 +51,10 @@ bool ParseXRead(Call& call, XReadArguments& read) {
       read.first_key = i + 1;
       read.streams = more / 2;
       return more % 2 == 0 ||
-             Reject(
-                 call,
-                 Concat({"ERR Unbalanced '", call.command.name,
-                         "' list of streams: for each stream key an ID",
-                         call.command.has(kWrite) ? " or '>'" : ", '+', or '$'",
-                         " must be specified."}));
+             Reject(call, Concat({"ERR Unbalanced '", call.command.name,
+                                  "' list of streams: for each stream key an ID",
+                                  call.command.has(kWrite) ? " or '>'" : ", '+', or '$'",
+                                  " must be specified."}));
     } else {
       break;
     }
@@ -120,8 +117,8 @@ void XRead(Call& call) {
     if (!call.Check(info)) return;
     if (word == ">")
       return call.reply.Error(
-          "ERR The > ID can be specified only when calling XREADGROUP using "
-          "the GROUP <group> <consumer> option.");
+          "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> "
+          "<consumer> option.");
     if (word == "+") {
       const auto last = stream.Range({.count = 1, .reverse = true});
       if (!call.Check(last)) return;
@@ -130,8 +127,7 @@ void XRead(Call& call) {
     } else if (word != "$") {
       return call.reply.Error(kInvalidStreamIdError);
     }
-    if (again.empty())
-      again.assign(call.arguments.begin(), call.arguments.end());
+    if (again.empty()) again.assign(call.arguments.begin(), call.arguments.end());
     again[i + read.streams] = info->last_id.ToString();
   }
   reply.Send();
@@ -143,11 +139,11 @@ bool ParseXReadGroupId(Call& call, std::string_view word, StreamId& id) {
   if (word == "$" || word == "+")
     return Reject(
         call,
-        Concat({"ERR The ", word,
-                " ID is meaningless in the context of XREADGROUP: "
-                "you want to read the history of this consumer by specifying "
-                "a proper ID, or use the > ID to get new messages. The ",
-                word, " ID would just return an empty result set."}));
+        Concat(
+            {"ERR The ", word,
+             " ID is meaningless in the context of XREADGROUP: you want to read the history of "
+             "this consumer by specifying a proper ID, or use the > ID to get new messages. The ",
+             word, " ID would just return an empty result set."}));
   id = StreamId::Max();
   return word == ">" || ParseStreamId(call, word, id);
 }
@@ -155,8 +151,7 @@ bool ParseXReadGroupId(Call& call, std::string_view word, StreamId& id) {
 void XReadGroup(Call& call) {
   XReadArguments read;
   if (!ParseXRead(call, read)) return;
-  if (!read.group)
-    return call.reply.Error("ERR Missing GROUP option for XREADGROUP");
+  if (!read.group) return call.reply.Error("ERR Missing GROUP option for XREADGROUP");
   std::vector<std::pair<StreamHandle<>, StreamId>> sources;
   for (size_t i = read.first_key; i < read.first_key + read.streams; ++i) {
     auto& [stream, after] = sources.emplace_back(StreamAt(call, i), StreamId{});
@@ -169,17 +164,15 @@ void XReadGroup(Call& call) {
     const auto group = stream.Group(*read.group);
     const NewConsumerNotifier notifier(call, group);
     const bool history = after != StreamId::Max();
-    const auto entries =
-        history ? group.ReadPending(read.consumer, {after, read.count})
-                : group.Read(read.consumer, {read.count, read.keep_pending});
+    const auto entries = history ? group.ReadPending(read.consumer, {after, read.count})
+                                 : group.Read(read.consumer, {read.count, read.keep_pending});
     if (entries.ok() && (history || !entries->value.empty())) {
       reply.Add(stream.key().name, entries->value);
     } else if (entries.ok()) {
       MarkConsumerSeen(group, read.consumer);
     }
     if (entries.ok() && !reply.full()) continue;
-    const std::string error =
-        entries.ok() ? kXReadTooLargeError : ErrorOf(entries.status());
+    const std::string error = entries.ok() ? kXReadTooLargeError : ErrorOf(entries.status());
     // Entries that the client does not get must not count as delivered.
     if (!reply.empty()) call.Abort(error);
     return call.reply.Error(error);
@@ -192,11 +185,10 @@ void XReadGroup(Call& call) {
 
 void AddStreamReadCommands(CommandTable& table) {
   constexpr KeySpec kKeys = KeySpec::Streams();
-  table.Add("stream",
-            {
-                {"xread", -4, kReadOnly | kBlocking, XRead, kKeys},
-                {"xreadgroup", -7, kWrite | kBlocking, XReadGroup, kKeys},
-            });
+  table.Add("stream", {
+                          {"xread", -4, kReadOnly | kBlocking, XRead, kKeys},
+                          {"xreadgroup", -7, kWrite | kBlocking, XReadGroup, kKeys},
+                      });
 }
 
 }  // namespace vigil::redis

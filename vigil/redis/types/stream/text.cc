@@ -16,13 +16,11 @@ bool ParseStreamIdPart(std::string_view text, uint64_t& number) {
          absl::ascii_isdigit(static_cast<unsigned char>(text.back()));
 }
 
-bool ParseStreamBound(Call& call, std::string_view word, bool is_last,
-                      StreamId& id) {
+bool ParseStreamBound(Call& call, std::string_view word, bool is_last, StreamId& id) {
   id = word == "+" ? StreamId::Max() : StreamId{};
   if (word == "-" || word == "+") return true;
   const bool excluded = word.starts_with('(');
-  if (!ParseStreamId(call, word.substr(excluded), id, is_last ? UINT64_MAX : 0))
-    return false;
+  if (!ParseStreamId(call, word.substr(excluded), id, is_last ? UINT64_MAX : 0)) return false;
   if (!excluded) return true;
   if (id == (is_last ? StreamId{} : StreamId::Max()))
     return Reject(call, is_last ? "ERR invalid end ID for the interval"
@@ -37,8 +35,7 @@ std::optional<StreamId> StreamIdOf(std::string_view word, uint64_t sequence) {
   StreamId id{0, sequence};
   const size_t dash = word.find('-');
   if (ParseStreamIdPart(word.substr(0, dash), id.ms) &&
-      (dash == word.npos ||
-       ParseStreamIdPart(word.substr(dash + 1), id.sequence)))
+      (dash == word.npos || ParseStreamIdPart(word.substr(dash + 1), id.sequence)))
     return id;
   return std::nullopt;
 }
@@ -53,8 +50,7 @@ std::vector<StreamId> LeadingStreamIds(const Call& call, size_t i) {
   return ids;
 }
 
-bool ParseStreamId(Call& call, std::string_view word, StreamId& id,
-                   uint64_t sequence) {
+bool ParseStreamId(Call& call, std::string_view word, StreamId& id, uint64_t sequence) {
   const std::optional<StreamId> parsed = StreamIdOf(word, sequence);
   if (parsed) id = *parsed;
   return parsed || Reject(call, kInvalidStreamIdError);
@@ -68,38 +64,34 @@ bool ParseLastId(Call& call, size_t i, StreamId& id) {
   return ParseStreamBound(call, call[i], /*is_last=*/true, id);
 }
 
-bool ParseStreamCount(Call& call, size_t i, uint64_t& count,
-                      std::string_view if_negative) {
+bool ParseStreamCount(Call& call, size_t i, uint64_t& count, std::string_view if_negative) {
   const std::optional<int64_t> number = call.Integer(i);
   if (!number) return false;
   count = static_cast<uint64_t>(std::max<int64_t>(*number, 0));
   return *number >= 0 || if_negative.empty() || Reject(call, if_negative);
 }
 
-std::optional<ConsumerGroupHandle<>> FindConsumerGroup(
-    Call& call, const StreamHandle<>& stream, std::string_view name,
-    NoGroupError error) {
+std::optional<ConsumerGroupHandle<>> FindConsumerGroup(Call& call, const StreamHandle<>& stream,
+                                                       std::string_view name, NoGroupError error) {
   ConsumerGroupHandle<> group = stream.Group(name);
   const absl::StatusOr<bool> exists = group.Exists();
   if (!call.Check(exists)) return std::nullopt;
   if (*exists) return group;
   const std::string_view key = stream.key().name;
   if (error == NoGroupError::kGroup) {
-    call.reply.Error(Concat({"NOGROUP No such consumer group '", name,
-                             "' for key name '", key, "'"}));
+    call.reply.Error(
+        Concat({"NOGROUP No such consumer group '", name, "' for key name '", key, "'"}));
   } else {
-    call.reply.Error(Concat(
-        {"NOGROUP No such key '", key, "' or consumer group '", name,
-         error == NoGroupError::kInRead ? "' in XREADGROUP with GROUP option"
-                                        : "'"}));
+    call.reply.Error(
+        Concat({"NOGROUP No such key '", key, "' or consumer group '", name,
+                error == NoGroupError::kInRead ? "' in XREADGROUP with GROUP option" : "'"}));
   }
   return std::nullopt;
 }
 
 NewConsumerNotifier::~NewConsumerNotifier() {
   if (before_ && Count() > before_)
-    call_.Notify(EventClass::kStream, "xgroup-createconsumer",
-                 group_.key().name);
+    call_.Notify(EventClass::kStream, "xgroup-createconsumer", group_.key().name);
 }
 
 std::optional<uint64_t> NewConsumerNotifier::Count() const {

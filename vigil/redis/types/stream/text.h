@@ -17,25 +17,20 @@ namespace vigil::redis {
 inline constexpr std::string_view kInvalidStreamIdError =
     "ERR Invalid stream ID specified as stream command argument";
 
-inline StreamHandle<> StreamAt(Call& call, size_t i) {
-  return call.data().Stream(call.Key(i));
-}
+inline StreamHandle<> StreamAt(Call& call, size_t i) { return call.data().Stream(call.Key(i)); }
 
 // "5-1"; or "5", which gets `sequence`.
-std::optional<StreamId> StreamIdOf(std::string_view word,
-                                   uint64_t sequence = 0);
+std::optional<StreamId> StreamIdOf(std::string_view word, uint64_t sequence = 0);
 // The arguments from `i` on, up to the first that is no id. It does not reply.
 std::vector<StreamId> LeadingStreamIds(const Call& call, size_t i);
 
 // These store their result, so that they can be chained.
-bool ParseStreamId(Call& call, std::string_view word, StreamId& id,
-                   uint64_t sequence = 0);
+bool ParseStreamId(Call& call, std::string_view word, StreamId& id, uint64_t sequence = 0);
 // Also "-", "+", and "(5-1", which excludes that id.
 bool ParseFirstId(Call& call, size_t i, StreamId& id);
 bool ParseLastId(Call& call, size_t i, StreamId& id);
 // A negative one is 0, unless there is an error for it.
-bool ParseStreamCount(Call& call, size_t i, uint64_t& count,
-                      std::string_view if_negative = {});
+bool ParseStreamCount(Call& call, size_t i, uint64_t& count, std::string_view if_negative = {});
 
 // Redis words the error in three ways.
 enum class NoGroupError { kKeyOrGroup, kInRead, kGroup };
@@ -45,8 +40,7 @@ std::optional<ConsumerGroupHandle<>> FindConsumerGroup(
 
 // After a read or a claim that got nothing. As in Redis, the consumer then exists, and was seen.
 // That writes at most once a second.
-inline void MarkConsumerSeen(const ConsumerGroupHandle<>& group,
-                             std::string_view consumer) {
+inline void MarkConsumerSeen(const ConsumerGroupHandle<>& group, std::string_view consumer) {
   // A failure takes nothing from the answer.
   group.ReadPending(consumer, {.count = 0}).IgnoreError();
 }
