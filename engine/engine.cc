@@ -465,6 +465,7 @@ std::vector<BigKey> Engine::big_keys() const {
 std::vector<TaskStatus> Engine::tasks() const { return parts_->tasks->list(); }
 
 uint64_t Engine::last_swap_index() const { return parts_->data.MapVersion(); }
+uint64_t Engine::TakeUnreportedFlush() { return parts_->data.TakeUnreportedFlush(); }
 
 std::string Engine::database_map() const { return parts_->data.MapBytes(); }
 

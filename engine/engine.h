@@ -279,6 +279,9 @@ class Engine {
   std::string database_map() const;
   // The index of the record that made this mapping; 0: nothing was swapped.
   uint64_t last_swap_index() const;
+  // Returns the index of the first flush that was applied since the previous call, or 0. Flushes
+  // that a start or a full sync has loaded do not count.
+  uint64_t TakeUnreportedFlush();
   // Not OK: the storage failed, and writes are refused.
   absl::Status health() const;
   // Not OK: the storage failed, and nothing becomes durable any more. Writes

@@ -2,12 +2,22 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace vigil::engine {
 namespace {
 
 // A few more than the cache misses that a core can wait for at once.
 constexpr size_t kGroupSize = 16;
+
+// Returns 0 if kOwnDatabase has no such key.
+uint64_t VersionOfOwnKey(const DataSet& data, std::string_view key) {
+  const uint64_t hash = data.Hash(kOwnDatabase, key);
+  return data.ReadHash(hash, [&](const Shard& shard) -> uint64_t {
+    const Cell* const cell = shard.FindStored(hash, kOwnDatabase, key);
+    return cell == nullptr ? 0 : cell->version();
+  });
+}
 
 }  // namespace
 
@@ -72,6 +82,11 @@ bool DataSet::Commit::Apply(const Effects& effects, uint64_t index, CellDraft* l
   const std::optional<uint8_t> flushed = FlushedBy(own.key);
   for (size_t i = 0; flushed && i < data_.shards_; ++i)
     tally_.Around(at_(i), [&] { at_(i).Flush(*flushed, own.index); });
+  // A FlushAll has an effect for each database, but is reported once.
+  if (flushed && std::exchange(data_.applied_flush_, own.index) != own.index) {
+    uint64_t none = 0;
+    data_.unreported_flush_.compare_exchange_strong(none, own.index);
+  }
 }
 
 void DataSet::Commit::NoteClear(const RecordView& own) {
@@ -137,12 +152,13 @@ std::string DataSet::MapBytes() const {
   return ReadMany(any, [](auto at) { return at.MapBytes(); });
 }
 
-uint64_t DataSet::MapVersion() const {
-  const uint64_t hash = Hash(kOwnDatabase, kMapKey);
-  return ReadHash(hash, [&](const Shard& shard) -> uint64_t {
-    const Cell* const map = shard.FindStored(hash, kOwnDatabase, kMapKey);
-    return map == nullptr ? 0 : map->version();
-  });
+uint64_t DataSet::MapVersion() const { return VersionOfOwnKey(*this, kMapKey); }
+
+uint64_t DataSet::LastFlushIndex() const {
+  uint64_t last = 0;
+  for (uint8_t database = 0; database < kProtectedDatabase; ++database)
+    last = std::max(last, VersionOfOwnKey(*this, FlushKey(database)));
+  return last;
 }
 
 const Cell* DataSet::OwnCellIn(ShardSet& shard_set, std::string_view key) {

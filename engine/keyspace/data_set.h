@@ -209,6 +209,10 @@ class DataSet {
   static std::string OwnValueIn(ShardSet& shard_set, std::string_view key);
   // The index of the last swap; 0: there was none.
   uint64_t MapVersion() const;
+  // Returns the index of the newest flush of any database, or 0 if there was none.
+  uint64_t LastFlushIndex() const;
+  // Returns the index of the first flush that was applied since the previous call, or 0.
+  uint64_t TakeUnreportedFlush() { return unreported_flush_.exchange(0); }
 
   // Returns an index that is not below the last Clear of the cache with this MarkId::hash. It
   // spares most reads of an entry the lookup of that mark. REQUIRES: the entry's shard is locked.
@@ -487,6 +491,8 @@ class DataSet {
   std::atomic<int> absent_{0};
   std::atomic<ExternalReplicaPhase> external_replica_phase_{ExternalReplicaPhase::kOff};
   std::array<std::atomic<uint64_t>, kClearBuckets> clear_bounds_{};
+  std::atomic<uint64_t> unreported_flush_{0};
+  uint64_t applied_flush_ = 0;  // It changes only while all shards are locked.
   alignas(64) mutable std::atomic<uint64_t> draws_{0};
   mutable std::atomic<int> waiting_{0};
 };

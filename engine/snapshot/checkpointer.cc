@@ -72,6 +72,7 @@ absl::Status Checkpointer::Look(bool demanded) {
   if (absl::Status s = CheckMayWrite(); !s.ok()) return s;
   if (absl::Status s = Stored(budget_.Renew()); !s.ok()) return s;
   ScheduleLook();
+  if (budget_.plan().held && !demanded) return absl::OkStatus();
   const StoredSnapshot present = storage_.snapshot();
   // The clock may have been set back.
   const bool is_old = absl::AbsDuration(absl::Now() - present.stored_at) >= period_;
@@ -83,7 +84,7 @@ absl::Status Checkpointer::Look(bool demanded) {
   }
   budget_.BeginSnapshot();
   absl::Status written =
-      CatchOutOfMemory([this]() ABSL_NO_THREAD_SAFETY_ANALYSIS { return WriteSnapshot(); });
+      CatchOutOfMemory([&]() ABSL_NO_THREAD_SAFETY_ANALYSIS { return WriteSnapshot(demanded); });
   budget_.EndSnapshot();
   if (!written.ok()) Stored(storage_.DropStaging()).IgnoreError();
   written.Update(Stored(budget_.Renew()));
@@ -91,7 +92,7 @@ absl::Status Checkpointer::Look(bool demanded) {
   return written;
 }
 
-absl::Status Checkpointer::WriteSnapshot() {
+absl::Status Checkpointer::WriteSnapshot(bool demanded) {
   // Not that of the full syncs: a feeder's chunks must fit into its messages.
   SnapshotCache unshared;
   SnapshotIterator entries(data_, log_, unshared, /*resume=*/std::nullopt);
@@ -107,6 +108,10 @@ absl::Status Checkpointer::WriteSnapshot() {
   // records before they are visible, and moves its last index afterwards.
   const uint64_t end_index = log_.visible_index();
   if (s = log_.AwaitPersisted(log_.last_index()); !s.ok()) return s;
+  if (!demanded) {
+    if (s = Stored(budget_.Renew()); !s.ok()) return s;
+    if (budget_.plan().held) return absl::AbortedError("a flush has arrived during the snapshot");
+  }
   return Stored(storage_.CommitCheckpoint(end_index));
 }
 

@@ -15,6 +15,7 @@
 #ifndef VIGIL_ENGINE_SNAPSHOT_CHECKPOINTER_H_
 #define VIGIL_ENGINE_SNAPSHOT_CHECKPOINTER_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -43,7 +44,7 @@ class Checkpointer {
         log_(log),
         storage_(storage),
         period_(period),
-        budget_(data, log, storage, log_disk_bytes) {}
+        budget_(data, log, storage, log_disk_bytes, std::min(period, FlushHold::kDuration)) {}
 
   ~Checkpointer() { Stop(); }
 
@@ -74,7 +75,7 @@ class Checkpointer {
   absl::Status CheckMayWrite() const;
   // Renews the budget, and then writes a snapshot if one is due or `demanded`.
   absl::Status Look(bool demanded);
-  absl::Status WriteSnapshot() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
+  absl::Status WriteSnapshot(bool demanded) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   // Passes a failure of the storage on to the log.
   absl::Status Stored(const absl::Status& result);
 

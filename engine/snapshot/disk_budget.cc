@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "engine/storage/shortage.h"
 
 namespace vigil::engine {
@@ -28,7 +29,8 @@ int64_t RecordsInFiles(int64_t bytes, const StorageRoom& room) {
 
 }  // namespace
 
-DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes, const StorageRoom& room) {
+DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes, const StorageRoom& room,
+                      std::optional<Flushed> flushed) {
   const int64_t unit = room.unit_bytes;
   // What the log may take beside the present snapshot and the next one. With less than
   // `spare_min` the node would do little but write snapshots.
@@ -59,12 +61,26 @@ DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes, const Storage
   // If the data have grown, so will the present snapshot.
   plan.missing =
       std::max({spare_min - spare - std::min<int64_t>(shrunk, 0), beyond_floor, int64_t{0}});
+  if (!flushed || plan.missing > 0) return plan;
+
+  // The log may grow as if the flushed data were still there, and by `log_disk_bytes` more. The
+  // higher limit outlasts the hold, so that writers have room during the snapshot that follows.
+  const int64_t held_until = std::min(std::max(rare, flushed->peak_bytes) + for_replicas, half);
+  plan.limit = std::max(plan.limit, held_until + plan.snapshot_at / 2);
+  plan.held = flushed->is_recent && room.replay_bytes < held_until;
+  if (plan.held) {
+    plan.snapshot_at = held_until;
+    plan.due = false;
+  }
   return plan;
 }
 
 void DiskBudget::Enforce() {
   enforced_ = true;
+  stored_hold_ = FlushHold::Decode(storage_.ReadMeta().value_or(MetaMap{})[FlushHold::kMetaName]);
+  if (stored_hold_.flush_index != 0) hold_ = stored_hold_;
   Measure();
+  StoreHold().IgnoreError();  // The next write reports a failure of the storage.
   Grant();
 }
 
@@ -77,7 +93,7 @@ absl::Status DiskBudget::Renew() {
     Measure();
   }
   Grant();
-  return absl::OkStatus();
+  return StoreHold();
 }
 
 void DiskBudget::BeginSnapshot() {
@@ -103,8 +119,30 @@ StorageRoom DiskBudget::Measure() {
   StorageRoom room = storage_.MeasureRoom();
   room.replay_bytes += unpersisted;
   checkpoint_at_ = measured_at_ - room.replay_bytes;
-  plan_ = DiskPlan::Of(log_disk_bytes_, data_bytes_, room);
+  plan_ = DiskPlan::Of(log_disk_bytes_, data_bytes_, room, UpdateHold(room));
   return room;
+}
+
+// This must follow the measuring of the data, or a flush could shrink them unnoticed.
+std::optional<DiskPlan::Flushed> DiskBudget::UpdateHold(const StorageRoom& room) {
+  if (!enforced_) return std::nullopt;
+  const uint64_t snapshot_index = storage_.snapshot().end_index;
+  if (!hold_ || hold_->snapshot_index != snapshot_index) {
+    // The data may have been flushed already, so their size is estimated from the disk.
+    hold_ = {.snapshot_index = snapshot_index,
+             .peak_bytes = std::max(room.snapshot_bytes, room.replay_bytes)};
+  }
+  const absl::Time now = absl::Now();
+  hold_->Update(data_.LastFlushIndex(), data_bytes_, now);
+  if (hold_->flush_index == 0) return std::nullopt;
+  return DiskPlan::Flushed{hold_->peak_bytes, hold_->IsYoungerThan(hold_duration_, now)};
+}
+
+absl::Status DiskBudget::StoreHold() {
+  if (!hold_ || hold_->flush_index == 0 || hold_ == stored_hold_ || plan_.missing > 0)
+    return absl::OkStatus();
+  stored_hold_ = *hold_;
+  return storage_.WriteMeta(FlushHold::kMetaName, stored_hold_.Encode());
 }
 
 void DiskBudget::Grant() {

@@ -25,14 +25,22 @@
 #include "absl/status/status.h"
 #include "engine/keyspace/data_set.h"
 #include "engine/log/log.h"
+#include "engine/snapshot/flush_hold.h"
 #include "engine/storage/storage.h"
 
 namespace vigil::engine {
 
 // In bytes of records. Pure.
 struct DiskPlan {
+  // Describes a flush since the present snapshot (flush_hold.h).
+  struct Flushed {
+    int64_t peak_bytes;
+    bool is_recent;
+  };
+
   // `data_bytes`: what the next snapshot will take.
-  static DiskPlan Of(uint64_t log_disk_bytes, int64_t data_bytes, const StorageRoom& room);
+  static DiskPlan Of(uint64_t log_disk_bytes, int64_t data_bytes, const StorageRoom& room,
+                     std::optional<Flushed> flushed = std::nullopt);
 
   int64_t kept = 0;         // of the log, after a trim
   int64_t snapshot_at = 0;  // these two of the log since the snapshot
@@ -43,12 +51,18 @@ struct DiskPlan {
   bool due = false;       // a snapshot
   bool fits = true;       // likewise
   int64_t missing = 0;    // on the volume; more than 0: it is low
+  bool held = false;      // A recent flush postpones snapshots that nobody has asked for.
 };
 
 class DiskBudget {
  public:
-  DiskBudget(const DataSet& data, Log& log, Storage& storage, uint64_t log_disk_bytes)
-      : data_(data), log_(log), storage_(storage), log_disk_bytes_(log_disk_bytes) {}
+  DiskBudget(const DataSet& data, Log& log, Storage& storage, uint64_t log_disk_bytes,
+             absl::Duration hold_duration)
+      : data_(data),
+        log_(log),
+        storage_(storage),
+        log_disk_bytes_(log_disk_bytes),
+        hold_duration_(hold_duration) {}
 
   // From now on writers are held to the budget. REQUIRES: a thread follows
   // LogQuota::OnWanted(), and calls Renew().
@@ -74,6 +88,8 @@ class DiskBudget {
   };
 
   StorageRoom Measure();
+  std::optional<DiskPlan::Flushed> UpdateHold(const StorageRoom& room);
+  absl::Status StoreHold();
   void Grant();
   int64_t DataBytes() const;
 
@@ -81,6 +97,9 @@ class DiskBudget {
   Log& log_;
   Storage& storage_;
   const uint64_t log_disk_bytes_;
+  const absl::Duration hold_duration_;
+  std::optional<FlushHold> hold_;
+  FlushHold stored_hold_;
   bool enforced_ = false;
   uint64_t checkpoint_ = storage_.checkpoint();  // at the last Renew()
   // As of the last Measure().

@@ -52,6 +52,8 @@ inline constexpr char kPossibleLoss[] = "+possible-loss";
 inline constexpr char kCopiesDiffer[] = "+copies-differ";
 inline constexpr char kCopiesDifferEnd[] = "-copies-differ";
 inline constexpr char kRepaired[] = "+repaired";
+// The node has applied a flush. The text has the index of its record (not in Redis).
+inline constexpr char kFlush[] = "+flush";
 
 // Election. kPreVoteRefused is not in Redis, which has no pre-vote.
 inline constexpr char kPreVoteRefused[] = "-pre-vote-refused";

@@ -89,6 +89,23 @@ TEST(DiskPlan, TheVolumeIsLowWithoutRoomForTwoSnapshotsAndAQuarter) {
   EXPECT_EQ(plan(1000, 1000, 500, 900).kept, 0);
 }
 
+TEST(DiskPlan, ARecentFlushPostponesTheSnapshotUnlessSpaceIsShortOrMuchIsWritten) {
+  const auto plan = [](int64_t log, int64_t free, bool is_recent) {
+    return DiskPlan::Of(1024 * kM, /*data_bytes=*/0,
+                        {.free_bytes = free * kM,
+                         .snapshot_bytes = 5000 * kM,
+                         .log_bytes = log * kM,
+                         .replay_bytes = log * kM},
+                        DiskPlan::Flushed{5000 * kM, is_recent});
+  };
+  EXPECT_FALSE(plan(6000, 99'000, true).due);
+  EXPECT_GT(plan(6000, 99'000, true).limit, 6000 * kM) << "writers would wait for an hour";
+  EXPECT_TRUE(plan(6100, 99'000, true).due);
+  EXPECT_TRUE(plan(1, 99'000, false).due);
+  EXPECT_TRUE(plan(4000, 3000, true).due);
+  EXPECT_TRUE(plan(1, 20, true).due);
+}
+
 // A storage whose volume the test makes low or full, and whose checkpoints it
 // can hold up.
 class TightStorage final : public MemoryStorage {
@@ -290,6 +307,66 @@ TEST_F(EngineDiskBudget, DamagedFilesGiveWayOnlyOnALowVolume) {
   EXPECT_TRUE(engine_->Checkpoint().ok());
   EXPECT_FALSE(storage_->has_damaged);
   EXPECT_TRUE(TrySet().ok());
+}
+
+class EngineFlushHold : public EngineDiskBudget {
+ protected:
+  // Without the hold, both the lost data and the age of the snapshot would make a snapshot due.
+  void SetUp() override {
+    OpenTight();
+    Set("precious", std::string(1'000'000, 'v'));
+    ASSERT_TRUE(engine_->Checkpoint().ok());
+    ASSERT_TRUE(Flush(*engine_, {0}, kForever).ok());
+  }
+  void RestartAfter(absl::Duration pause) {
+    engine_.reset();
+    MemoryImage image = disk_->Read();
+    FlushHold hold = FlushHold::Decode(image.meta[FlushHold::kMetaName]);
+    hold.noticed_ms -= absl::ToInt64Milliseconds(pause);
+    image.meta[FlushHold::kMetaName] = hold.Encode();
+    image.present.snapshot.stored_at -= absl::Hours(25);
+    options_.checkpoint_period = absl::Hours(24);
+    disk_ = std::make_shared<MemoryDisk>(image);
+    OpenTight();
+  }
+  // These writes exceed the largest grant, so they cannot end before the checkpointer has run.
+  bool KeepsHistoryDuringWrites() {
+    for (int i = 0; i < 450; ++i) Set("k", std::string(1000, 'v'));
+    return storage_->checkpoint() == 1;
+  }
+};
+
+TEST_F(EngineFlushHold, LastsAnHourAcrossRestarts) {
+  EXPECT_TRUE(KeepsHistoryDuringWrites());
+  RestartAfter(absl::Minutes(50));
+  EXPECT_TRUE(KeepsHistoryDuringWrites());
+  RestartAfter(absl::Minutes(11));
+  KeepsHistoryDuringWrites();
+  EXPECT_TRUE(Soon([&] { return storage_->checkpoint() > 1; }));
+}
+
+TEST_F(EngineFlushHold, SurvivesARestartRightAfterTheFlushButNotACheckpoint) {
+  EXPECT_EQ(engine_->TakeUnreportedFlush(), 2u);
+  EXPECT_EQ(engine_->TakeUnreportedFlush(), 0u);
+  RestartAfter(absl::ZeroDuration());
+  EXPECT_EQ(engine_->TakeUnreportedFlush(), 0u);
+  EXPECT_TRUE(KeepsHistoryDuringWrites());
+  ASSERT_TRUE(engine_->Checkpoint().ok());
+  EXPECT_EQ(storage_->checkpoint(), engine_->last_index());
+}
+
+TEST_F(EngineDiskBudget, ASnapshotThatAFlushInterruptsIsGivenUp) {
+  OpenTight(/*log_bytes=*/1'000'000);
+  storage_->slow = true;
+  Set("precious", std::string(400'000, 'v'));
+  Set("precious", std::string(400'000, 'w'));
+  EXPECT_TRUE(Soon([&] { return storage_->held_up.load(); }));
+  EXPECT_TRUE(Flush(*engine_, {0}, kAtOnce).ok());
+  storage_->slow = false;
+  storage_->slow.notify_all();
+  // This is more than writers are granted during the snapshot.
+  for (int i = 0; i < 500; ++i) Set("k", std::string(1000, 'v'));
+  EXPECT_EQ(storage_->snapshots, 0);
 }
 
 TEST_F(EngineDiskBudget, AnEngineOnAFullDiskCanBeClosed) {
