@@ -19,6 +19,7 @@ import urllib.request
 import programs
 from pods import MANIFEST, PodTest
 
+CRON_JOB = MANIFEST.with_name("backup-cronjob.yaml")
 COLLECTIONS = {"Service": "api/v1/namespaces/test/services",
                "Pod": "api/v1/namespaces/test/pods",
                "StatefulSet": "apis/apps/v1/namespaces/test/statefulsets",
@@ -111,6 +112,12 @@ class Kubernetes(programs.ProgramTest):
             for probe in "startupProbe", "livenessProbe", "readinessProbe":
                 self.assertEqual(container[probe]["grpc"]["port"], port)
 
+        job = self.create("apis/batch/v1/namespaces/test/cronjobs", CRON_JOB.read_text())
+        backup = job["spec"]["jobTemplate"]["spec"]["template"]
+        self.assertIn(backup["spec"]["volumes"][0], pods[0]["spec"]["volumes"])
+        backup["metadata"]["name"] = "backup"
+        self.create(COLLECTIONS["Pod"], json.dumps(backup))  # The policy applies only to pods.
+
         def budget():
             return self.items("PodDisruptionBudget")[0]["status"]
 
@@ -179,6 +186,14 @@ class Updates(PodTest):
         self.delete(0)  # two of three are a quorum again
         self.await_write(self.pods[1])
         self.assert_one_counter()
+
+    def test_the_script_of_the_cron_job_makes_a_verified_backup(self):
+        script = re.search(r"- \|\n(.*?)\n +env:", CRON_JOB.read_text(), re.S)[1]
+        script = script.replace("/data", str(self.directory))
+        script = script.replace("vigil-cli", os.environ["VIGIL_CLI"])
+        self.await_write(self.pods[0])
+        self.assertEqual(self.pods[0].execute("sh", "-ec", script).wait(), 0)
+        self.assertEqual(len(list(self.directory.glob("backups/backup-*Z"))), 1)
 
     def test_a_founder_with_an_empty_volume_founds_no_second_group(self):
         self.await_write(self.pods[0])
