@@ -231,6 +231,21 @@ absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir, TaskRegistry
   return manifest;
 }
 
+absl::Status CreateDataDir(const std::string& data_dir, const Limit& limit,
+                           absl::FunctionRef<absl::Status(const std::string& scratch)> fill) {
+  const std::string dir = WithoutSlash(data_dir);
+  if (absl::Status s = RequireAbsent(dir); !s.ok()) return s;
+  const std::string claimed = dir + ".restoring";
+  const auto claim = ClaimDirectory(claimed);
+  if (!claim.ok()) return claim.status();
+  const absl::Cleanup remove = [&] { RemoveTree(claimed).IgnoreError(); };
+  // A storage locks its directory, so it cannot use the claimed directory itself.
+  const std::string scratch = claimed + "/data";
+  if (absl::Status s = fill(scratch); !s.ok()) return s;
+  if (absl::Status s = limit.Check(); !s.ok()) return s;
+  return RenameDurably(scratch, dir);
+}
+
 absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request, TaskRegistry& tasks,
                                              const Limit& limit) {
   if (absl::Status s = limit.Check(); !s.ok()) return s;

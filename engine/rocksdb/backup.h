@@ -20,6 +20,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "engine/concurrency/limit.h"
 #include "engine/stats/task_registry.h"
@@ -63,6 +64,12 @@ struct RestoreRequest {
 //   kPermissionDenied    the data_dir cannot be written
 absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request, TaskRegistry& tasks,
                                              const Limit& limit);
+
+// Makes the directory `data_dir`, completely or not at all. `fill` gets the path of a scratch
+// directory that does not exist yet, and must create it with durable contents. The conditions
+// are those of RestoreRequest::data_dir.
+absl::Status CreateDataDir(const std::string& data_dir, const Limit& limit,
+                           absl::FunctionRef<absl::Status(const std::string& scratch)> fill);
 
 // The first step of a backup: makes the new `dir` a checkpoint of `db` that only its owner can
 // read. It needs the name `dir`.tmp meanwhile. On the same volume the tables are hard links.

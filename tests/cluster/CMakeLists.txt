@@ -52,7 +52,8 @@ target_compile_definitions(process_test PRIVATE
   VIGIL_OLDER_NODE="$<TARGET_FILE:older_node>")
 
 # What an operator does, with vigil-cli and by mistake.
-vigil_test(operator_test integration SOURCES *_test.cc ONLY ${operator_files} LINK vigil_live
+vigil_test(operator_test integration SOURCES *_test.cc ONLY ${operator_files}
+  LINK vigil_live vigil_recipes
   SLOW Cli.Steers*)
 add_dependencies(operator_test lone_writer vigil-cli)
 target_compile_definitions(operator_test PRIVATE

@@ -348,6 +348,43 @@ TEST_F(Recipe, AFailoverHasLostWrites) {
   EXPECT_THAT(Cli("dropped"), Says("\na +0 "));
 }
 
+TEST_F(Recipe, KeysWereFlushedOrDeletedByMistake) {
+  ASSERT_TRUE(Queue(node(kA), "mail").Push("before").ok());
+  ASSERT_TRUE(node(kA).admin().Checkpoint().ok());
+  ASSERT_TRUE(node(kA).Set("order:7", "paid").ok());
+  const uint64_t flush = node(kA).FlushAll().value().index;
+  ASSERT_TRUE(Queue(node(kA), "mail").Push("after").ok());
+  ASSERT_TRUE(node(kA).Set("later", "v", {.ack = Ack::Replicas(2)}).ok());
+  const std::string old_lineage = node(kA).status().lineage;
+
+  EXPECT_THAT(Cli("backup /var/backups/shop-mistake --node a"), Says("backed up"));
+  Await("events", Says(absl::StrCat("[+]flush at index ", flush, "\n")));
+  EXPECT_THAT(Cli("log /var/backups/shop-mistake --kind flushed"),
+              Says(absl::StrCat("^0: ", flush, "\tflushed\t0\t.*from ", flush - 2, " to ")));
+  EXPECT_THAT(Cli("log /var/backups/shop-mistake --key order:7"),
+              AllOf(Says("\tset\t0\torder:7\tpaid\n"), Not(HasSubstr("later"))));
+  CloseAll();
+  for (size_t i : {kA, kB, kC}) Wipe(i);
+  const auto restore = [&](uint64_t index) {
+    places_["1041"] = absl::StrCat(index);
+    return Cli(
+        "restore /var/backups/shop-mistake /var/lib/shop --to-index 1041 --group shop --node a "
+        "--member a=shop-a.internal:7001,b=shop-b.internal:7001,c=shop-c.internal:7001");
+  };
+  EXPECT_THAT(restore(flush - 3), Says("Nothing was restored", 6));
+  EXPECT_THAT(restore(flush - 1), Says("restored"));
+  for (size_t i : {kB, kA, kC}) group_.Open(i);
+  ASSERT_EQ(group_.AwaitNextMaster(), int{kA});
+  for (size_t i : {kA, kB, kC}) {
+    ASSERT_TRUE(IsMemberWith(node(i), "order:7"));
+    EXPECT_TRUE(node(i).Exists("k").value());
+    EXPECT_FALSE(node(i).Exists("later").value());
+    EXPECT_EQ(Queue(node(i), "mail").status().value().ready, 1u);
+    EXPECT_NE(node(i).status().lineage, old_lineage);
+  }
+  EXPECT_TRUE(TakesQuorumWrites(node(kB)));
+}
+
 TEST_F(Recipe, TheDataAreWrongOrAllDisksAreLost) {
   EXPECT_THAT(Cli("backup /var/backups/shop-monday --node b"), Says("backed up"));
   // First all have `members`. Then ever more have `join`, at last the restored one.

@@ -40,6 +40,7 @@ struct Arguments {
   absl::Duration interval = absl::Seconds(1);
   uint64_t count = 0;
   uint32_t keep = 0;
+  std::optional<uint64_t> to_index;
   std::string bind = "127.0.0.1";
   uint16_t port = 7080;
 
@@ -108,6 +109,7 @@ Answer CheckCopies(Client& client, const Arguments& arguments);
 Answer MakeBackup(Client& client, const Arguments& arguments);
 Answer Verify(const Arguments& arguments);
 Answer Restore(const Arguments& arguments);
+Answer ShowLog(const Arguments& arguments);
 Answer Import(Client& client, const Arguments& arguments);
 Answer Export(Client& client, const Arguments& arguments);
 Answer CountDropped(Client& client, const Arguments& arguments);

@@ -11,10 +11,12 @@
 #include "absl/time/clock.h"
 #include "engine/base/durable_file.h"
 #include "engine/concurrency/thread.h"
+#include "engine/record/glob.h"
 #include "vigil/backup.h"
 #include "vigil/cli/commands.h"
 #include "vigil/cli/terminal.h"
 #include "vigil/dropped_writes.h"
+#include "vigil/internal/log_history.h"
 
 namespace vigil::cli {
 namespace {
@@ -167,6 +169,37 @@ Answer MakeDatedBackup(Client& client, const Arguments& arguments) {
   return Yes(RemoveOlderBackups(dated, arguments.keep));
 }
 
+struct NamedKind {
+  ChangeKind kind;
+  std::string_view name;
+};
+constexpr NamedKind kLoggedKinds[] = {
+    {ChangeKind::kSet, "set"},         {ChangeKind::kPatched, "patched"},
+    {ChangeKind::kElement, "element"}, {ChangeKind::kDeleted, "deleted"},
+    {ChangeKind::kExpired, "expired"}, {ChangeKind::kEvicted, "evicted"},
+    {ChangeKind::kFlushed, "flushed"}, {ChangeKind::kSwapped, "swapped"}};
+
+// Returns all kinds if `names` is empty.
+absl::StatusOr<uint32_t> ParseKinds(const std::vector<std::string>& names) {
+  uint32_t kinds = names.empty() ? kAllChanges : 0;
+  for (const std::string_view name : names) {
+    const auto found = std::ranges::find(kLoggedKinds, name, &NamedKind::name);
+    if (found == std::end(kLoggedKinds)) {
+      std::string error = "--kind is '" + std::string(name) + "'; allowed:";
+      for (const NamedKind& each : kLoggedKinds) error.append(" ").append(each.name);
+      return absl::InvalidArgumentError(error);
+    }
+    kinds = kinds | found->kind;
+  }
+  return kinds;
+}
+
+std::string Abridged(std::string_view value) {
+  constexpr size_t kBytesMax = 40;  // A typical line then fits a terminal.
+  return Printable(std::string(value.substr(0, kBytesMax))) +
+         (value.size() > kBytesMax ? "..." : "");
+}
+
 }  // namespace
 
 Answer CheckCopies(Client& client, const Arguments& arguments) {
@@ -220,9 +253,34 @@ Answer Restore(const Arguments& arguments) {
           absl::StrCat("--member is '", member, "'; allowed: NAME=HOST:PORT"));
     node.members.push_back({member.substr(0, equals), member.substr(equals + 1)});
   }
+  if (const auto index = arguments.to_index) {
+    const absl::Status restored = RestoreToIndex(arguments.path, *index, node, WorkOf(arguments));
+    if (restored.ok()) std::cout << "restored: up to index " << *index << "\n";
+    return Yes(restored);
+  }
   return WithProgress("restored", [&](const OnProgress& on_progress) {
     return RestoreBackup(arguments.path, node, on_progress, WorkOf(arguments));
   });
+}
+
+Answer ShowLog(const Arguments& arguments) {
+  const absl::StatusOr<uint32_t> kinds = ParseKinds(arguments.words);
+  if (!kinds.ok()) return kinds.status();
+  engine::Glob keys(arguments.key.empty() ? "*" : arguments.key, /*text_bytes_max=*/UINT32_MAX);
+  const auto range = ReadLogHistory(arguments.path, *kinds, [&](const LoggedChange& change) {
+    const bool concerns_all_keys =
+        change.kind == ChangeKind::kFlushed || change.kind == ChangeKind::kSwapped;
+    if (!concerns_all_keys && !keys.Matches(change.key)) return;
+    std::cout << change.index << "\t"
+              << std::ranges::find(kLoggedKinds, change.kind, &NamedKind::kind)->name << "\t"
+              << change.database << "\t" << Printable(std::string(change.key)) << "\t"
+              << Abridged(change.element) << (change.element.empty() ? "" : " ")
+              << Abridged(change.value) << "\n";
+  });
+  if (!range.ok()) return range.status();
+  std::cout << "can be restored to any index from " << range->oldest << " to " << range->newest
+            << "\n";
+  return true;
 }
 
 Answer Import(Client& client, const Arguments& arguments) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "engine/base/input_file.h"
@@ -115,6 +116,13 @@ std::optional<std::string> Suggestion(const CLI::App& app) {
   const std::string meant = Nearest(unknown[0], names);
   if (meant.empty()) return std::nullopt;
   return absl::StrCat("there is no command '", unknown[0], "'; did you mean '", meant, "'?");
+}
+
+// Returns an error message, or nothing. CLI11 would read "010" as 8, and "" as 0.
+std::string CheckIsIndex(const std::string& word) {
+  uint64_t index = 0;
+  const bool is_decimal = absl::SimpleAtoi(word, &index) && absl::StrCat(index) == word;
+  return is_decimal ? "" : "'" + word + "' is not an index as `vigil-cli log` prints it";
 }
 
 // Builds the command line, and remembers which command was chosen.
@@ -392,6 +400,20 @@ class CommandLine {
     restore.add_option("--node", a_.node, "The node that will open it");
     restore.add_option("--member", a_.words, "Each member of the new group")
         ->type_name("NAME=HOST:PORT")
+        ->delimiter(',')
+        ->allow_extra_args(false);
+    restore
+        .add_option_function<uint64_t>(
+            "--to-index", [this](uint64_t index) { a_.to_index = index; },
+            "Leave out all later records. DIR may then be the data_dir of a stopped node")
+        ->check(CLI::Validator(CheckIsIndex, ""));
+    CLI::App& log = Add(app_, "log", "List the writes that a restore of a directory can undo",
+                        [this] { return ShowLog(a_); });
+    log.footer("Each line has an index, a kind, a database, a key, and the beginning of a value.");
+    log.add_option("DIR", a_.path, "A backup, or the data_dir of a stopped node")->required();
+    log.add_option("--key", a_.key, "Only these keys, and all flushes and swaps; with * ? [a-z]")
+        ->type_name("PATTERN");
+    log.add_option("--kind", a_.words, "Only these kinds, such as flushed,deleted")
         ->delimiter(',')
         ->allow_extra_args(false);
     Add(app_, "dropped", "Show the writes that failovers have lost",

@@ -9,14 +9,18 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "engine/concurrency/clock.h"
+#include "engine/record/element_effect.h"
 #include "engine/rocksdb/backup.h"
+#include "engine/rocksdb/log_history.h"
 #include "engine/rocksdb/storage.h"
 #include "engine/stats/task_registry.h"
 #include "replication/identity.h"
 #include "vigil/internal/config/headroom.h"
 #include "vigil/internal/config/layer_options.h"
 #include "vigil/internal/config/option_files.h"
+#include "vigil/internal/log_history.h"
 #include "vigil/internal/node/node_admin.h"
 #include "vigil/internal/tasks/blocking_task.h"
 #include "vigil/internal/tasks/callback_gate.h"
@@ -64,17 +68,21 @@ absl::StatusOr<BackupInfo> ToInfo(const engine::BackupManifest& manifest) {
                     .keys = engine::KeysIn(manifest.labels)};
 }
 
+replication::MemberState RestoredStateOf(const replication::MemberState& source,
+                                         const Options& node) {
+  return replication::RestoredState(source, {.group = node.group,
+                                             .name = node.node_id,
+                                             .data_dir = node.data_dir,
+                                             .members = ToConfiguration(node),
+                                             .boot = "restored"});
+}
+
 absl::Status WriteIdentity(const engine::BackupManifest& manifest, const Options& node) {
   const auto backed_up = replication::FromBackupLabels(manifest.labels);
   if (!backed_up.ok()) return backed_up.status();
   auto storage = engine::OpenRocksDbStorage(node.data_dir);
   if (!storage.ok()) return storage.status();
-  const replication::MemberState state =
-      replication::RestoredState(*backed_up, {.group = node.group,
-                                              .name = node.node_id,
-                                              .data_dir = node.data_dir,
-                                              .members = ToConfiguration(node),
-                                              .boot = "restored"});
+  const replication::MemberState state = RestoredStateOf(*backed_up, node);
   for (const auto& [name, value] : replication::RestoredMeta(state)) {
     if (absl::Status s = (*storage)->WriteMeta(name, value); !s.ok()) return s;
   }
@@ -129,6 +137,19 @@ absl::StatusOr<BackupInfo> Restore(const std::string& dir, const Options& node,
     return s;
   }
   return ToInfo(*manifest);
+}
+
+absl::Status CheckRestoreOptions(const Options& node) {
+  if (absl::Status valid = node.Validate(); !valid.ok()) return valid;
+  if (node.data_dir.empty()) {
+    return absl::InvalidArgumentError("data_dir is empty; allowed: a directory");
+  }
+  if (!node.join.empty()) {
+    return absl::InvalidArgumentError(
+        "join is set; allowed: empty, with all members of the new group in members. The nodes may "
+        "then be opened with join. Nothing was restored");
+  }
+  return absl::OkStatus();
 }
 
 struct Task {
@@ -195,20 +216,46 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir, const OnProgress
 absl::StatusOr<BackupInfo> RestoreBackup(const std::string& dir, const Options& node,
                                          const OnProgress& on_progress,
                                          const TaskOptions& options) {
-  if (absl::Status valid = node.Validate(); !valid.ok()) return valid;
-  if (node.data_dir.empty()) {
-    return absl::InvalidArgumentError("data_dir is empty; allowed: a directory");
-  }
-  if (!node.join.empty()) {
-    return absl::InvalidArgumentError(
-        "join is set; allowed: empty, with all members of the new group in members. The nodes may "
-        "then be opened with join. Nothing was restored");
-  }
+  if (absl::Status s = CheckRestoreOptions(node); !s.ok()) return s;
   const Options to = WithAbsolutePaths(node);
   return Bounded({.thread = "vigil-restore",
                   .what = "the restore",
                   .undo = [data_dir = to.data_dir] { Remove(data_dir); }},
                  options, on_progress, std::bind_front(Restore, AbsolutePath(dir), to));
+}
+
+absl::StatusOr<RestorableRange> ReadLogHistory(const std::string& dir, uint32_t kinds,
+                                               absl::FunctionRef<void(const LoggedChange&)> visit) {
+  const auto history = engine::LogHistory::Open(dir);
+  if (!history.ok()) return history.status();
+  const absl::Status read = (*history)->ForEachChange(kinds, [&](const engine::ChangeView& change) {
+    engine::ElementEffect written{.value = change.value};
+    if (change.kind == ChangeKind::kElement) written = engine::ElementEffect::Decode(change.value);
+    visit({change.index, change.kind, change.database, change.key, written.name, written.value});
+  });
+  if (!read.ok()) return read;
+  return RestorableRange{(*history)->oldest_index(), (*history)->last_index()};
+}
+
+absl::Status RestoreToIndex(const std::string& dir, uint64_t index, const Options& node,
+                            const TaskOptions& options) {
+  if (absl::Status s = CheckRestoreOptions(node); !s.ok()) return s;
+  const auto history = engine::LogHistory::Open(dir);
+  if (!history.ok()) return history.status();
+  if (absl::Status s = replication::CheckStoredProtocol((*history)->meta()); !s.ok()) return s;
+  const auto source = replication::MemberStateIn((*history)->meta());
+  if (!source.ok()) return source.status();
+  if (!node.is_private() && source->group != replication::kUnnamed && source->group != node.group) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("'", dir, "' belongs to group '", source->group, "', not '", node.group, "'"));
+  }
+  replication::MemberState state = RestoredStateOf(*source, node);
+  state.history.TrimTo(index);
+  // In the old lineage, any node with the longer log would count as newer, and would bring the
+  // mistake back. A lineage without a tag is odd.
+  state.lineage = Lineage{state.id.value | 1};
+  return (*history)->CopyUpTo(index, AbsolutePath(node.data_dir), replication::RestoredMeta(state),
+                              Limit::In(options.timeout, options.cancel));
 }
 
 }  // namespace vigil
