@@ -125,9 +125,52 @@ class AnyVersion:
         write_all_forms(server)
         expected = contents(server)
         self.assertEqual(contents(self.replace(server)), expected)
+        until((server.folder / "appendonlydir.before-vigil").exists)
         other = self.server().start().ready()
         imported = cli(other, "import", max(server.folder.rglob("appendonly.aof*")))
         self.assertEqual(contents(other), expected, imported.stderr)
+
+    def test_the_outdated_append_only_folder_cannot_be_copied_and_the_way_back_stays(self):
+        server = self.real(self.server("--appendonly", "yes", "--save", ""))
+        folder = server.folder / "appendonlydir"
+        server.redis.set("key", "old")
+        self.assertEqual(self.replace(server).redis.getset("key", "new"), "old")
+        until(lambda: not folder.exists())
+        server.stop(signal.SIGKILL)
+        folder.with_suffix(".before-vigil").rename(folder)  # as after a crash before the rename
+        self.assertEqual(server.start().ready().redis.get("key"), "new")
+        until(lambda: not folder.exists())
+        self.assertEqual(cli(server, "export", self.deployment.root / "dump.rdb").returncode, 0)
+        server.stop(signal.SIGTERM)
+
+        shutil.rmtree(server.folder / f"vigil-{server.port}")
+        shutil.copy(self.deployment.root / "dump.rdb", server.folder)
+        server.command[0] = shutil.which(self.REDIS)
+        self.assertEqual(server.start().wait(), 1, "Redis must not start empty")
+        self.assertIn("Vigil has newer data", self.deployment.logs())
+        server.command += ["--appendonly", "no"]
+        server.start().ready().redis.config_set("appendonly", "yes")
+        until(lambda: not server.redis.info()["aof_rewrite_in_progress"])
+        server.redis.save()
+        server.command += ["--appendonly", "yes"]
+        self.assertEqual(self.replace(server).redis.get("key"), "new")
+        until(folder.with_suffix(".before-vigil-2").exists)
+
+    def test_a_replica_keeps_its_append_only_folder_until_it_has_its_masters_data(self):
+        master = self.real(self.server())
+        replica = self.real(self.replica(master, "--appendonly", "yes"))
+        master.redis.set("key", "value")
+        master.stop(signal.SIGTERM)
+        replica.stop()
+        replica.command[0] = self.deployment.program
+        replica.start()
+        until(replica.redis.info)
+        replica.stop(signal.SIGTERM)
+        self.assertTrue((replica.folder / "appendonlydir").exists())
+        master.start()
+        replica.start()
+        until((replica.folder / "appendonlydir.before-vigil").exists)
+        self.assertEqual(replica.redis.get("key"), "value")
 
 
 class NewRedis(AnyVersion, WithRedis):

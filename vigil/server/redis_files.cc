@@ -21,6 +21,7 @@
 #include "vigil/redis/rdb/loader.h"
 #include "vigil/redis/rdb/reader.h"
 #include "vigil/server/node_folder.h"
+#include "vigil/server/outdated_aof.h"
 #include "vigil/server/process/system.h"
 #include "vigil/server/seen_files.h"
 
@@ -34,7 +35,7 @@ std::vector<std::string> FindRedisFiles(const Config& config) {
   std::vector<std::string> found;
   std::error_code none;
   for (const std::string& name : {config.Text("dbfilename"), aof}) {
-    if (fs::exists(name, none)) found.push_back(name);
+    if (fs::exists(name, none) && !IsAofGuard(name)) found.push_back(name);
   }
   for (const auto& each : fs::directory_iterator(config.Text("appenddirname"), none)) {
     if (each.path().filename().string().starts_with(aof + ".")) found.push_back(each.path());
@@ -47,7 +48,7 @@ std::string ChooseRedisFile(const Config& config) {
   std::error_code none;
   const std::string& aof = config.Text("appendfilename");
   for (const std::string& file : {config.Text("appenddirname") + "/" + aof + ".manifest", aof}) {
-    if (config.Flag("appendonly") && fs::exists(file, none)) return file;
+    if (config.Flag("appendonly") && fs::exists(file, none) && !IsAofGuard(file)) return file;
   }
   return fs::exists(config.Text("dbfilename"), none) ? config.Text("dbfilename") : "";
 }
@@ -232,10 +233,15 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
   const std::string& dump = config.Text("dbfilename");
   const std::string folder = fs::path(node.data_dir).parent_path();
   SeenFiles seen(config);
+  WriteAofGuard(config, context.process);
+  // Version 0.4 would refuse to start beside a guard that is not in the list.
+  std::vector<std::string> listed = files;
+  if (const std::string& aof = config.Text("appendfilename"); IsAofGuard(aof))
+    listed.push_back(aof);
   std::error_code none;
   const bool has_files = fs::exists(node.data_dir, none) && !fs::is_empty(node.data_dir, none);
   if (!has_files && node.join.empty() && placement_state.master.empty()) {
-    if (absl::Status s = seen.Save(files); !s.ok() || files.empty()) return s;
+    if (absl::Status s = seen.Save(listed); !s.ok() || files.empty()) return s;
     return MakeDataDir(node, /*replaces=*/false, context);
   }
   std::vector<std::string> replaced = files;
@@ -253,7 +259,7 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
                : "not before this server knows that its group has no data"));
     }
     // A full disk must not stop a server that has data.
-    const absl::Status saved = seen.Save(files);
+    const absl::Status saved = seen.Save(listed);
     return has_data ? absl::OkStatus() : saved;
   }
   // With appendonly, Redis does not take the RDB file either.
@@ -281,7 +287,7 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
   }
   context.process.Warn(dump + " has been replaced, so the server restores it");
   if (auto s = MakeDataDir(node, /*replaces=*/true, context); !s.ok()) return s;
-  return seen.Save(files);  // or the next start would restore it again
+  return seen.Save(listed);  // or the next start would restore it again
 }
 
 absl::Status ReplaceDamagedData(const Options& node, const PlacementState& placement_state,
@@ -321,7 +327,9 @@ absl::Status LoadIntoMemory(Node& node, const std::string& file, const LoadConte
 }
 
 void WarnOfOutdatedFiles(const Config& config, bool dump_is_current, const Process& process) {
-  const std::string file = ChooseRedisFile(config);
+  const std::string& aof = config.Text("appendfilename");
+  const std::string file =
+      config.Flag("appendonly") && IsAofGuard(aof) ? aof : ChooseRedisFile(config);
   if (file.empty() || (dump_is_current && file == config.Text("dbfilename"))) return;
   process.Warn(file +
                " is not up to date. To go back to Redis, end this server with SHUTDOWN SAVE, and "

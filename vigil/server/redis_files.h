@@ -1,4 +1,4 @@
-// What a starting server does with the files of Redis in `dir`. It only reads them.
+// What a starting server does with the files of Redis in `dir`. It changes none of them.
 //
 //   dump.rdb ─▶ a private store, in a scratch folder ─▶ its backup ─ rename ─▶ the data_dir
 //

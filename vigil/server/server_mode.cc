@@ -16,6 +16,7 @@
 #include "vigil/redis/session/session.h"
 #include "vigil/server/membership.h"
 #include "vigil/server/modes.h"
+#include "vigil/server/outdated_aof.h"
 #include "vigil/server/peers/openssl_hash_proof.h"
 #include "vigil/server/process/metrics_port.h"
 #include "vigil/server/process/system.h"
@@ -177,6 +178,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host, Membership& membe
   process.Ready();
 
   uint64_t ticks = 0;
+  bool aof_is_settled = false;
   do {
     if (++ticks % kTicksPerTrim == 0) ReturnFreeMemory();
     // Without memory, or after a failure of the disk, only a restart helps.
@@ -184,6 +186,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host, Membership& membe
     demotion.Watch(service, membership);
     membership.Tick();
     saves.tick(service);
+    if (!aof_is_settled) aof_is_settled = RenameOutdatedAof(node, host.config, process);
   } while (!membership.wants_reopen() && membership.Sleep(kTickPeriod));
   service.Drain(process.stopping().stop_requested() ? Service::Connections::kClose
                                                     : Service::Connections::kHandOff);

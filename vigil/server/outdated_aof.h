@@ -1,0 +1,35 @@
+// What becomes of Redis' append-only folder, which a server never writes.
+//
+// A backup job that copies the folder would succeed for ever, with the data of the day of the move.
+// So the server renames the folder. But Redis with `appendonly yes` starts empty if it finds no
+// append-only file. So the server first writes a *guard*: a file appendonly.aof with a command that
+// Redis does not know. Redis ignores the guard while the folder is there, and otherwise refuses to
+// start.
+//
+//   appendonlydir ─▶ appendonlydir and the guard ─▶ appendonlydir.before-vigil and the guard
+//
+// Each step is atomic, and after a crash the next start continues.
+#ifndef VIGIL_SERVER_OUTDATED_AOF_H_
+#define VIGIL_SERVER_OUTDATED_AOF_H_
+
+#include <string>
+
+#include "vigil/node.h"
+#include "vigil/redis/config/config.h"
+#include "vigil/server/process/process.h"
+
+namespace vigil::redis {
+
+bool IsAofGuard(const std::string& file);
+
+// Writes the guard if Redis would load the folder, and no file has the guard's name. An error is
+// logged, and the folder then keeps its name.
+void WriteAofGuard(const Config& config, const Process& process);
+
+// Renames the folder once `node` has data on its own disk. Until then the server may need the
+// folder. Returns false if the call is to be repeated later. Errors are logged.
+bool RenameOutdatedAof(Node& node, const Config& config, const Process& process);
+
+}  // namespace vigil::redis
+
+#endif  // VIGIL_SERVER_OUTDATED_AOF_H_
