@@ -24,6 +24,14 @@ std::string Parsed(std::string_view input, const RequestLimits& limits = {}) {
   return text + parser.error();
 }
 
+TEST(RequestParser, AnInlineCommandOfManyWordsNeedsALogin) {
+  std::string line;
+  for (int i = 0; i < 2000; ++i) line += "a ";
+  EXPECT_EQ(RequestParser().Parse(line + "\n", {}), RequestParser::Result::kComplete);
+  EXPECT_EQ(RequestParser().Parse(line + "\n", {.authenticated = false}),
+            RequestParser::Result::kError);
+}
+
 TEST(RequestParser, FindsArraysAndInlineCommands) {
   EXPECT_EQ(Parsed("*2\r\n$3\r\nGET\r\n$2\r\n\r\n\r\n*1\r\n$0\r\n\r\n*1\r\n$1"), "GET|\r\n|;|;");
   EXPECT_EQ(Parsed("*0\r\n*-1\r\n\r\nPING\n"), ";;;PING|;");

@@ -85,6 +85,14 @@ bool Clients::EvictStranger(size_t spared) {
   return true;
 }
 
+absl::Time Clients::OldestPendingLogin() const {
+  const MutexLock lock(mutex_);
+  if (strangers_.empty()) return absl::InfiniteFuture();
+  uint64_t oldest = UINT64_MAX;
+  for (const auto& [host, ids] : strangers_) oldest = std::min(oldest, *ids.begin());
+  return by_id_.at(oldest)->info().connected_at;
+}
+
 size_t Clients::evicting() const {
   const MutexLock lock(mutex_);
   return evicted_.size();

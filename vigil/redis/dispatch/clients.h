@@ -46,6 +46,8 @@ class Clients {
   // Ends the oldest stranger of the host that has the most, so that a flood from one
   // host displaces only itself. False if there are no more than `spared` strangers.
   bool EvictStranger(size_t spared = 0);
+  // Returns when the oldest unauthenticated client connected, or InfiniteFuture if there is none.
+  absl::Time OldestPendingLogin() const;
   // How many of the evicted still have their connection.
   size_t evicting() const;
 

@@ -17,7 +17,9 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
  public:
   explicit Connection(EventLoop& loop) : loop_(loop), socket_(loop.io_), timer_(loop.io_) {}
 
-  void Start(AcceptedSocket& accepted, asio::ssl::context* tls) {
+  void Start(AcceptedSocket& accepted, asio::ssl::context* tls,
+             std::unique_ptr<LoginBudget::Share> login) {
+    login_ = std::move(login);
     Open(accepted, nullptr);
     if (tls != nullptr) {
       tls_ = std::make_unique<asio::ssl::stream<Socket&>>(socket_, *tls);
@@ -116,11 +118,22 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
         if (*handshake_deadline_ <= now) return Close();
         return WakeAt(*handshake_deadline_, now);
       }
+      if (login_ != nullptr && !FitsLoginBudget()) return Close();
       if (const auto write = session_->TakeAckRequest()) AwaitAck(*write);
       if (!writing_) Write();
       if (!reading_ && session_->wants_input()) ReadAfterTurn();
       WakeAt(session_->deadline(), now);
     });
+  }
+
+  // Also releases the connection's share once the client needs no authentication any more.
+  bool FitsLoginBudget() {
+    ClientConnection& client = session_->client();
+    if (client.needs_auth()) return login_->SetBufferBytes(session_->buffer_bytes());
+    // A finished handshake must not be evicted to make room for other handshakes.
+    if (tls_) client.NoteLogin();
+    login_.reset();
+    return true;
   }
 
   void AwaitAck(const OutputBuffer::Write& write) {
@@ -201,6 +214,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   Timer timer_;
   absl::Time timer_at_ = absl::InfiniteFuture();
   std::optional<Session> session_;
+  std::unique_ptr<LoginBudget::Share> login_;  // Null once the client has authenticated.
   bool reading_ = false;
   bool writing_ = false;
   bool read_cancelled_ = false;
@@ -249,9 +263,11 @@ void EventLoop::Adopt(MovedClient client) {
   });
 }
 
-void EventLoop::Adopt(AcceptedSocket socket, std::shared_ptr<asio::ssl::context> tls) {
-  asio::post(io_, [this, accepted = std::move(socket), tls]() mutable {
-    if (!stopping_) std::make_shared<Connection>(*this)->Start(accepted, tls.get());
+void EventLoop::Adopt(AcceptedSocket socket, std::shared_ptr<asio::ssl::context> tls,
+                      std::unique_ptr<LoginBudget::Share> login) {
+  asio::post(io_, [this, accepted = std::move(socket), tls, share = std::move(login)]() mutable {
+    if (!stopping_)
+      std::make_shared<Connection>(*this)->Start(accepted, tls.get(), std::move(share));
   });
 }
 

@@ -17,6 +17,7 @@
 #include "engine/concurrency/thread.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/redis/net/asio.h"
+#include "vigil/redis/net/login_budget.h"
 #include "vigil/redis/net/moved_client.h"
 #include "vigil/redis/net/sockets.h"
 #include "vigil/redis/session/ack_batch.h"
@@ -36,7 +37,8 @@ class EventLoop {
 
   asio::io_context& io() { return io_; }
   // `tls` is null for a plain connection. REQUIRES: not stopped.
-  void Adopt(AcceptedSocket socket, std::shared_ptr<asio::ssl::context> tls);
+  void Adopt(AcceptedSocket socket, std::shared_ptr<asio::ssl::context> tls,
+             std::unique_ptr<LoginBudget::Share> login = nullptr);
   void Adopt(MovedClient client);
 
  private:

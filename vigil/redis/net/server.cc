@@ -211,6 +211,7 @@ class AsioServer {
     constexpr size_t kEvictingMax = 8;
     for (int i = 0; i < kAcceptedAtOnce; ++i) {
       if (service_->clients().evicting() >= kEvictingMax) return pause(1);
+      if (logins_.is_exhausted() && !EvictPendingLogin()) return pause(1);
       auto accepted = Accept(listener.socket.native_handle(), service_->options()->tcp_keepalive,
                              listener.relay);
       if (!accepted.ok()) {
@@ -219,12 +220,24 @@ class AsioServer {
       }
       if (!*accepted) break;
       if (MakeRoom(service_->clients())) {
-        NextLoop().Adopt(std::move(**accepted), listener.tls ? tls_.context() : nullptr);
+        NextLoop().Adopt(std::move(**accepted), listener.tls ? tls_.context() : nullptr,
+                         std::make_unique<LoginBudget::Share>(logins_, listener.tls));
       } else {
         Refuse((*accepted)->descriptor, listener.tls);
       }
     }
     listener.socket.async_wait(Socket::wait_read, again);
+  }
+
+  // Makes room in the login budget. Returns false if new connections must wait instead. When many
+  // honest clients connect at once, each logs in promptly, and evicting them would let none finish.
+  // A connection that lingers is the sign of a flood, behind which nobody should have to wait.
+  bool EvictPendingLogin() {
+    constexpr absl::Duration kPromptLogin = absl::Seconds(1);
+    const absl::Time now = SteadyNow();
+    if (now - service_->clients().OldestPendingLogin() > kPromptLogin)
+      flooded_until_ = now + 5 * kPromptLogin;
+    return now < flooded_until_ && service_->clients().EvictStranger();
   }
 
   // Without a session, which would hold the descriptor; so also without TLS.
@@ -249,6 +262,8 @@ class AsioServer {
   const Subscription replicas_ = ServeReplicas(*service_);
   std::shared_ptr<const PortSockets> sockets_;
   std::vector<MovedClient>* const moved_;
+  LoginBudget logins_;
+  absl::Time flooded_until_ = absl::InfinitePast();
   std::vector<std::unique_ptr<EventLoop>> loops_;
   std::list<Listener> listeners_;
   std::atomic<size_t> accepted_ = 0;

@@ -62,7 +62,7 @@ RequestParser::Result RequestParser::Parse(std::string_view input, const Request
     words_.clear();
   }
   if (input.empty()) return Result::kIncomplete;
-  if (input[0] != '*') return ParseInline(input);
+  if (input[0] != '*') return ParseInline(input, limits);
   do {
     const size_t first_word = words_.size();
     Progress at;
@@ -77,13 +77,17 @@ RequestParser::Result RequestParser::Parse(std::string_view input, const Request
   return Result::kComplete;
 }
 
-RequestParser::Result RequestParser::ParseInline(std::string_view input) {
+RequestParser::Result RequestParser::ParseInline(std::string_view input,
+                                                 const RequestLimits& limits) {
   const size_t end = input.substr(0, kLineBytesMax + 1).find('\n');
   if (end == std::string_view::npos) {
     return input.size() > kLineBytesMax ? Fail("too big inline request") : Result::kIncomplete;
   }
   auto words = SplitWords(input.substr(0, end));
   if (!words) return Fail("unbalanced quotes in request");
+  // Refuse a long list before the login, because a word of one letter takes 48 bytes here.
+  if (!limits.authenticated && words->size() > kArgumentsKept)
+    return Fail("too big inline request");
   inline_words_ = *std::move(words);
   words_.assign(inline_words_.begin(), inline_words_.end());
   run_.push_back({0, words_.size(), end + 1});

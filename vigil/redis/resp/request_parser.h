@@ -51,6 +51,10 @@ class RequestParser {
 
   // What an incomplete command is going to take besides its input.
   size_t memory_bytes() const { return partial_.words * sizeof(words_[0]); }
+  // Returns the memory of the lists of words, which is kept from one command to the next.
+  size_t allocated_bytes() const {
+    return words_.capacity() * sizeof(words_[0]) + inline_words_.capacity() * sizeof(std::string);
+  }
 
  private:
   struct Parsed {
@@ -66,7 +70,7 @@ class RequestParser {
   Arguments ArgumentsOf(const Parsed& command) const {
     return Arguments(words_).subspan(command.first_word, command.words);
   }
-  Result ParseInline(std::string_view input);
+  Result ParseInline(std::string_view input, const RequestLimits& limits);
   // Goes on from `at`, and adds to words_.
   Result ParseArray(std::string_view input, const RequestLimits& limits, Progress& at);
   Result Fail(std::string_view what);

@@ -42,6 +42,7 @@ class InputBuffer {
   }
 
   std::string_view bytes() const { return {bytes_.get() + begin_, end_ - begin_}; }
+  size_t capacity() const { return capacity_; }
   void Consume(size_t size) { begin_ += size; }
 
  private:

@@ -63,6 +63,7 @@ class OutputBuffer {
   // What may be sent now. It stays in place until Sent().
   std::string_view Sendable();
   void Sent(size_t size) { sent_ += size; }
+  size_t capacity() const { return tail_.capacity() + sending_.capacity(); }
 
  private:
   struct HeldReply {

@@ -47,6 +47,7 @@ class Pipeline {
   void EndTurn() { parser_.EndRun(); }
   // What an incomplete command is going to take besides its input.
   size_t memory_bytes() const { return parser_.memory_bytes(); }
+  size_t allocated_bytes() const { return parser_.allocated_bytes(); }
 
  private:
   Result Parse();

@@ -75,6 +75,10 @@ class Session {
   // --- For commands.
 
   ClientConnection& client() { return client_; }
+  // Returns the memory that the buffers for input, parsing and output have allocated.
+  size_t buffer_bytes() const {
+    return client_.input().capacity() + pipeline_.allocated_bytes() + client_.output().capacity();
+  }
   Service& service() { return client_.service(); }
   SessionState& state() { return client_.state(); }
   Mailbox& mailbox() { return client_.mailbox(); }
