@@ -80,6 +80,28 @@ class Forwarding : public ::testing::Test {
   std::array<std::unique_ptr<NodeWriters>, 3> nodes_;
 };
 
+TEST_F(Forwarding, WaitingWritesOfClientsLeavePermitsForTheNodes) {
+  Close(1);
+  Close(2);
+  const SystemClock clock;
+  Writer& writer = nodes_[0]->commands.writer();
+  std::vector<ForwardReply::Kind> replies;
+  ForwardServer server(*group_[0].engine, *group_[0].replicator, writer, clock, /*permits=*/2);
+  uint32_t slot = 0;
+  const auto serve = [&](Ack ack, bool from_client) {
+    ForwardRequest request = AnIncrement(1);
+    request.slot = ++slot;
+    request.command = CopyCommand(internal::IncrementRequest("n", 1, {.ack = ack}).command());
+    server.Serve({.requests = {request}, .from_client = from_client}, [&](ForwardAnswer answer) {
+      for (const ForwardReply& reply : answer.replies) replies.push_back(reply.kind);
+    });
+  };
+  serve(Ack::kQuorum, /*from_client=*/true);
+  serve(Ack::kQuorum, /*from_client=*/true);
+  serve(Ack::kMemory, /*from_client=*/false);
+  EXPECT_EQ(replies, (std::vector{ForwardReply::Kind::kBackPressure, ForwardReply::Kind::kDone}));
+}
+
 TEST_F(Forwarding, AWriteOnAReplicaIsDoneByTheMasterAndSeenHereAtOnce) {
   for (int i = 1; i <= 20; ++i) {
     const auto done = nodes_[1]->Increment("n", 1, {.timeout = kPatience});

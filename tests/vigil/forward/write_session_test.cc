@@ -68,11 +68,12 @@ TEST(SessionTable, NewSessionsAreBoundedUntilOldOnesHaveExpired) {
 }
 
 TEST(SessionTable, ASessionCountsWithTheSlotsThatItHasUsed) {
-  SessionTable runs;
-  for (uint64_t i = 0; i < 5000; ++i) ASSERT_TRUE(runs.Register({1, i}, 0, {}));
-  SessionTable busy;
-  for (uint64_t i = 0; i < 1000; ++i) ASSERT_TRUE(busy.Register({1, i}, kSessionSlots - 1, {}));
-  EXPECT_FALSE(busy.Register({2, 0}, 0, {}));
+  SessionTable table(/*slots_max=*/3);
+  for (uint64_t i = 0; i < 3; ++i) EXPECT_TRUE(table.Register({1, i}, kSessionSlots - 1, {}));
+  EXPECT_FALSE(table.Register({2, 0}, 0, {}));
+  for (uint32_t slot = 0; slot < 3; ++slot) EXPECT_TRUE(table.Register({1, 0}, slot, {}));
+  EXPECT_FALSE(table.Register({1, 0}, 3, {})) << "twice the limit";
+  EXPECT_TRUE(table.Register({1, 0}, 2, {})) << "a slot that it has used";
 }
 
 }  // namespace

@@ -9,6 +9,16 @@
 #include "vigil/internal/forward/answer_coding.h"
 
 namespace vigil {
+namespace {
+
+// The Redis port forwards its commands, scripts included, as a call of a built-in procedure. The
+// sending node has checked the rights of the Redis user, so only a node may make such a call.
+bool CallsBuiltInProcedure(const Command& command) {
+  return command.kind == Command::Kind::kCall &&
+         internal::TupleReader(command.arguments).String().starts_with("__vigil__:");
+}
+
+}  // namespace
 
 ForwardServer::ForwardServer(engine::Engine& engine, replication::Replicator& replicator,
                              Writer& writer, const Clock& clock, size_t permits)
@@ -16,6 +26,7 @@ ForwardServer::ForwardServer(engine::Engine& engine, replication::Replicator& re
       replicator_(replicator),
       writer_(writer),
       clock_(clock),
+      client_permits_(static_cast<int64_t>(permits - permits / 2)),
       acks_([&writer] { return writer.progress(); }, engine.durable(),
             /*executor=*/nullptr, clock, permits) {
   acks_.AlsoRun([this] {
@@ -28,7 +39,8 @@ ForwardServer::ForwardServer(engine::Engine& engine, replication::Replicator& re
 void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
   if (batch.repeat) return respond(Repeat(batch));
   Served served{.respond = std::make_shared<const Respond>(std::move(respond)),
-                .answer = {.batch = batch.number}};
+                .answer = {.batch = batch.number},
+                .from_client = batch.from_client};
   // With bounds on what is not replicated, the sender's next write needs the commit to be known here.
   const bool sender_commits = batch.completes_quorum && !writer_.admission().has_bounds();
   {
@@ -47,7 +59,14 @@ void ForwardServer::Serve(const ForwardBatch& batch, Respond respond) {
 
 void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quorum, Served& served) {
   ++received_;
-  if (absl::Status permit = acks_.AcquirePermit(); !permit.ok()) {
+  if (served.from_client && CallsBuiltInProcedure(*request.command)) {
+    return AddReply({.call = request.call,
+                     .kind = ForwardReply::Kind::kRefused,
+                     .status = absl::PermissionDeniedError(
+                         "only the group's nodes may forward Redis commands and scripts")},
+                    request.time_left, served);
+  }
+  if (absl::Status permit = AcquirePermit(served.from_client); !permit.ok()) {
     const bool stopped = absl::IsCancelled(permit);
     return AddReply(
         {.call = request.call,
@@ -59,7 +78,8 @@ void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quoru
   ForwardedAttempt attempt;
   std::optional<Written> written = attempt.Apply(request, writer_, clock_.Wall(), [&] {
     MutexLock lock(mu_);
-    return sessions_.Register(request.session, request.slot, clock_.Mono());
+    SessionTable& sessions = served.from_client ? client_sessions_ : node_sessions_;
+    return sessions.Register(request.session, request.slot, clock_.Mono());
   });
   if (attempt.reply.duplicate) ++duplicates_;
   served.needs_log |= written.has_value();
@@ -76,16 +96,25 @@ void ForwardServer::ServeOne(const ForwardRequest& request, bool completes_quoru
   AddReply(std::move(attempt.reply), request.time_left, served);
 }
 
+absl::Status ForwardServer::AcquirePermit(bool for_client) {
+  if (for_client && client_permits_ <= 0)
+    return absl::ResourceExhaustedError("too many writes of clients are waiting for their Ack");
+  return acks_.AcquirePermit();
+}
+
 void ForwardServer::Await(ForwardedAttempt attempt, const Written& written, Served& served) {
   served.waits = true;
   served.waits_for_quorum |= written.ack.to_group == Ack::kQuorum;
-  auto reached = [this, attempt = std::move(attempt),
-                  respond = served.respond](const absl::StatusOr<Receipt>& receipt) mutable {
+  auto reached = [this, attempt = std::move(attempt), respond = served.respond,
+                  from_client =
+                      served.from_client](const absl::StatusOr<Receipt>& receipt) mutable {
+    if (from_client) ++client_permits_;
     attempt.Complete(receipt);
     MutexLock lock(mu_);
     late_[std::move(respond)].replies.push_back(std::move(attempt.reply));
   };
   acks_.Await(written.ack, written.deadline.at(), std::move(reached), AckDelivery::kInline);
+  if (served.from_client) --client_permits_;
 }
 
 void ForwardServer::AddReply(ForwardReply reply, absl::Duration time_left, Served& served) {

@@ -69,9 +69,11 @@ class ForwardServer final : public ForwardHandler {
     bool needs_disk = false;  // and until this node holds it
     bool waits = false;       // a reply waits for its Ack
     bool waits_for_quorum = false;
+    bool from_client = false;
   };
 
   void ServeOne(const ForwardRequest& request, bool completes_quorum, Served& served);
+  absl::Status AcquirePermit(bool for_client);
   void Await(ForwardedAttempt attempt, const Written& written, Served& served);
   void AddReply(ForwardReply reply, absl::Duration time_left, Served& served);
   MonoTime ReleaseHeldReplies();
@@ -85,8 +87,12 @@ class ForwardServer final : public ForwardHandler {
   const Clock& clock_;
   std::atomic<uint64_t> received_{0};
   std::atomic<uint64_t> duplicates_{0};
+  // How many more writes of clients may wait for their Ack. Clients get only half of the permits.
+  std::atomic<int64_t> client_permits_;
   Mutex mu_;
-  SessionTable sessions_ ABSL_GUARDED_BY(mu_);
+  // The two tables are separate, so that clients cannot use up the room of the group's nodes.
+  SessionTable node_sessions_ ABSL_GUARDED_BY(mu_);
+  SessionTable client_sessions_ ABSL_GUARDED_BY(mu_);
   AttachedAnswers attached_ ABSL_GUARDED_BY(mu_);
   // The batches that have replies and are still being served, with the time to release these.
   std::map<Served*, MonoTime> unanswered_ ABSL_GUARDED_BY(mu_);

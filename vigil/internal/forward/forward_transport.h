@@ -57,6 +57,9 @@ struct ForwardBatch {
   // If the sender is busy, how long its last batch took: the next batch comes within that time.
   // Else zero.
   absl::Duration round_trip = {};
+  // True if the sender is not a node of the group. The master's transport sets this field from the
+  // sender's credentials; it is not part of the message.
+  bool from_client = false;
 };
 
 struct ForwardReply {

@@ -22,6 +22,7 @@
 #define VIGIL_INTERNAL_FORWARD_WRITE_SESSION_H_
 
 #include <algorithm>
+#include <bitset>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -100,25 +101,28 @@ class SessionTable {
  public:
   explicit SessionTable(size_t slots_max = kUsedSlotsMax) : slots_max_(slots_max) {}
 
-  // Returns false if the session is new, and the others use too many slots. A
-  // session that is known is never refused. It takes its lowest slots first.
+  // Counts `slot` as used. Returns false if there is no room for it. A known session is refused
+  // further slots only at twice the limit, and always keeps the slots that it has used.
+  // REQUIRES: slot < kSessionSlots.
   bool Register(const SessionId& session, uint32_t slot, MonoTime now) {
-    if (!sessions_.contains(session)) {
-      if (slots_ >= slots_max_) Expire(now);
-      if (slots_ >= slots_max_) return false;
-    }
+    if (slots_ >= slots_max_) Expire(now);
+    if (slots_ >= slots_max_ && !sessions_.contains(session)) return false;
     Session& known = sessions_[session];
-    const uint32_t slots = std::max(known.slots, slot + 1);
-    slots_ += slots - known.slots;
-    known = {now, slots};
+    if (!known.slots[slot]) {
+      if (slots_ >= 2 * slots_max_) return false;
+      known.slots[slot] = true;
+      ++slots_;
+    }
+    known.heard = now;
     return true;
   }
+
   size_t size() const { return sessions_.size(); }
 
  private:
   struct Session {
     MonoTime heard;
-    uint32_t slots = 0;
+    std::bitset<kSessionSlots> slots;
   };
 
   // It takes milliseconds in a full table, so not for each refusal.
@@ -127,7 +131,7 @@ class SessionTable {
     next_expiry_ = now + absl::Seconds(1);
     std::erase_if(sessions_, [&](const auto& each) {
       const bool expired = now - each.second.heard > kSessionTtl;
-      if (expired) slots_ -= each.second.slots;
+      if (expired) slots_ -= each.second.slots.count();
       return expired;
     });
   }
