@@ -125,7 +125,10 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
     closed.push_back({connection.host, absl::StrCat(why...)});
     return true;
   };
-  const bool asks = credentials_.now()->security.requires_authentication();
+  const auto credentials = credentials_.now();
+  const bool asks = credentials->security.requires_authentication();
+  const bool is_anonymous = asks && !credentials->security.requires_certificate();
+  const uint64_t bytes_max = is_anonymous ? kAnonymousBytesMax : kUnauthenticatedBytesMax;
   size_t clients = 0;
   size_t operators = 0;
   for (Connection& each : connections_) {
@@ -135,12 +138,17 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
     if (client && ++clients > kClientsMax)
       shut(each, "clients have ", kClientsMax, " connections already");
     if (each.state != State::kUnauthenticated) continue;
-    if (asks && each.received_bytes > kUnauthenticatedBytesMax) {
-      shut(each, "it sent more than ", kUnauthenticatedBytesMax, " bytes before it authenticated");
+    if (asks && each.received_bytes > bytes_max) {
+      shut(each, "it sent more than ", bytes_max, " bytes before it authenticated");
     } else if (now - each.accepted > kUnauthenticatedTimeMax) {
       shut(each, asks ? "it did not authenticate" : "it made no call", " within ",
            absl::FormatDuration(kUnauthenticatedTimeMax));
     }
+  }
+  if (saw_flood_.exchange(false)) flooded_until_ = now + absl::Seconds(1);
+  const uint64_t total_max = now < flooded_until_ ? kFloodedTotalBytesMax : kAnonymousTotalBytesMax;
+  while (Connection* const victim = is_anonymous ? ChooseVictimByBytes(total_max) : nullptr) {
+    if (!shut(*victim, "the connections that have not authenticated have sent too much")) break;
   }
   const size_t allowed = ConnectionsMax();
   for (size_t open = CountOpen(); open > allowed; --open) {
@@ -218,6 +226,20 @@ ConnectionTable::Connection* ConnectionTable::ChooseVictim() {
     }
   }
   return victim;
+}
+
+ConnectionTable::Connection* ConnectionTable::ChooseVictimByBytes(uint64_t total_max) {
+  // Choose the largest connection, unless an honest login could have sent as much.
+  constexpr uint64_t kLoginBytes = 2 << 10;
+  uint64_t total = 0;
+  Connection* largest = nullptr;
+  for (Connection& each : connections_) {
+    if (each.state != State::kUnauthenticated) continue;
+    total += each.received_bytes;
+    if (largest == nullptr || each.received_bytes > largest->received_bytes) largest = &each;
+  }
+  if (total <= total_max) return nullptr;
+  return largest->received_bytes > kLoginBytes ? largest : ChooseVictim();
 }
 
 }  // namespace vigil::replication

@@ -22,6 +22,7 @@
 
 #include <sys/types.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -51,6 +52,12 @@ class ConnectionTable {
   // KiB. It gives up after this time itself.
   static constexpr uint64_t kUnauthenticatedBytesMax = 32 << 10;
   static constexpr absl::Duration kUnauthenticatedTimeMax = absl::Seconds(10);
+  // Without mutual TLS, anybody's bytes reach gRPC's parser, where they can take many times their
+  // size. Then these tighter bounds apply: to one unauthenticated connection, and to all together.
+  static constexpr uint64_t kAnonymousBytesMax = 12 << 10;
+  static constexpr uint64_t kAnonymousTotalBytesMax = 192 << 10;
+  // Replaces the total for a second after NoteFloodOfCalls(). As calls, these bytes take 20 MB.
+  static constexpr uint64_t kFloodedTotalBytesMax = 24 << 10;
 
   // `credentials` must outlive it. While they ask for no authentication, a peer's
   // first call counts as that, and may have any size.
@@ -69,6 +76,10 @@ class ConnectionTable {
 
   // This node's end of the connection of `peer`. Empty: a Unix socket, or closed.
   std::string OwnEndpoint(const std::string& peer);
+
+  // Reports that unauthenticated connections have opened too many calls. Cancelling the calls is
+  // not enough: any other thread that polls gRPC in this process reads on meanwhile. Thread-safe.
+  void NoteFloodOfCalls() { saw_flood_ = true; }
 
   struct Closed {
     std::string host;
@@ -99,10 +110,16 @@ class ConnectionTable {
   size_t ConnectionsMax() const;
   // Null: all have authenticated.
   Connection* ChooseVictim();
+  // Returns a connection to close if the unauthenticated connections have together sent more than
+  // `total_max` bytes, and null otherwise.
+  Connection* ChooseVictimByBytes(uint64_t total_max);
 
   const Credentials& credentials_;
   std::vector<Connection> connections_;  // the oldest first
   bool scarce_ = false;                  // at the last Add, the process was down to its reserve
+
+  std::atomic<bool> saw_flood_ = false;
+  MonoTime flooded_until_;
 
   Mutex mu_;
   std::map<ino_t, Ends> ends_ ABSL_GUARDED_BY(mu_);

@@ -1,5 +1,6 @@
 #include "replication/net/grpc_authentication.h"
 
+#include <atomic>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -76,6 +77,18 @@ class GrpcAuthenticator final : public Authenticator {
                   WrongSecret("it asks for a shared secret or a certificate, and none was shown"));
   }
 
+  absl::StatusOr<AccessGrant> Grant(const grpc::ServerContextBase& context,
+                                    Access needed) override {
+    // The version is read first, so that the grant cannot miss a concurrent revocation.
+    const uint64_t version = credentials_.now()->number;
+    if (absl::Status s = Authenticate(context, needed); !s.ok()) return s;
+    const absl::Status as_member = Authenticate(context, Access::kMember);
+    if (absl::IsUnauthenticated(as_member)) return as_member;
+    return AccessGrant{&credentials_, version, as_member.ok()};
+  }
+
+  uint64_t failed_logins() const override { return failed_logins_; }
+
  private:
   template <typename In>
   void AddStep(const char* path, absl::StatusOr<std::string> (GrpcAuthenticator::*step)(
@@ -83,7 +96,7 @@ class GrpcAuthenticator final : public Authenticator {
     const auto answer = [this, step](const grpc::ServerContext& context, const std::string& request,
                                      const UnaryMethod::Respond& respond) {
       const absl::StatusOr<In> in = ParseAs<In>(request);
-      respond(in.ok() ? (this->*step)(context, *in) : in.status());
+      respond({in.ok() ? (this->*step)(context, *in) : in.status()});
     };
     AddUnary(path, {.request_bytes_max = kProofBytesMax, .answer = answer});
   }
@@ -138,6 +151,7 @@ class GrpcAuthenticator final : public Authenticator {
     const std::string peer = context.peer();
     const std::string line =
         absl::StrCat("refused ", peer.substr(0, peer.rfind(':')), ": ", why.message());
+    ++failed_logins_;
     bool logs = false;
     {
       MutexLock lock(mu_);
@@ -152,6 +166,7 @@ class GrpcAuthenticator final : public Authenticator {
   const Logger logger_;
   const Authentication authentication_;
   ConnectionTable connections_;
+  std::atomic<uint64_t> failed_logins_ = 0;
   Mutex mu_;
   LogRateLimiter log_limiter_ ABSL_GUARDED_BY(mu_);
 };

@@ -19,6 +19,20 @@
 
 namespace vigil::replication {
 
+// The access of a call that stays open, such as a stream. It ends when any credential of the
+// caller's kind is revoked. A caller whose own credential is still valid simply calls again.
+struct AccessGrant {
+  bool is_revoked() const { return credentials->HasRevokedSince(version, is_member); }
+
+  const Credentials* credentials = nullptr;
+  uint64_t version = 0;  // The version of the credentials when the call began.
+  bool is_member = false;
+};
+
+inline absl::Status RevokedError() {
+  return absl::UnavailableError("the node's credentials have changed; authenticate again");
+}
+
 // The dialled node's side.
 //
 // Thread-safe. Lifetime: it must outlive the services that call it. The
@@ -35,6 +49,13 @@ class Authenticator : public GrpcService {
 
   // For the server. It learns here which connections have authenticated.
   virtual ConnectionTable& connections() = 0;
+
+  // Works as Authenticate does, for a call that stays open.
+  virtual absl::StatusOr<AccessGrant> Grant(const grpc::ServerContextBase& context,
+                                            Access needed) = 0;
+
+  // Returns how many callers have been refused for a wrong or missing credential.
+  virtual uint64_t failed_logins() const = 0;
 };
 
 // `address` is where the other members reach this node. Logs refusals, each at

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include "engine/base/out_of_memory.h"
@@ -27,6 +28,7 @@ class UnknownCall {
   void OnAccepted(bool ok) {
     if (!ok) return delete this;  // the server is shut down
     Await(loop_, service_);
+    unauthenticated_.emplace(loop_.unauthenticated_calls(), context_);
     stream_.Finish({grpc::UNIMPLEMENTED, "no such method"}, &finished_);
   }
 
@@ -34,6 +36,7 @@ class UnknownCall {
   grpc::AsyncGenericService& service_;
   const GrpcLoop::ServerCall counted_{loop_};
   grpc::GenericServerContext context_;
+  std::optional<UnauthenticatedCalls::Entry> unauthenticated_;
   grpc::GenericServerAsyncReaderWriter stream_{&context_};
   GrpcEvent accepted_{[this](bool ok) { OnAccepted(ok); }};
   GrpcEvent finished_{[this](bool) { delete this; }};

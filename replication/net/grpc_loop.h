@@ -34,6 +34,7 @@
 #include "engine/concurrency/mutex.h"
 #include "engine/concurrency/thread.h"
 #include "replication/dns/resolver.h"
+#include "replication/net/grpc_unauthenticated_calls.h"
 #include "replication/net/loop_handoff.h"
 
 namespace vigil::replication {
@@ -54,6 +55,7 @@ class GrpcLoop {
   grpc::ServerCompletionQueue* queue() { return queue_.get(); }
   // All connections of a node share what it knows about hosts.
   Resolver& resolver() { return resolver_; }
+  UnauthenticatedCalls& unauthenticated_calls() { return unauthenticated_calls_; }
 
   // Describe the server here, and then start it, once. False: it cannot listen.
   grpc::ServerBuilder& builder() { return builder_; }
@@ -89,6 +91,7 @@ class GrpcLoop {
   void RunPosted();
 
   Resolver resolver_;
+  UnauthenticatedCalls unauthenticated_calls_;
   grpc::AsyncGenericService unknown_methods_;
   grpc::ServerBuilder builder_;
   const std::unique_ptr<grpc::ServerCompletionQueue> queue_;

@@ -66,6 +66,10 @@ absl::Status GrpcServer::Bind(const std::string& address) {
   return absl::OkStatus();
 }
 
+bool GrpcServer::is_exposed() const {
+  return absl::c_any_of(endpoints_, IsReachableFromOtherMachines);
+}
+
 absl::Status GrpcServer::Listen(const std::string& address,
                                 const std::vector<GrpcService*>& services,
                                 ConnectionTable& connections, const Credentials& credentials,
@@ -86,9 +90,10 @@ absl::Status GrpcServer::Listen(const std::string& address,
   Acceptor::Intakes intakes{AddIntake(builder, credentials_)};
   if (credentials.now()->security.tls_is_optional)
     intakes.plain = AddIntake(builder, grpc::InsecureServerCredentials());
+  loop_->unauthenticated_calls().set_on_overflow(
+      [&connections] { connections.NoteFloodOfCalls(); });
   if (!loop_->StartServer(services)) return CannotListen(address, "gRPC does not start");
-  if (!credentials.now()->security.requires_authentication() &&
-      absl::c_any_of(endpoints_, IsReachableFromOtherMachines)) {
+  if (!credentials.now()->security.requires_authentication() && is_exposed()) {
     LogMessage(logger, LogSeverity::kWarning,
                "listens on " + address +
                    " without authentication: anyone who reaches it can read and change all data. "

@@ -50,6 +50,8 @@ class GrpcServer {
                       size_t message_bytes_max, Logger logger);
   // What Bind() has bound.
   const std::vector<std::string>& endpoints() const { return endpoints_; }
+  // Returns true if other machines may be able to reach one of the endpoints.
+  bool is_exposed() const;
 
   // Refuses new calls, cancels those under way, and waits for their handlers.
   // Idempotent.

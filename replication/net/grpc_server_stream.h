@@ -15,11 +15,13 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "engine/base/out_of_memory.h"
 #include "engine/concurrency/mutex.h"
+#include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_credentials.h"
 #include "replication/net/grpc_loop.h"
 #include "replication/net/grpc_service.h"
@@ -61,6 +63,17 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
 
   Writer& writer() { return writer_; }
 
+  // Authenticates the caller; call it in OnCall. Once the access is revoked, the caller's next
+  // message ends the stream.
+  absl::Status Authorize(Authenticator& authenticator, const grpc::ServerContext& context,
+                         Access needed) {
+    const absl::StatusOr<AccessGrant> grant = authenticator.Grant(context, needed);
+    if (grant.ok()) grant_ = *grant;
+    return grant.status();
+  }
+  bool is_member() const { return grant_ && grant_->is_member; }
+  bool is_revoked() const { return grant_ && grant_->is_revoked(); }
+
   // Ends the stream soon. Does not block. Idempotent.
   void Cancel() {
     writer_.Close();
@@ -73,6 +86,7 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
     explicit Call(GrpcLoop& loop) : counted(loop) {}
     const GrpcLoop::ServerCall counted;
     grpc::ServerContext context;
+    std::optional<UnauthenticatedCalls::Entry> refused;
     Rpc rpc{&context};
     In in;
   };
@@ -85,8 +99,10 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
     method_.await(method_);
     // Before OnCall, which may send: Send() waits for this.
     writer_.Open(call_->rpc);
-    if (const absl::Status status = OnCall(call_->context); !status.ok())
+    if (const absl::Status status = OnCall(call_->context); !status.ok()) {
+      call_->refused.emplace(method_.loop->unauthenticated_calls(), call_->context);
       return call_->rpc.Finish(ToGrpc(status), &finished_);
+    }
     Read();
   }
 
@@ -95,7 +111,8 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
   void OnRead(bool ok) {
     absl::Status status;
     if (ok) {
-      status = CatchOutOfMemory([this] { return OnMessage(std::move(call_->in)); });
+      status = CatchOutOfMemory(
+          [this] { return is_revoked() ? RevokedError() : OnMessage(std::move(call_->in)); });
       call_->in.Clear();
       if (status.ok()) return writer_.AwaitRoom(unsent_max_, [this] { Read(); });
     }
@@ -114,6 +131,7 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
   const GrpcService::Method& method_;
   const size_t unsent_max_;
   Writer writer_;
+  std::optional<AccessGrant> grant_;
   GrpcEvent accepted_{[this](bool ok) { OnAccepted(ok); }};
   GrpcEvent read_{[this](bool ok) { OnRead(ok); }};
   GrpcEvent finished_{[this](bool) { OnFinished(); }};

@@ -1,7 +1,8 @@
 #include "replication/net/grpc_service.h"
 
-#include <grpcpp/support/async_unary_call.h>
+#include <grpcpp/support/async_stream.h>
 
+#include <optional>
 #include <utility>
 
 #include "engine/base/reason.h"
@@ -19,24 +20,37 @@ class ServedUnaryCall {
 
   void Await() {
     grpc::ServerCompletionQueue* const queue = method_.loop->queue();
-    method_.service.RequestAsyncUnary(method_.number, &context_, &request_, &responder_, queue,
-                                      queue, &accepted_);
+    method_.service.RequestAsyncClientStreaming(method_.number, &context_, &responder_, queue,
+                                                queue, &accepted_);
   }
 
  private:
   void OnAccepted(bool ok) {
     if (!ok) return delete this;  // the server is shut down
     method_.await(method_);
+    const absl::Status admitted = handler_.admit ? handler_.admit(context_) : absl::OkStatus();
+    if (!handler_.admit || !admitted.ok())
+      unauthenticated_.emplace(method_.loop->unauthenticated_calls(), context_);
+    if (!admitted.ok()) return Fail(admitted);
+    responder_.Read(&request_, &read_);
+  }
+
+  void OnRead(bool ok) {
+    if (!ok) return Fail(absl::CancelledError("the call ended before its request"));
     // Respond() may free this call before answer() returns. StopServer() waits for
     // both.
     const GrpcLoop::ServerCall answering(*method_.loop);
     const absl::StatusOr<std::string> request = Admit();
     request_.Clear();
     if (!request.ok()) return Fail(request.status());
-    handler_.answer(context_, *request, [this](const auto& reply) { Respond(reply); });
+    handler_.answer(context_, *request, [this](UnaryReply reply) {
+      held_ = std::move(reply.held);
+      Respond(reply.bytes);
+    });
   }
 
   absl::StatusOr<std::string> Admit() const {
+    // The caller may have lost its access while it held the request back.
     if (handler_.admit) {
       if (absl::Status s = handler_.admit(context_); !s.ok()) return s;
     }
@@ -62,7 +76,10 @@ class ServedUnaryCall {
   const GrpcLoop::ServerCall counted_{*method_.loop};
   grpc::ServerContext context_;
   grpc::ByteBuffer request_;
-  grpc::ServerAsyncResponseWriter<grpc::ByteBuffer> responder_{&context_};
+  std::optional<UnauthenticatedCalls::Entry> unauthenticated_;
+  std::shared_ptr<const void> held_;
+  grpc::ServerAsyncReader<grpc::ByteBuffer, grpc::ByteBuffer> responder_{&context_};
+  GrpcEvent read_{[this](bool ok) { OnRead(ok); }};
   GrpcEvent accepted_{[this](bool ok) { OnAccepted(ok); }};
   GrpcEvent finished_{[this](bool) { delete this; }};
 };
@@ -70,7 +87,9 @@ class ServedUnaryCall {
 }  // namespace
 
 void GrpcService::AddUnary(std::string path, UnaryMethod method) {
-  Add(std::move(path), grpc::internal::RpcMethod::NORMAL_RPC,
+  // On the wire, a unary call is a client stream with one message. gRPC reports a stream as soon as
+  // its headers have arrived, but would keep a unary call to itself until the request is complete.
+  Add(std::move(path), grpc::internal::RpcMethod::CLIENT_STREAMING,
       [handler = std::move(method)](const Method& added) {
         (new ServedUnaryCall(added, handler))->Await();
       });

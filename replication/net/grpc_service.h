@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "absl/status/status.h"
@@ -23,9 +24,15 @@
 
 namespace vigil::replication {
 
+struct UnaryReply {
+  absl::StatusOr<std::string> bytes;
+  // An object that is kept until the reply has been sent, or the call has failed.
+  std::shared_ptr<const void> held = nullptr;
+};
+
 // A method with one request and one reply. grpc_unary.h has the other end.
 struct UnaryMethod {
-  using Respond = std::function<void(const absl::StatusOr<std::string>& reply)>;
+  using Respond = std::function<void(UnaryReply)>;
 
   // An error refuses the call. Empty: anybody may call.
   std::function<absl::Status(const grpc::ServerContext&)> admit = {};
@@ -57,7 +64,7 @@ class GrpcService : public grpc::Service {
   void Serve(GrpcLoop& loop);
 
   using Service::RequestAsyncBidiStreaming;
-  using Service::RequestAsyncUnary;
+  using Service::RequestAsyncClientStreaming;
 
  private:
   void Add(std::string path, grpc::internal::RpcMethod::RpcType type,

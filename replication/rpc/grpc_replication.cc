@@ -114,6 +114,7 @@ class ServerLink final : public Link, public GrpcServerStream<v1::FromReplica, v
         compress_(compress) {}
 
   bool Send(Message message) override {
+    if (is_revoked()) Cancel();
     return SendInParts(std::move(message), [this](v1::FromMaster part) {
       grpc::WriteOptions options;
       // Changes nothing if the stream is not compressed.
@@ -127,7 +128,7 @@ class ServerLink final : public Link, public GrpcServerStream<v1::FromReplica, v
 
  private:
   absl::Status OnCall(grpc::ServerContext& context) override {
-    if (absl::Status s = authenticator_.Authenticate(context); !s.ok()) return s;
+    if (absl::Status s = Authorize(authenticator_, context, Access::kMember); !s.ok()) return s;
     if (compress_) context.set_compression_algorithm(GRPC_COMPRESS_DEFLATE);
     id_ = acceptor_.OnAccepted(std::static_pointer_cast<ServerLink>(shared_from_this()));
     return absl::OkStatus();

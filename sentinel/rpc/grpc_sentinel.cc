@@ -148,9 +148,9 @@ std::unique_ptr<replication::GrpcService> MakeSentinelService(Answerer& answerer
   ask.answer = [&](const grpc::ServerContext& context, const std::string& request,
                    UnaryMethod::Respond respond) {
     auto question = AdmitQuestion(authenticator, context, request);
-    if (!question.ok()) return respond(question.status());
+    if (!question.ok()) return respond({question.status()});
     answerer.Answer(*std::move(question),
-                    [respond](const auto& answer) { respond(EncodeAnswer(answer)); });
+                    [respond](const auto& answer) { respond({EncodeAnswer(answer)}); });
   };
   auto service = std::make_unique<replication::GrpcService>();
   service->AddUnary(kAskPath, std::move(ask));

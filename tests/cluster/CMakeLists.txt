@@ -23,7 +23,7 @@ vigil_test(node_memory_test integration SOURCES node/memory_test.cc LINK vigil_l
 # network/: who is let in and who is not, slow links, silent peers.
 vigil_test(network_test integration SOURCES network/*.cc EXCEPT "/host_name_test.cc$"
   LINK vigil_live vigil_fakes vigil_replication_grpc OpenSSL::SSL
-  SLOW NodeFullSync.OneThatLasts* NodeFullSync.OrFrees* */NodeFullSyncBytes.*/0
+  SLOW NodeFullSync.OneThatLasts* */NodeFullSyncBytes.*/0
     NodeSecurity.CertificatesInMemory*)
 # A process of its own, which gets another /etc/hosts.
 vigil_test(host_name_test integration SOURCES network/host_name_test.cc LINK vigil_live)

@@ -1,7 +1,7 @@
 # The files *_group_test.cc have real replicators and engines, in one process.
 vigil_test(front_test unit
   SOURCES *.cc */*.cc EXCEPT "${VIGIL_GRPC_FILES}|/tests/vigil/(collections|recipes|redis|server|testing)/"
-  TOGETHER write+forward+read watch+tasks node+client+config+control+metrics
+  TOGETHER write+forward+read watch+tasks node+client+config+control+metrics+rpc
   LINK vigil_engine_group)
 
 # The edge for forwarded writes, over a Unix socket.

@@ -74,11 +74,25 @@ TEST_F(ConnectionTableTest, OnlyWhoHasAuthenticatedStaysForLong) {
 TEST_F(ConnectionTableTest, OnlyWhoHasAuthenticatedMaySendMuch) {
   Add("10.0.0.1:1");
   Add("10.0.0.2:1");
-  for (const size_t peer : {0, 1}) Send(peer, ConnectionTable::kUnauthenticatedBytesMax);
+  for (const size_t peer : {0, 1}) Send(peer, ConnectionTable::kAnonymousBytesMax);
   EXPECT_EQ(Sweep(), Hosts{});
   table_.Authenticated("ipv4:10.0.0.1:1");
   for (const size_t peer : {0, 1}) Send(peer, 1);
   EXPECT_EQ(Sweep(), Hosts{"10.0.0.2"});
+}
+
+TEST_F(ConnectionTableTest, WhenAllTogetherHaveSentTooMuchTheLargestIsClosed) {
+  constexpr size_t kEach = ConnectionTable::kAnonymousBytesMax;
+  Add("10.0.0.1:1");
+  for (size_t i = 1; i <= ConnectionTable::kAnonymousTotalBytesMax / kEach; ++i) {
+    Add(absl::StrCat("10.0.0.2:", i));
+    Send(i, kEach);
+  }
+  EXPECT_EQ(Sweep(), Hosts{});
+  Send(0, 500);
+  EXPECT_EQ(Sweep(), Hosts{"10.0.0.2"});
+  table_.NoteFloodOfCalls();
+  EXPECT_EQ(Sweep(), Hosts(14, "10.0.0.2"));
 }
 
 TEST_F(ConnectionTableTest, WhereNobodyIsAskedAFirstCallMayBeLarge) {

@@ -77,7 +77,7 @@ class Http2Peer {
   }
 
   // Begins calls, and sends no request.
-  void OpenStreams(uint32_t streams) {
+  void OpenStreams(uint32_t streams, const std::string& path = "/vigil.v1.Sentinel/Ask") {
     // The first call puts its headers into the table of HPACK, so that the
     // others take 15 bytes each.
     std::string first;
@@ -88,7 +88,7 @@ class Http2Peer {
     };
     add(":method", "POST");
     add(":scheme", "http");
-    add(":path", "/vigil.v1.Sentinel/Ask");
+    add(":path", path);
     add(":authority", "a");
     add("content-type", "application/grpc");
     add("te", "trailers");
@@ -180,6 +180,35 @@ TEST_P(Flood, StreamsWithoutABodyEndTheConnection) {
   EXPECT_TRUE(Eventually([&] { return !peer.open(); }));
   RecordProperty("MiB", absl::StrCat(growth.mebibytes()));
   EXPECT_LT(growth.mebibytes(), 256);
+}
+
+// Each connection stays within its bytes, so only the bound on calls helps. They would take 130 MB.
+TEST_P(Flood, LoginsThatNeverSendTheirRequestTakeLittleMemoryAndKeepNobodyOut) {
+  LiveGroup group = Open(1);
+  const std::string address = AddressOf(group.master());
+  const auto flood = [&] {
+    const PeakGrowth growth;
+    std::vector<std::unique_ptr<Http2Peer>> peers;
+    for (int i = 0; i < 40; ++i) {
+      peers.push_back(std::make_unique<Http2Peer>(address, tls()));
+      peers.back()->AwaitSettings();
+      peers.back()->OpenStreams(300, "/vigil.v1.Admission/Challenge");
+    }
+    EXPECT_TRUE(Eventually([&] { return std::ranges::count_if(peers, &Http2Peer::open) < 10; }));
+    while (!peers.empty()) peers.pop_back();  // Each restores the handler of SIGPIPE.
+    return growth.mebibytes();
+  };
+  const int64_t mebibytes = flood();
+  RecordProperty("MiB", absl::StrCat(mebibytes));
+  EXPECT_LT(mebibytes, 28);
+  const SecurityOptions security = group.master().admin().GetOptions().security;
+  const auto client = Client::Connect(
+      {.addresses = {address}, .secret = "what only members know", .tls = security.tls},
+      absl::Seconds(30));
+  ASSERT_EQ(client.status(), absl::OkStatus());
+  // The client's thread also reads the node's sockets, so this figure depends on the scheduler.
+  RecordProperty("MiBMoreWithASecondPoller", absl::StrCat(flood()));
+  EXPECT_EQ((*client)->Set("k", "v").status(), absl::OkStatus());
 }
 
 TEST_P(Flood, IdleConnectionsDoNotBlockAFailover) {

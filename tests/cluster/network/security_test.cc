@@ -270,6 +270,22 @@ TEST(NodeSecurity, ASecretIsReplacedWithoutAGap) {
   EXPECT_THAT(late->status().refusal, HasSubstr("does not match"));
 }
 
+TEST(NodeSecurity, AMemberWhoseSecretIsRemovedLosesItsOpenStreams) {
+  const std::string fresh = "another one, of the same group";
+  Nodes group([&](Options& o) { o.security.secrets = {kSecret, fresh}; });
+  group.options[2].security.secrets = {kSecret};
+  group.options[2].priority = 0;
+  group.Open();
+  ASSERT_TRUE(group.at(2)->Set("forwarded", "before").ok());
+  for (const size_t i : {0, 1})
+    ASSERT_TRUE(group.at(i)->admin().UpdateSecurity({.secrets = {fresh}}).ok());
+  EXPECT_FALSE(group.at(2)->Set("forwarded", "after", {.timeout = absl::Milliseconds(300)}).ok());
+  ASSERT_TRUE(group.SetOnTheMaster("later").ok());
+  EXPECT_TRUE(Eventually([&] { return !group.at(2)->status().linked; }));
+  EXPECT_FALSE(group.at(2)->Exists("later").value());
+  EXPECT_EQ(group.at(0)->Get("forwarded").value().data, "before");
+}
+
 // Changes from one authority to another. Both are trusted in between.
 TEST(NodeSecurity, CertificatesInMemoryAreReplacedWithoutAGap) {
   const TestAuthority old;

@@ -34,8 +34,8 @@ class UnaryChannelTest : public testing::Test {
                          UnaryMethod::Respond respond) {
       ++answered_;
       if (request == "keep") return kept_.set_value(std::move(respond));
-      if (request != "refuse") return respond(request);
-      respond(engine::WithReason(Reason::kLoading, absl::UnavailableError("no")));
+      if (request != "refuse") return respond({request});
+      respond({engine::WithReason(Reason::kLoading, absl::UnavailableError("no"))});
     };
     service_.AddUnary(kEcho, std::move(echo));
     loop_.builder().AddListeningPort(address_, grpc::InsecureServerCredentials());
@@ -100,7 +100,7 @@ TEST_F(UnaryChannelTest, CloseCancelsWhatIsUnderWayAndTakesNoMore) {
   const UnaryResult result = call.get();
   EXPECT_TRUE(result.cancelled && result.sent && result.refusal.ok());
   EXPECT_EQ(channel_.Call(address_, kEcho, "", absl::Seconds(1), nullptr), 0u);
-  respond(std::string("too late"));
+  respond({std::string("too late")});
 }
 
 }  // namespace

@@ -220,7 +220,7 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
 
  private:
   absl::Status OnCall(grpc::ServerContext& context) override {
-    const absl::Status status = authenticator_.Authenticate(context, replication::Access::kWrite);
+    const absl::Status status = Authorize(authenticator_, context, replication::Access::kWrite);
     if (!absl::IsPermissionDenied(status)) return status;
     // Each write gets the refusal: a stream that ends would leave it in doubt.
     denied_ = status;
@@ -243,6 +243,11 @@ class ServerStream final : public GrpcServerStream<v1::ForwardRequest, v1::Forwa
     auto received = BatchFromProto(std::move(in), refusal);
     if (!received.ok()) return received.status();
     auto& [batch, refused] = *received;
+    if (!is_member()) {
+      batch.replica = 0;
+      batch.completes_quorum = false;
+    }
+    batch.from_client = batch.replica == 0;
     if (!refused.replies.empty()) PutAnswer(std::move(refused));
     handler_.Serve(batch, [self = std::static_pointer_cast<ServerStream>(shared_from_this())](
                               ForwardAnswer answer) { self->PutAnswer(std::move(answer)); });

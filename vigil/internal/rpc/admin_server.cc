@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/base/random.h"
+#include "engine/engine.h"
 #include "vigil/internal/rpc/node_calls.h"
 #include "vigil/internal/watch/change_stream.h"
 #include "vigil/internal/write/turn_waiter.h"
@@ -66,7 +67,16 @@ absl::Status AdminServer::Poll(uint64_t call, ChangesRequest request, const Node
                                .done = done});
 }
 
-void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer) {
+AdminServer::SharedReservation AdminServer::NewReservation() const {
+  const size_t max_memory = node_ == nullptr ? 0 : parts_.engine->max_memory();
+  return std::make_shared<ReplyBudget::Reservation>(replies_, ReplyBudget::LimitFor(max_memory));
+}
+
+void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer,
+                        SharedReservation reservation) {
+  // A waiting request takes up to kRequestBytesMax.
+  constexpr size_t kWaitingMax = 32;
+  if (reservation == nullptr) reservation = NewReservation();
   Node* const node = node_;
   if (node == nullptr) {
     return answer(absl::UnavailableError("the node is starting or closing; nothing was changed"));
@@ -88,8 +98,10 @@ void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer) 
       if (absl::Status s = Poll(call, std::move(each), *node); !s.ok()) calls_.Answer(call, s);
       return true;
     } else {
+      if (pool.waiting() >= kWaitingMax) return false;
       return pool
-          .TryPost([this, call, calls = NodeCalls{*node, *parts_.engine, run_, timeout},
+          .TryPost([this, call,
+                    calls = NodeCalls{*node, *parts_.engine, run_, timeout, reservation},
                     own = std::move(each)] { calls_.Answer(call, calls(own)); })
           .ok();
     }
@@ -103,6 +115,10 @@ void AdminServer::Serve(Request request, absl::Duration timeout, Answer answer) 
 
 Executor& AdminServer::PoolFor(const Request& request) {
   if (MethodOf(request).access == Access::kAdmin) return changes_;
+  if (std::holds_alternative<QueryRequest>(request) ||
+      std::holds_alternative<ScanRequest>(request) ||
+      std::holds_alternative<DryRunRequest>(request))
+    return queries_;
   return std::holds_alternative<StatusRequest>(request) ||
                  std::holds_alternative<GetOptionsRequest>(request)
              ? reports_
@@ -131,6 +147,7 @@ void AdminServer::Stop() {
   Close();
   reports_.Stop();
   reads_.Stop();
+  queries_.Stop();
   changes_.Stop();
 }
 

@@ -18,6 +18,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -26,6 +27,7 @@
 #include "engine/engine.h"
 #include "vigil/internal/rpc/admin_message.h"
 #include "vigil/internal/rpc/long_polls.h"
+#include "vigil/internal/rpc/reply_budget.h"
 #include "vigil/internal/tasks/callback_gate.h"
 #include "vigil/node.h"
 
@@ -39,6 +41,7 @@ namespace vigil::admin {
 class AdminServer {
  public:
   using Answer = std::function<void(absl::StatusOr<Reply>)>;
+  using SharedReservation = std::shared_ptr<ReplyBudget::Reservation>;
 
   // What the node's API does not offer.
   struct Parts {
@@ -54,7 +57,10 @@ class AdminServer {
   // Until then requests get kUnavailable. Stop `turns` before this object.
   void Open(Node& node, const Parts& parts);
   // Does not block. `answer` is called on any thread, under no lock.
-  void Serve(Request request, absl::Duration timeout, Answer answer);
+  void Serve(Request request, absl::Duration timeout, Answer answer,
+             SharedReservation reservation = nullptr);
+  // Returns an empty reservation for Serve(). A transport keeps it until the reply has been sent.
+  SharedReservation NewReservation() const;
   LongPolls& polls() { return polls_; }
 
   // Answers the requests that wait, and refuses later ones. Idempotent.
@@ -77,12 +83,16 @@ class AdminServer {
   Parts parts_;                // set before node_
   CallbackGate from_changes_;  // they end after this server
   std::atomic<size_t> awaiting_bytes_{0};
+  ReplyBudget replies_;
   LongPolls polls_;
   // Three pools, so that readers cannot keep an operator out. The first is for calls
   // that never wait.
   Executor reports_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};
   Executor reads_{{.thread = "vigil-admin", .threads_max = 32, .queues = false}};
   Executor changes_{{.thread = "vigil-admin", .threads_max = 8, .queues = false}};
+  // Runs the reads whose size is known only once they have run. The number of threads therefore
+  // bounds their memory.
+  Executor queries_{{.thread = "vigil-admin", .threads_max = 3}};
 };
 
 }  // namespace vigil::admin

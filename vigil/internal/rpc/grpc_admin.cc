@@ -135,7 +135,7 @@ class ReflectionStream final
 
  private:
   absl::Status OnCall(grpc::ServerContext& context) override {
-    return authenticator_.Authenticate(context, Access::kRead);
+    return Authorize(authenticator_, context, Access::kRead);
   }
   absl::Status OnMessage(grpc::ByteBuffer in) override {
     if (in.Length() > kSmallRequestBytesMax)
@@ -146,6 +146,19 @@ class ReflectionStream final
 
   Authenticator& authenticator_;
 };
+
+// The replies that operators and the discovery of the master depend on are never refused.
+absl::StatusOr<std::string> EncodeWithinBudget(const Request& like,
+                                               const absl::StatusOr<Reply>& reply,
+                                               ReplyBudget::Reservation& reservation) {
+  if (!reply.ok()) return reply.status();
+  std::string bytes = EncodeReply(like, *reply);
+  if (MethodOf(like).access == Access::kAdmin || std::holds_alternative<StatusRequest>(like) ||
+      std::holds_alternative<PollRequest>(like))
+    return bytes;
+  if (absl::Status s = reservation.Acquire(bytes.size()); !s.ok()) return s;
+  return bytes;
+}
 
 absl::Status AdmitCaller(Authenticator& authenticator, const grpc::ServerContext& context,
                          Access needed, bool or_witness) {
@@ -172,17 +185,25 @@ UnaryMethod MakeMethod(const Request& like, AdminServer& server, Authenticator& 
                                                const std::string& bytes,
                                                UnaryMethod::Respond respond) {
     absl::StatusOr<Request> request = DecodeRequest(like, bytes);
-    if (!request.ok()) return respond(request.status());
+    if (!request.ok()) return respond({request.status()});
     if (changes) {
       const absl::Status admitted =
           AdmitCaller(authenticator, context, Access::kAdmin, IsForWitnesses(*request));
-      if (!admitted.ok()) return respond(admitted);
+      if (!admitted.ok()) return respond({admitted});
     }
-    server.Serve(*std::move(request), TimeoutOf(context),
-                 [like, respond](const absl::StatusOr<Reply>& reply) {
-                   if (!reply.ok()) return respond(reply.status());
-                   respond(EncodeReply(like, *reply));
-                 });
+    // A poll for changes waits, and must not return data that were written after a revocation.
+    std::optional<replication::AccessGrant> grant;
+    if (std::holds_alternative<ChangesRequest>(like)) {
+      const auto granted = authenticator.Grant(context, Access::kRead);
+      if (!granted.ok()) return respond({replication::RevokedError()});
+      grant = *granted;
+    }
+    const AdminServer::SharedReservation reservation = server.NewReservation();
+    const auto answer = [like, respond, grant, reservation](const absl::StatusOr<Reply>& reply) {
+      if (grant && grant->is_revoked()) return respond({replication::RevokedError()});
+      respond({EncodeWithinBudget(like, reply, *reservation), reservation});
+    };
+    server.Serve(*std::move(request), TimeoutOf(context), answer, reservation);
   };
   return method;
 }

@@ -31,6 +31,7 @@ NodeCalls::Result NodeCalls::operator()(const GetRequest& request) const {
   const std::string_view all = value->data();
   const std::string_view part = all.substr(std::min<uint64_t>(request.offset, all.size()),
                                            request.length.value_or(all.size()));
+  if (absl::Status s = reservation->Acquire(part.size()); !s.ok()) return s;
   return GetReply{{std::string(part), value->version(), value->expires_at()}, *point};
 }
 
@@ -46,6 +47,7 @@ NodeCalls::Result NodeCalls::operator()(const GetManyRequest& request) const {
     return absl::ResourceExhaustedError(
         absl::StrCat("the values have ", bytes, " bytes; allowed in one call: ", kValuesBytesMax));
   }
+  if (absl::Status s = reservation->Acquire(bytes); !s.ok()) return s;
   const absl::StatusOr<Values> values = node.GetMany(keys, {request.database});
   if (!values.ok()) return values.status();
   GetManyReply reply;
@@ -91,7 +93,10 @@ NodeCalls::Result NodeCalls::operator()(const QueryRequest& request) const {
                                     ? Hooks(node.async()).caches()->ObserveForClient(read, outcome)
                                     : internal::Access::Execute(node, read, outcome);
   if (!executed.ok()) return executed;
-  if (outcome.tuple.size() <= kQueryBytesMax) return QueryReply{std::string(outcome.tuple.view())};
+  if (outcome.tuple.size() <= kQueryBytesMax) {
+    if (absl::Status s = reservation->Acquire(outcome.tuple.size()); !s.ok()) return s;
+    return QueryReply{std::string(outcome.tuple.view())};
+  }
   return engine::TooLargeError(absl::StrCat("the result has ", outcome.tuple.size(),
                                             " bytes; allowed for a client: ", kQueryBytesMax,
                                             ". Ask for fewer elements at a time"));

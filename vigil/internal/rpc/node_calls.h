@@ -4,11 +4,13 @@
 #define VIGIL_INTERNAL_RPC_NODE_CALLS_H_
 
 #include <cstdint>
+#include <memory>
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/engine.h"
 #include "vigil/internal/rpc/admin_message.h"
+#include "vigil/internal/rpc/reply_budget.h"
 #include "vigil/node.h"
 
 namespace vigil::admin {
@@ -46,6 +48,8 @@ struct NodeCalls {
   engine::Engine& engine;  // for dry runs only
   uint64_t run;            // as in PollReply
   absl::Duration timeout;
+  // A call acquires it before it copies a large result.
+  std::shared_ptr<ReplyBudget::Reservation> reservation;
 };
 
 }  // namespace vigil::admin
