@@ -114,6 +114,12 @@ struct SecurityOptions {
   // Range: up to 16, of 16 to 1024 bytes, unlike each other and `secrets`.
   std::vector<ClientSecret> clients = {};
 
+  // As in Redis, protected mode keeps a node without credentials away from other machines. If the
+  // node listens on an address other than loopback or a Unix socket, and asks for neither a secret
+  // nor a certificate, Node::Open and Admin::UpdateSecurity fail with kFailedPrecondition. Set this
+  // to false only if everybody who can reach the port may read and change all data.
+  bool protected_mode = true;
+
   // kInvalidArgument names the first option that is out of range. Does not read
   // the files.
   absl::Status Validate() const;

@@ -578,6 +578,9 @@ struct NodeStatus : StoreStatus, ReplicaCounters, DroppedCounters {
   // How many witnesses must agree on a failover; 1 while no witness is there to name its quorum.
   // 0: the group does not rely on witnesses, or the node runs release 0.4.
   int witnesses_needed = 0;
+  // How many callers this node's own port has refused for a wrong or missing credential. A Redis
+  // port counts its own, as acl_access_denied_auth in INFO.
+  uint64_t failed_logins = 0;
 };
 
 }  // namespace vigil

@@ -70,6 +70,7 @@ Allowed ParseOption(const std::string& name, const std::string& text, Options& o
   }
   if (name == "tls_optional")
     return option_text::Parse(text, (tls ? *tls : tls.emplace()).optional);
+  if (name == "protected_mode") return option_text::Parse(text, options.security.protected_mode);
   if (name == "secret") return option_text::Parse(text, options.security.secrets.emplace_back());
   constexpr std::pair<const char*, ClientAccess> kClientSecrets[] = {
       {"read_only_secret", ClientAccess::kReadOnly},
@@ -203,6 +204,8 @@ absl::Status CheckSameOptions(const std::string& owners_lines, const std::string
       !std::ranges::equal(owners->security.clients, others->security.clients, is_same))
     differences.push_back("other secrets");
   if (owners->security.tls != others->security.tls) differences.push_back("other options for TLS");
+  if (owners->security.protected_mode != others->security.protected_mode)
+    differences.push_back("another protected_mode");
   if (differences.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("another process has this data_dir open with ", absl::StrJoin(differences, "; "),

@@ -2,7 +2,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <future>
 #include <string>
+#include <thread>
+#include <vector>
 
 #include "replication/net/grpc_credentials.h"
 #include "tests/cluster/live_group.h"
@@ -81,6 +85,47 @@ TEST_F(AdminAccess, EachSecretAllowsWhatItSays) {
   ASSERT_TRUE((*node_)->admin().UpdateSecurity(options_.security).ok());
   EXPECT_TRUE(writer->Get("k").ok());
   EXPECT_TRUE(absl::IsUnauthenticated(reader->Get("k").status()));
+}
+
+TEST_F(AdminAccess, ARemovedClientLosesItsOpenStreamAndItsWatch) {
+  Open(1);
+  const auto removed = Connect(kWriters).value();
+  const auto kept = Connect(kOperators).value();
+  for (Client* client : {removed.get(), kept.get()}) ASSERT_TRUE(client->Set("k", "1").ok());
+  std::promise<absl::Status> ended;
+  const auto watch = removed->Watch({.prefix = "later"}, [&](const ChangeBatch& batch) {
+    EXPECT_TRUE(batch.changes.empty());
+    if (!batch.status.ok()) ended.set_value(batch.status);
+  });
+  ASSERT_TRUE(watch.ok());
+  ASSERT_TRUE(removed->Get("k").ok());
+  EXPECT_EQ((*node_)->status().failed_logins, 0u);
+
+  options_.security.clients.erase(options_.security.clients.begin() + 1);
+  ASSERT_TRUE((*node_)->admin().UpdateSecurity(options_.security).ok());
+  EXPECT_EQ(kept->Increment("later").value().value, 1);
+  EXPECT_FALSE(removed->Set("k", "2", {.timeout = absl::Milliseconds(300)}).ok());
+  EXPECT_EQ((*node_)->Get("k").value().data, "1");
+  EXPECT_TRUE(absl::IsUnauthenticated(ended.get_future().get()));
+  EXPECT_GT((*node_)->status().failed_logins, 0u);
+}
+
+TEST_F(AdminAccess, NoClientForwardsAScript) {
+  Open(1);
+  EXPECT_EQ(Connect(kOperators).value()->Call("__vigil__:redis-2", {"k"}, "").status().code(),
+            absl::StatusCode::kPermissionDenied);
+}
+
+TEST_F(AdminAccess, LargeReadsBeyondTheBudgetTakeTurns) {
+  Open(1);
+  ASSERT_TRUE((*node_)->admin().ConfigSet({{"max_memory", "64mb"}}).ok());
+  const auto client = Connect(kWriters).value();
+  for (int i = 0; i < 10; ++i)
+    ASSERT_TRUE(client->List("l").PushBack(std::string(900'000, 'v')).ok());
+  std::vector<std::jthread> readers;
+  for (int i = 0; i < 6; ++i)
+    readers.emplace_back(
+        [&] { EXPECT_EQ(client->List("l").Range(0, -1).status(), absl::OkStatus()); });
 }
 
 TEST_F(AdminAccess, AReadThatWaitsGivesItsThreadBackSoon) {

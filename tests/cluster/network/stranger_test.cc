@@ -300,7 +300,8 @@ TEST_F(Stranger, LearnsAndChangesWhereNobodyIsAsked) {
 }
 
 // Opens a node on `host`, and tells whether it warns of strangers as `expected`.
-bool WarnsAs(bool expected, const std::string& host, const SecurityOptions& security = {}) {
+bool WarnsAs(bool expected, const std::string& host,
+             const SecurityOptions& security = {.protected_mode = false}) {
   constexpr char kWarning[] = "without authentication";
   Options options = OptionsOfGroup(1, "")[0];
   const std::string& own = options.members[0].address;
@@ -311,12 +312,24 @@ bool WarnsAs(bool expected, const std::string& host, const SecurityOptions& secu
   return node.AwaitLog("listening on") && node.LogText().find(kWarning) == std::string::npos;
 }
 
-TEST(OpenPort, BeyondLoopbackIsWarnedOf) {
+bool ProtectedModeRefusesToOpenAndToDropTheSecret() {
+  Options options = OptionsOfGroup(1, "")[0];
+  const std::string& own = options.members[0].address;
+  options.listen = "0.0.0.0" + own.substr(own.rfind(':'));
+  if (!absl::IsFailedPrecondition(Node::Open(options).status())) return false;
+  options.security.secrets = {"what only members know"};
+  const auto node = Node::Open(options).value();
+  return absl::IsFailedPrecondition(node->admin().UpdateSecurity({})) &&
+         node->admin().UpdateSecurity({.protected_mode = false}).ok();
+}
+
+TEST(OpenPort, BeyondLoopbackIsRefusedOrWarnedOf) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const auto run = [] {
     // Where that is allowed, nobody can reach these nodes.
     process::EnterSandbox().IgnoreError();
-    return WarnsAs(true, "0.0.0.0") && WarnsAs(true, "[::]") && WarnsAs(false, "127.0.0.1") &&
+    return ProtectedModeRefusesToOpenAndToDropTheSecret() && WarnsAs(true, "0.0.0.0") &&
+           WarnsAs(true, "[::]") && WarnsAs(false, "127.0.0.1", {}) &&
            WarnsAs(false, "0.0.0.0", {.secrets = {"what only members know"}});
   };
   EXPECT_EXIT(std::_Exit(run() ? 0 : 1), testing::ExitedWithCode(0), "");

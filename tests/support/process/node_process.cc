@@ -33,6 +33,8 @@ Options ToOptions(const NodeConfig& config, const std::string& group) {
     options.members.push_back({NodeName(node++), std::string(address)});
   options.data_dir = config.data_dir;
   options.logger = LogToStderr;
+  // The addresses are on loopback, or in network namespaces that nobody else can reach.
+  options.security.protected_mode = false;
   return options;
 }
 

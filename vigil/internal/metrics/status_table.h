@@ -173,6 +173,9 @@ void VisitActivity(auto& s, auto&& row) {
       Counter("keyspace_hits_total", "Keys that reads have found."));
   row("misses", s.misses, Info{kStats, "keyspace_misses"},
       Counter("keyspace_misses_total", "Keys that reads have not found."));
+  row("failed_logins", s.failed_logins, Info{kStats, "failed_logins"},
+      Counter("failed_logins_total",
+              "Callers of the group's protocol that were refused for their credentials."));
   row("dropped_log_lines", s.dropped_log_lines, Info{kStats, "dropped_log_lines"},
       Counter("dropped_log_lines_total", "Lines that the logger was too slow for."));
   row("callback_exceptions", s.callback_exceptions, Info{kStats, "callback_exceptions"},

@@ -136,6 +136,9 @@ absl::Status NodeAdminImpl::SetOptions(const OptionChanges& changes) {
 
 absl::Status NodeAdminImpl::UpdateSecurity(const SecurityOptions& security, Duration timeout) {
   if (guard_.refuses()) return guard_.Refusal();
+  if (parts_.network != nullptr) {
+    if (absl::Status s = parts_.network->CheckProtectedMode(security); !s.ok()) return s;
+  }
   return parts_.security->Update(security, Limit::In(timeout));
 }
 

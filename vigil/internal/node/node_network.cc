@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "replication/auth/authentication.h"
 #include "replication/dns/address.h"
 #include "replication/net/grpc_authentication.h"
 #include "replication/net/grpc_server.h"
@@ -104,6 +105,22 @@ class GrpcNetwork final : public NodeNetwork {
   void Halt() override {
     to_sentinels_.reset();
     streams_.reset();
+  }
+
+  absl::Status CheckProtectedMode(const SecurityOptions& security) const override {
+    const std::optional<TlsOptions>& tls = security.tls;
+    const bool has_credentials = !replication::IsOpen(security.secrets) ||
+                                 (tls && tls->client_certificates && !tls->optional);
+    if (has_credentials || !security.protected_mode || !server_.is_exposed())
+      return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        "protected mode: anybody who reaches ", absl::StrJoin(server_.endpoints(), " or "),
+        " could read and change all data. Give all nodes a secret (security.secrets; in C and "
+        "Python: secret) or certificates. If you trust the whole network, turn the option "
+        "protected_mode off"));
+  }
+  uint64_t failed_logins() const override {
+    return authenticator_ ? authenticator_->failed_logins() : 0;
   }
 
  private:

@@ -49,6 +49,14 @@ class NodeNetwork {
   // Ends streams() and to_sentinels(), which would go on connecting.
   // REQUIRES: those who used them have stopped.
   virtual void Halt() = 0;
+
+  // Returns kFailedPrecondition if SecurityOptions::protected_mode forbids `security` on the address
+  // that this node has bound.
+  virtual absl::Status CheckProtectedMode(const SecurityOptions& /*security*/) const {
+    return absl::OkStatus();
+  }
+  // Returns NodeStatus::failed_logins.
+  virtual uint64_t failed_logins() const { return 0; }
 };
 
 // The arguments must outlive it. `shared_port` may be null.

@@ -335,6 +335,7 @@ absl::Status NodeParts::OpenNetwork() {
   }
   MakeNetwork();
   if (absl::Status s = network->Bind(listen); !s.ok()) return s;
+  if (absl::Status s = network->CheckProtectedMode(options.security); !s.ok()) return s;
   // With a port of 0, this node is the only one in the list.
   if (any_port) options.members[0].address = WithPort(own, network->port());
   return absl::OkStatus();
@@ -555,6 +556,8 @@ void NodeParts::ApplyOptions(const Options& changed) {
 void NodeParts::Tick() {
   policy->Tick();
   ReportReads();
+  if (const uint64_t index = engine->TakeUnreportedFlush())
+    Announce(LogSeverity::kNotice, sentinel::event_names::kFlush, absl::StrCat("at index ", index));
   // These start the threads whose work is due, and those that the system has
   // refused.
   security->Tick();

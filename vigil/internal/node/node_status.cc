@@ -240,6 +240,7 @@ NodeStatus CollectStatus(NodeParts& parts, MonoTime opened) {
                       parts.commands->admission().suspension().empty() &&
                       !(options->refuse_writes_when_isolated && from.isolated);
   to.last_check = from.check;
+  if (parts.network != nullptr) to.failed_logins = parts.network->failed_logins();
   to.alarm = parts.alarm.get();
   to.certificate_expiry = parts.security->certificate_expiry();
   to.last_backup = LastBackupOf(*parts.engine);

@@ -100,6 +100,7 @@ class Node:
         read_only_secret: list[str] | str = _DEFAULT,
         read_write_secret: list[str] | str = _DEFAULT,
         admin_secret: list[str] | str = _DEFAULT,
+        protected_mode: bool = _DEFAULT,
         tls_certificate_file: Path = _DEFAULT,
         tls_key_file: Path = _DEFAULT,
         tls_ca_file: Path = _DEFAULT,
