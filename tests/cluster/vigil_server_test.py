@@ -637,6 +637,50 @@ class WithFiles(Test):
         return servers
 
 
+class UndoAMistake(WithFiles):
+    def follow_the_guide(self, servers):
+        """Runs the commands that recovery.md has for servers."""
+        guide = (pathlib.Path(__file__).parents[2] / "docs/recovery.md").read_text()
+        blocks = guide.split("### With vigil-server")[1].split("```")
+        move, find, restore = (block.removeprefix("sh") for block in blocks[1:6:2])
+
+        def run(server, script):
+            script = script.replace("vigil-6379", f"vigil-{server.port}")
+            path = f"{pathlib.Path(self.deployment.program).parent}:{os.environ['PATH']}"
+            return subprocess.check_output(["sh", "-ec", script], cwd=server.folder, text=True,
+                                           env=os.environ | {"PATH": path})
+
+        first = servers[0]
+        sentinel = self.sentinel(first, "sentinel quorum m 1").start()
+        master = self.group_of_three(list(servers))[0].redis
+        master.hset("order:7", "state", "paid")
+        master.execute_command("QUEUE.PUSH", "mail", "before")
+        master.flushall()
+        master.execute_command("QUEUE.PUSH", "mail", "after")
+        master.set("later", "value")
+        self.assertEqual(master.wait(2, 0), 2)
+        for process in sentinel, *servers:
+            process.stop(signal.SIGTERM)
+        for server in servers:
+            run(server, move)
+        flush = int(run(first, find).split()[0])
+        run(first, restore.replace("1041", str(flush - 1)))
+        for process in *servers, sentinel:
+            process.start()
+        for server in servers:
+            until(lambda: server.redis.hget("order:7", "state") == "paid")
+            self.assertIsNone(server.redis.get("later"))
+            self.assertEqual(server.redis.execute_command("QUEUE.STATUS", "mail")[:2], ["ready", 1])
+        until(lambda: all(map(votes, servers)))
+        self.become_one_group(servers, "after")
+
+    def test_in_strict_mode(self):
+        self.follow_the_guide(strict(self.hosts(3, "--appendonly", "yes")))
+
+    def test_in_available_mode_with_saves(self):
+        self.follow_the_guide(self.hosts(3, "--save", "9000 1", "--write-ack", "1"))
+
+
 class FilesThatDisagree(WithFiles):
     def test_a_strict_group_begins_with_all_its_initial_members(self):
         servers = first, second = strict([self.server(), self.server()])
@@ -1017,6 +1061,14 @@ class Passwords(Test):
 
     def test_a_first_one_another_and_none_by_restarts(self):
         self.change_one_by_one(self.by_restart)
+
+    def test_a_replaced_password_that_is_left_in_masterauth_stops_working(self):
+        servers = self.voters("old")
+        for each in servers:
+            each.redis.config_set("masterauth", "old", "requirepass", "new")
+            self.log_in(each, "new")
+        self.await_withdrawal(servers, "old")
+        self.write(servers, "key")
 
     def test_a_master_that_misses_the_change_returns_as_a_replica(self):
         *others, old = self.voters("old")

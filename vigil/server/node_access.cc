@@ -25,6 +25,9 @@ SecurityOptions NodeAccess::SecurityOf(const Config& from) const {
   SecurityOptions security =
       open_master_ ? OpenSecurityOf(from) : GroupSecurityOf(Completed(from), is_replica_);
   if (!security.tls) security.tls = optional_tls();
+  const std::string foreign = ForeignSecretOf(from);
+  const MutexLock lock(mutex_);
+  if (foreign == unneeded_secret_) std::erase(security.secrets, foreign);
   return security;
 }
 
@@ -105,6 +108,10 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
   const Config present = config();
   is_replica_ = !placement_state.master.empty();
   open_master_ = shut_out_ = false;
+  {
+    const MutexLock lock(mutex_);
+    unneeded_secret_.clear();
+  }
   if (optional_tls()) {  // certificates that have expired must not stop a server that needs none
     const std::optional<TlsOptions> usable = OptionalTlsOf(present, process_);
     const MutexLock lock(mutex_);
@@ -163,6 +170,10 @@ absl::Status NodeAccess::Set(Node& node, const Config& changed) {
 absl::Status NodeAccess::OnDetached(Node& node) {
   const MutexLock turn(turn_);
   const SecurityOptions before = SecurityOf(config());
+  {
+    const MutexLock lock(mutex_);
+    unneeded_secret_.clear();
+  }
   const SecurityOptions after = [&] {
     SecurityOptions security = GroupSecurityOf(Completed(config()), /*as_replica=*/false);
     security.tls = before.tls;
@@ -218,9 +229,39 @@ void NodeAccess::MakeOffers(const NodeStatus& status) {
   }
 }
 
+std::optional<bool> NodeAccess::AskIfNeeded(const std::string& secret,
+                                            const NodeStatus& status) const {
+  if (status.role.role == NodeRole::kMaster) return CountRefusingVoters(status) > 0;
+  if (status.role.master_address.empty() || CountRefusingVoters(status) > 0) return true;
+  ClientOptions client = ClientCredentials();
+  client.addresses = {status.role.master_address};
+  client.secret = secret;
+  const absl::Status login = Client::Connect(client, absl::Seconds(1)).status();
+  if (login.ok() || absl::IsUnauthenticated(login)) return login.ok();
+  return std::nullopt;
+}
+
+void NodeAccess::ReviewForeignSecret(Node& node, const NodeStatus& status) {
+  const std::string foreign = ForeignSecretOf(config());
+  if (foreign.empty() || SystemClock().Mono() < next_review_) return;
+  const std::optional<bool> is_needed = AskIfNeeded(foreign, status);
+  next_review_ = SystemClock().Mono() + absl::Seconds(2);
+  if (!is_needed) return;
+  const MutexLock turn(turn_);
+  const auto exchange = [this](std::string secret) {
+    const MutexLock lock(mutex_);
+    return std::exchange(unneeded_secret_, std::move(secret));
+  };
+  const std::string unneeded = *is_needed ? "" : foreign;
+  const std::string before = exchange(unneeded);
+  // SecretChange keeps the secret for as long as another voter has no other one.
+  if (before != unneeded && !secret_.Set(node, SecurityOf(config())).ok()) exchange(before);
+}
+
 bool NodeAccess::Tick(Node& node, const NodeStatus& status) {
   TakeOffer(node);
   MakeOffers(status);
+  ReviewForeignSecret(node, status);
   process_.WarnOnce("The change of the password is not finished", secret_.Finish(node, status),
                     last_error_);
   Refresh(status.members);

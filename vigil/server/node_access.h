@@ -88,6 +88,11 @@ class NodeAccess {
   void Refresh(const std::vector<MemberStatus>& members);
   // nullopt: it does not answer.
   std::optional<bool> AskIfMasterIsOpen() const;
+  // Lets the node accept ForeignSecretOf only while the group uses that password. Otherwise a
+  // replaced requirepass would stay valid for as long as it is left in masterauth.
+  void ReviewForeignSecret(Node& node, const NodeStatus& status);
+  // Returns whether this server needs `secret` to reach its group, or nullopt if that is not known.
+  std::optional<bool> AskIfNeeded(const std::string& secret, const NodeStatus& status) const;
 
   PortSwitch& port_;
   const Process& process_;
@@ -98,11 +103,13 @@ class NodeAccess {
   std::atomic<bool> shut_out_ = false;
   absl::Status last_error_;
   MonoTime next_offers_;
+  MonoTime next_review_;
   std::atomic<bool> has_offer_ = false;
   Mutex turn_;  // one change of the node's secrets at a time
   mutable Mutex mutex_;
   Config config_ ABSL_GUARDED_BY(mutex_);
   std::optional<TlsOptions> optional_tls_ ABSL_GUARDED_BY(mutex_);
+  std::string unneeded_secret_ ABSL_GUARDED_BY(mutex_);  // See ReviewForeignSecret.
   ServerCredentials offered_ ABSL_GUARDED_BY(mutex_);
   std::optional<Endpoint> offer_to_ ABSL_GUARDED_BY(mutex_);
   // A copy, because `secret_` is locked while it asks other servers.

@@ -84,6 +84,13 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
   return security;
 }
 
+std::string ForeignSecretOf(const Config& config) {
+  const std::string& password = config.Text("masterauth");
+  const bool is_foreign = GroupSecurityOf(config, /*as_replica=*/true).secrets.size() > 1 &&
+                          !MayGuardTheGroup(config, password, /*as_replica=*/false);
+  return is_foreign ? SecretOf(password) : "";
+}
+
 SecurityOptions OpenSecurityOf(const Config& config) {
   SecurityOptions security{.tls = Addresses(config).tls()};
   if (security.tls && !security.tls->client_certificates) security.secrets = {kPublicSecret};

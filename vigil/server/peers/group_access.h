@@ -27,6 +27,9 @@ bool AwaitsPassword(const Config& config);
 // unless that is the login of an administrator, or of the masteruser that `config` names.
 Config WithLogin(Config config, const ServerCredentials& login);
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica);
+// Returns the secret that stands for masterauth, if the server's own Redis port would refuse that
+// password and its node has another secret. Returns an empty string otherwise.
+std::string ForeignSecretOf(const Config& config);
 // Of a group without a password.
 SecurityOptions OpenSecurityOf(const Config& config);
 // As Addresses::OptionalTls. It logs why a server with both ports has none.

@@ -52,13 +52,17 @@ absl::Status SplitBySecretError() {
 
 }  // namespace
 
-bool IsShutOut(const NodeStatus& status) {
+int64_t CountRefusingVoters(const NodeStatus& status) {
   const std::vector<MemberStatus> voters = OtherVoters(status);
   const auto refuses = [&](const PeerStatus& peer) {
     return peer.refusal_reason == Reason::kWrongSecret &&
            std::ranges::count(voters, peer.name, &MemberStatus::name) > 0;
   };
-  return 2 * std::ranges::count_if(status.peers, refuses) > std::ssize(voters) + 1;
+  return std::ranges::count_if(status.peers, refuses);
+}
+
+bool IsShutOut(const NodeStatus& status) {
+  return 2 * CountRefusingVoters(status) > std::ssize(OtherVoters(status)) + 1;
 }
 
 SecurityOptions SecretChange::Load(const std::filesystem::path& file, SecurityOptions wanted) {

@@ -25,6 +25,8 @@ namespace vigil::redis {
 // Whether most voters refuse this node's secret. It has missed a change, then, and would not
 // hear of a new master.
 bool IsShutOut(const NodeStatus& status);
+// Returns how many other voters refuse this node's secrets.
+int64_t CountRefusingVoters(const NodeStatus& status);
 
 class SecretChange {
  public:
