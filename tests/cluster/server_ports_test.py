@@ -2,27 +2,30 @@
 
     server_ports_test.py VIGIL-SERVER [Class[.test] ...]
 
-Each test has a network namespace, in which STRANGER is an address that is not loopback.
+Each test of Ports has a network namespace, in which STRANGER is an address that is not loopback.
 """
 
 import base64
+import contextlib
 import http.client
+import resource
 import socket
 import subprocess
 
 import redis
 
-from server_fixture import Test, enter_sandbox, main, strict, votes
+from server_fixture import Test, cli, enter_sandbox, main, strict, votes
 from deployment import until
 
 STRANGER = "192.0.2.7"
 SETTINGS = 4  # the type of the first frame of HTTP/2
+GREETING = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, SETTINGS]) + bytes(5)
 
 
 def greet(server, host="127.0.0.1"):
     """Begins as gRPC does. Returns the type of the frame that answers, or Redis' error."""
     with socket.create_connection((host, server.port), timeout=60) as link:
-        link.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, SETTINGS]) + bytes(5))
+        link.sendall(GREETING)
         answer = link.recv(7)
     return answer.decode() if answer.startswith(b"-") else answer[3]
 
@@ -113,6 +116,41 @@ class Ports(Test):
         self.assertEqual((self.scrape(), self.scrape("127.0.0.1")), (403, 200))
         server.redis.config_set("requirepass", "p")
         self.assertEqual([self.scrape(password=each) for each in (None, "q", "p")], [401, 401, 200])
+        self.assertEqual(server.redis.info()["acl_access_denied_auth"], 1)
+
+
+class BeforeLogin(Test):
+    def connect(self, server, data):
+        link = socket.create_connection(("127.0.0.1", server.port), timeout=60)
+        self.addCleanup(link.close)
+        with contextlib.suppress(ConnectionError):
+            link.sendall(data)
+        return link
+
+    def test_connections_with_large_buffers_share_a_budget(self):
+        server = self.server(password="p").start().ready()
+        small = self.connect(server, b"AUTH")
+        for _ in range(100):
+            self.connect(server, b"*10\r\n" + b"$16000\r\n%s\r\n" % bytes(16000) * 9)
+        until(lambda: server.redis.info()["total_connections_received"] > 100)
+        until(lambda: server.redis.info()["connected_clients"] < 30)
+        small.sendall(b" p\r\n")
+        self.assertEqual(small.recv(9), b"+OK\r\n", "the others were closed only by the timeout")
+
+    def test_idle_connections_are_bounded_and_keep_nobody_out(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+        server = self.server(password="p").start().ready()
+        for _ in range(1700):
+            self.connect(server, b"*")
+        self.assertLess(redis.Redis(port=server.port, password="p").info()["connected_clients"], 1600)
+
+    def test_headers_neither_fill_the_log_nor_forge_a_line(self):
+        server = self.server(password="p").start().ready()
+        headers = b"\0\2te\x08x\nFORGED" * 200
+        self.connect(server, GREETING + len(headers).to_bytes(3, "big") + b"\1\4\0\0\0\1" + headers)
+        self.assertEqual(cli(server, "status", password="p").stderr, "")
+        self.assertNotIn("\nFORGED", self.deployment.logs())
+        self.assertLess(self.deployment.logs().count("FORGED"), 10)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ vigil_library(vigil_first_bytes SOURCES port/first_bytes.cc)
 # The rest but main(), for its tests. They link the node after it.
 vigil_library(vigil_server_parts SOURCES *.cc */*.cc
   EXCEPT "/server/(placement.*|.*/server_info|.*/master_view|.*/first_bytes|main).cc$"
-  LINK vigil_dashboard vigil_first_bytes vigil_server_cores vigil_redis_replica)
+  LINK vigil_dashboard vigil_first_bytes vigil_server_cores vigil_redis_replica gRPC::grpc++)
 
 # vigil_engine is for engine/concurrency, which a shared libvigil does not export.
 vigil_tool(vigil-server SOURCES main.cc

@@ -19,6 +19,7 @@
 #include "vigil/redis/dispatch/rights.h"
 #include "vigil/redis/dispatch/service.h"
 #include "vigil/server/modes.h"
+#include "vigil/server/process/grpc_log.h"
 #include "vigil/server/process/openssl_policy.h"
 #include "vigil/server/process/system.h"
 
@@ -179,6 +180,7 @@ int main(int argc, char** argv) {
   // Debian's Abseil would otherwise record the order of all locks that gRPC takes.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   vigil::redis::KeepOpenSslAtExit();
+  vigil::redis::LimitGrpcLog();
 #ifdef __GLIBC__
   // After one large value glibc would raise both, and keep up to 64 MiB free for each thread.
   mallopt(M_MMAP_THRESHOLD, 2 << 20);

@@ -36,6 +36,8 @@ std::optional<HttpResponse> RefusalOf(const HttpRequest& request, Service& servi
   const auto redis = service.options();
   const Login anonymous = service.users().Anonymous();
   auto user = UserOf(request, service.users());
+  if (user == nullptr && !request.authorization.empty())
+    service.statistics().Add(Counter::kDeniedAuth);
   if (user == nullptr && anonymous.authenticated) user = anonymous.user;
   if (user == nullptr || !MayReadInfo(*user)) {
     return HttpResponse{.status = "401 Unauthorized",
