@@ -9,6 +9,7 @@ option(VIGIL_BUILD_REDIS "Build vigil::redis; needs asio" ${PROJECT_IS_TOP_LEVEL
 option(VIGIL_BUILD_LUA "Give vigil::redis scripts; needs Lua 5.1 with cjson and bit" ON)
 option(VIGIL_BUILD_BENCHMARKS "Build the benchmarks" OFF)
 option(VIGIL_INSTALL "Add the install rules" ${PROJECT_IS_TOP_LEVEL})
+option(VIGIL_HARDEN "Build with Debian's hardening flags; needs an optimised build" OFF)
 option(VIGIL_FUZZ "Build the fuzz targets for libFuzzer; needs clang" OFF)
 set(VIGIL_SANITIZE "" CACHE STRING "Sanitizers for everything: address,undefined or thread")
 
@@ -62,6 +63,14 @@ endif()
 # AddressSanitizer reports anyway.
 if(VIGIL_SANITIZE STREQUAL "address,undefined" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-fsanitize-address-outline-instrumentation -fno-sanitize=null,object-size)
+endif()
+
+# These are the flags of `DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags` on Debian 12.
+# Some compilers define _FORTIFY_SOURCE themselves, and would warn of a second definition.
+if(VIGIL_HARDEN)
+  add_compile_options(-fstack-protector-strong -Wformat -Werror=format-security
+    -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+  add_link_options(-Wl,-z,relro -Wl,-z,now)
 endif()
 
 if(VIGIL_FUZZ)

@@ -260,6 +260,16 @@ class Sources(PackageTest):
         self.assertNotRegex(targets, "engine_test|three_node_demo|package:")
         self.assertIn("CMAKE_BUILD_TYPE:STRING=\n", (build / "CMakeCache.txt").read_text())
 
+    @unittest.skipUnless(LIBRARIES == "/usr", "the preset uses Debian's libraries")
+    def test_the_release_preset_has_debians_hardening_flags(self):
+        run(CMAKE, "-S", ROOT, "--preset", "release", "-B", self.directory / "build")
+        commands = run("ninja", "-C", self.directory / "build", "-t", "commands", "vigil-server", "vigil-host")
+        for line in commands.splitlines():
+            if " -c " in line:
+                self.assertRegex(line, "-fstack-protector-strong .*-D_FORTIFY_SOURCE=2")
+            elif re.search(r" -o \S*(vigil-server|vigil-host|libvigil-c.so)", line):
+                self.assertIn("-Wl,-z,relro -Wl,-z,now", line)
+
     def test_a_rocksdb_that_is_not_known_to_work_is_refused_unless_it_is_named(self):
         (self.directory / "RocksDBConfig.cmake").write_text(
             "add_library(RocksDB::rocksdb INTERFACE IMPORTED)")
