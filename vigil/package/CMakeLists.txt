@@ -111,7 +111,8 @@ set(programs COMPONENT vigil_programs)
 if(VIGIL_BUILD_TOOLS)
   install_gzipped(man/vigil-cli.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 ${programs})
   # Errors and man pages point to them.
-  install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/vigil ${programs})
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/vigil
+    ${programs} PATTERN api EXCLUDE)
   install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/vigil ${programs})
 endif()
 if(VIGIL_BUILD_TOOLS AND VIGIL_BUILD_REDIS)
