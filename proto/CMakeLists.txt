@@ -9,10 +9,10 @@ foreach(file IN LISTS protos)
   add_custom_command(
     OUTPUT ${out}.pb.cc ${out}.pb.h
     COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${include} ${file}
-    DEPENDS ${protos}  # all: one file may import another
+    DEPENDS ${protos}  # All files, because one file may import another
     COMMENT "Generating ${stem}.pb"
     VERBATIM)
-  # Each of these defines the same static names.
+  # No unity build, because every generated file defines the same static names.
   set_source_files_properties(${out}.pb.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   list(APPEND generated ${out}.pb.cc)
 endforeach()
@@ -33,10 +33,10 @@ list(APPEND generated ${out}.inc)
 
 add_library(vigil_proto STATIC ${generated})
 target_include_directories(vigil_proto SYSTEM PUBLIC ${include})
-# Protobuf's assertions check nothing of ours.
+# Disable protobuf's assertions, which do not check Vigil's code.
 target_compile_definitions(vigil_proto PRIVATE NDEBUG)
 if(VIGIL_SANITIZE)
-  target_compile_options(vigil_proto PRIVATE -O0)  # compiles sooner
+  target_compile_options(vigil_proto PRIVATE -O0)  # Compiles faster.
 endif()
 target_link_libraries(vigil_proto PUBLIC protobuf::libprotobuf gRPC::grpc++)
 set_property(GLOBAL APPEND PROPERTY VIGIL_LAYERS vigil_proto)

@@ -1,4 +1,4 @@
-// Async: the writes and reads of a Node or Client that wait, without a thread that waits for them.
+// Async: non-blocking versions of the writes and reads of a Node or Client.
 //
 //   const vigil::AsyncOperation set =
 //       node->async().Set("cart:42", cart, {.ack = vigil::Ack::kQuorum})
@@ -7,15 +7,14 @@
 //
 //   auto value = co_await node->async().Get("cart:42");  // coroutine.h
 //
-// Every asynchronous call, also that of a handle or a recipe, returns a Deferred. The call
-// begins with its Then(done), or when it is awaited.
+// Every asynchronous call returns a Deferred, including the calls of handles and recipes. The call
+// begins when Then(done) is called on the Deferred, or when the Deferred is awaited.
 //
-// On the master, a call applies the write as the Node method of that name does:
-// on the caller's thread, before Then returns. On a replica it sends the write to
-// the master and returns. A call never blocks: if the log is full at the
-// moment, or a max_unreplicated_ bound is reached, the result is
-// kResourceExhausted and nothing was applied. Only the wait for the Ack goes on
-// after the return, until the time-out.
+// On the master, a call applies the write on the caller's thread before Then returns, like the Node
+// method of the same name. On a replica, the call sends the write to the master and returns. A call
+// never blocks: if the log is full or a max_unreplicated_ bound is reached, the result is
+// kResourceExhausted and nothing was applied. Only the wait for the Ack continues after the return,
+// until the time-out.
 //
 // AsyncOperation::status says whether the call was accepted. If it was not,
 // nothing was done, and `done` is destroyed without being called. If it was,
@@ -35,13 +34,14 @@
 // still sent to the master, for up to half of Options::close_timeout. Then the
 // calls that still wait end with kCancelled, before the destructor returns.
 //
-// A client is like a replica, but its writes wait out the master's back-pressure. Its reads
-// and Update take turns on up to eight threads, and go on after Cancel() once they have begun.
-// It refuses Read (kUnimplemented). Its destructor gives writes a second to end.
+// A Client behaves like a replica, except that its writes wait while the master applies
+// back-pressure. A client runs its reads and Update calls on a pool of up to eight threads, and
+// Cancel() does not stop them once they have begun. A client does not support Read
+// (kUnimplemented). The destructor of a client waits up to a second for outstanding writes.
 //
 // Thread-safety: all methods may be called from any thread, including from
 // callbacks.
-// Lifetime: that of the node or client.
+// Lifetime: valid as long as the node or client.
 #ifndef VIGIL_ASYNC_H_
 #define VIGIL_ASYNC_H_
 
@@ -92,9 +92,9 @@ class [[nodiscard]] AsyncOperation {
   const absl::Status& status() const { return status_; }
   bool accepted() const { return status_.ok(); }
 
-  // Stops waiting: `done` soon gets kCancelled, or the result if the master has
-  // already sent it. A write is not undone. Does nothing
-  // if the call already has its answer. A pop still delivers what it has taken.
+  // Stops waiting for the call. `done` soon receives kCancelled, or the result if the master has
+  // already sent it. A write is not undone, and a pop still delivers the elements that it has
+  // removed. Does nothing if the call has already completed.
   void Cancel() const;
 
  private:
@@ -105,20 +105,21 @@ class [[nodiscard]] AsyncOperation {
   uint64_t number_ = 0;
 };
 
-// Takes the result of an asynchronous call.
+// A callback that receives the result of an asynchronous call.
 template <typename T>
 using Done = absl::AnyInvocable<void(absl::StatusOr<T>)>;
 
-// A call that has not begun: what async() returns in place of absl::StatusOr<T>. It has a copy
-// of the arguments. Lifetime: it must not be begun after its store has ended.
+// A call that has not begun yet. The methods of async() return a Deferred<T> in place of an
+// absl::StatusOr<T>. The Deferred holds a copy of the arguments.
+// Lifetime: the call must not be begun after its store was destroyed.
 template <typename T>
 class [[nodiscard]] Deferred {
  public:
-  // begin(done) begins another Deferred.
+  // Then(done) will call begin(done), which starts the work, usually by beginning another Deferred.
   template <std::invocable<Done<T>> Begin>
   Deferred(Begin begin) : begin_(std::move(begin)) {}  // NOLINT
 
-  // Begins the call. Then(nullptr) does so without asking for its result.
+  // Begins the call. Pass nullptr to ignore the result.
   AsyncOperation Then(Done<T> done) const { return begin_(std::move(done)); }
 
  private:
@@ -160,7 +161,8 @@ class Async : public Collections<Async> {
   Deferred<Receipt> Publish(std::string_view channel, std::string_view message,
                             const WriteOptions& options = {});
   Deferred<BatchResult> Write(const Batch& batch, const WriteOptions& options = {});
-  // If it is forwarded, it waits out the master's back-pressure, as a blocking call does.
+  // Unlike the other asynchronous writes, a Call that is forwarded to the master does not fail
+  // under back-pressure. It waits on the master, as a blocking call does.
   Deferred<CallResult> Call(std::string_view name, Items<KeyName> keys, std::string_view argument,
                             const CallOptions& options = {});
   Deferred<Receipt> FlushDatabase(const WriteOptions& options = {});
@@ -168,18 +170,19 @@ class Async : public Collections<Async> {
   Deferred<Receipt> SwapDatabases(int a, int b, const WriteOptions& options = {});
   Deferred<Receipt> Wait(const LogPosition& write, Ack ack, Duration timeout = absl::Seconds(5));
 
-  // On the master `body` runs before Then returns; on a replica it runs on the
-  // callback thread, so later writes may overtake it. kUnknown: `body` threw an exception.
+  // Runs `body` as a transaction, like Store::Update. On the master `body` runs before Then
+  // returns. On a replica it runs on the callback thread, so later writes may overtake it. The
+  // result is kUnknown if `body` threw an exception.
   Deferred<Receipt> Update(Items<KeyName> keys, Body body, const TransactOptions& options = {});
 
-  // As Node::Read, but `read` runs on the node's callback thread. A time-out
-  // may be reported 100 ms late, or a second late while the disk of this
-  // node hangs. kUnknown: `read` threw an exception.
+  // Like Node::Read, but `read` runs on the node's callback thread. A time-out may be reported 100
+  // ms late, or a second late while the disk of this node hangs. The result is kUnknown if `read`
+  // threw an exception.
   Deferred<ReadPoint> Read(const Freshness& freshness, std::function<void()> read,
                            Duration timeout = absl::Seconds(5));
 
  private:
-  friend class HookedAsync;  // every Async is one
+  friend class HookedAsync;  // The only subclass.
 
   Async() = default;
   ~Async() = default;

@@ -1,12 +1,12 @@
-// Backups: Admin::Backup makes one while the node serves; the functions here
-// check and restore it without a node.
+// Functions that verify and restore a backup without a running node. Admin::Backup creates backups
+// while the node is serving.
 //
-// A backup holds everything that was persisted when it was begun. On the file
-// system of the data_dir it takes little space, because unchanged files are
-// shared. It reads all of them, for their checksums.
+// A backup contains everything that was persisted when the backup began. On the file system of the
+// data_dir a backup takes little space, because unchanged files are shared. Creating a backup still
+// reads all files, to compute their checksums.
 //
-// Thread-safety: thread-safe. A second restore to the same data_dir is refused
-// while the first is under way.
+// Thread-safety: thread-safe. A second restore to the same data_dir is refused while the first is
+// in progress.
 #ifndef VIGIL_BACKUP_H_
 #define VIGIL_BACKUP_H_
 
@@ -25,14 +25,14 @@
 namespace vigil {
 
 struct BackupInfo {
-  std::string group;     // that was backed up; empty: a private store
-  std::string lineage;   // identity of the data set
-  LogPosition position;  // the end of its log (WatchOptions::after)
+  std::string group;     // The group that was backed up. Empty for a private store.
+  std::string lineage;   // The identity of the data set.
+  LogPosition position;  // The end of the backup's log. Can be used as WatchOptions::after.
   uint64_t files = 0;
   uint64_t bytes = 0;
-  // When it was begun, by its node's clock; the infinite past: not recorded.
+  // When the backup began, by the node's clock. InfinitePast() if the time was not recorded.
   absl::Time created_at = absl::InfinitePast();
-  uint64_t keys = 0;  // that the node had then, in all databases
+  uint64_t keys = 0;  // The number of keys in all databases when the backup began.
 };
 
 // Called with the progress about ten times a second, on a thread other than the
@@ -50,15 +50,16 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& dir,
                                         const OnProgress& on_progress = nullptr,
                                         const TaskOptions& options = {});
 
-// Restores the backup in `dir` to node.data_dir, completely or not at all. (If
-// the process dies at the very end, Node::Open refuses the data_dir: remove it,
-// and restore again.) The data_dir must be missing or empty. It must not be a
-// mount point, because a copy made beside it is renamed to it. The node that is
-// opened on it has the data and a new identity. Its group forms once all of
-// node.members are running, each of them empty or restored in the same way; the
-// one with the newest data becomes master. `node` has no `join`, but any of the
-// nodes may be opened with it: the data_dir remembers the members. The backup of a private store fits
-// any group, and any backup fits a private store.
+// Restores the backup in `dir` to node.data_dir, completely or not at all. (If the process dies at
+// the very end, Node::Open refuses the data_dir. Remove the directory and restore again.) The
+// data_dir must be missing or empty. It must not be a mount point, because the backup is copied to
+// a sibling directory that is then renamed.
+//
+// A node opened on the restored directory has the data and a new identity. Its group forms once all
+// of node.members are running, each either empty or restored in the same way. The member with the
+// newest data becomes master. `node.join` must be empty here, but the nodes may later be opened
+// with `join`, because the data_dir remembers the members. The backup of a private store can be
+// restored into any group, and any backup can be restored into a private store.
 //   kInvalidArgument     an option is out of range, there is no data_dir, or
 //                        join is set
 //   kFailedPrecondition  as for VerifyBackup; or the backup belongs to another

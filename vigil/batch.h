@@ -5,18 +5,19 @@
 //                                .Increment("account:1", -100)
 //                                .Increment("account:2", 100));
 //
-// The operations are applied in order, and each sees the effects of those
-// before it. If one fails, or its condition does not hold, none is applied.
-// (Other keys are evicted only for a batch that can then be applied. They stay
-// evicted if another writer comes first, and takes the room or breaks a condition.)
-// Their effects are one record of the log: memory, disk and every replica have
-// all of them or none. A reader that has seen one of them sees all from then on,
-// and GetMany and KeyCount see all of them or none. Scan and ForEach read one key
-// after the other, so a batch may come between two keys.
+// The operations are applied in order, and each sees the effects of the earlier ones. If an
+// operation fails or its condition does not hold, no operation is applied. (Other keys are evicted
+// only if that makes enough room for the batch. They stay evicted if a concurrent writer then uses
+// up the room or breaks a condition.)
 //
-// Readers of its keys wait for a batch, so its work is limited. An operation that
-// renames or returns a value copies all of it; a batch that would copy more than
-// 256 MiB is refused (kInvalidArgument).
+// The effects of a batch are one log record, so memory, the disk and every replica have either all
+// of them or none. A reader that has seen one effect sees all of them from then on. GetMany and
+// KeyCount see a batch atomically. Scan and ForEach read one key after the other, so a batch may be
+// applied between two keys.
+//
+// A batch blocks the readers of its keys, so the work it may do is limited. An operation that
+// renames or returns a value copies the whole value. A batch that would copy more than 256 MiB is
+// refused (kInvalidArgument).
 //
 // Thread-safety: thread-compatible. A batch copies its arguments.
 #ifndef VIGIL_BATCH_H_
@@ -34,7 +35,7 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Conditions and expiry of one Set in a batch: as in SetOptions.
+// The conditions and expiry of a Set in a batch. SetOptions describes the fields.
 struct BatchSetOptions {
   Duration ttl = absl::InfiniteDuration();
   absl::Time expires_at = absl::InfiniteFuture();
@@ -44,27 +45,27 @@ struct BatchSetOptions {
   int database = 0;
 };
 
-// As in IncrementOptions.
+// The options of an Increment in a batch. IncrementOptions describes the fields.
 struct BatchIncrementOptions {
   Duration ttl = absl::InfiniteDuration();
   int64_t max = INT64_MAX;
   int database = 0;
 };
 
-// Of a Delete or an Expire in a batch: as in SetOptions.
+// The options of a Delete or an Expire in a batch. SetOptions describes the fields.
 struct BatchCondition {
   std::optional<uint64_t> if_version = {};
   int database = 0;
 };
 
-// As in RenameOptions.
+// The options of a Rename in a batch. RenameOptions describes the fields.
 struct BatchRenameOptions {
   bool only_if_absent = false;
   int database = 0;
 };
 
-// Each method adds an operation that does what the method of the same name of
-// Node does. Node::Write checks them, and returns their errors.
+// Each method adds an operation that behaves like the Node method of the same name. Node::Write
+// validates the operations and returns their errors.
 class Batch {
  public:
   Batch& Set(std::string_view key, std::string_view value, const BatchSetOptions& options = {});
@@ -96,7 +97,9 @@ class Batch {
   friend struct internal::Access;
 
   size_t size_ = 0;
-  Ack fence_ack_ = Ack::kMemory;  // see LockGuard::Fenced
+  // If LockGuard::Fenced created this batch, the lock's Ack. The write waits for it as well as for
+  // its own Ack.
+  Ack fence_ack_ = Ack::kMemory;
   std::string commands_;
 };
 

@@ -8,11 +8,12 @@
  * Get, set and delete are calls. Everything else is a Redis command, sent through the
  * socket that vigil_connect returns. docs/c.md has examples.
  *
- * Processes: by default the node runs in this process, and no other one can open its data_dir. With
- * the option `shared yes` it runs in a *host* process, to which every opener attaches through the
- * Unix socket `redis.sock` in that directory. Each call then costs a round trip. The first opener
- * starts the host, and any opener starts another if it dies; calls wait for that. A forked child
- * can use its parent's vigil_node only if that is shared, and gets VIGIL_FAILED_PRECONDITION otherwise.
+ * Processes: by default the node runs in this process, and no other process can open its data_dir.
+ * With the option `shared yes` it runs in a *host* process, to which every opener attaches through
+ * the Unix socket `redis.sock` in that directory. Each call then costs a round trip. The first
+ * opener starts the host, and any opener starts another if it dies; calls wait for that. A forked
+ * child can use its parent's vigil_node only if the node is shared, and gets
+ * VIGIL_FAILED_PRECONDITION otherwise.
  *
  * Errors: a function returns VIGIL_OK or another code. A NULL pointer is VIGIL_INVALID_ARGUMENT,
  * except for `options`, `receipt`, `error`, and a key or a value of size 0. No C++ exception leaves
@@ -34,7 +35,8 @@
 extern "C" {
 #endif
 
-/* The numbers are those of Abseil and gRPC. Their other codes occur, too. */
+/* Result codes. The numbers match the status codes of Abseil and gRPC. Status codes that are not
+ * listed here can also occur. */
 enum {
   VIGIL_OK = 0,
   VIGIL_CANCELLED = 1, /* the node is closed, or was closed during a write */
@@ -54,36 +56,37 @@ typedef struct vigil_node vigil_node;
 typedef struct vigil_options vigil_options;
 typedef struct vigil_error vigil_error;
 
-/* Such as "0.4.0". The text is static. */
+/* Returns the library's version, such as "0.4.0". The string is static. */
 const char* vigil_version(void);
 
 /* Frees a value, a receipt or a text that the library has returned. NULL is allowed. */
 void vigil_free(char* bytes);
 
-/* --- Errors. `*error` must be NULL, or an earlier error. A function that fails destroys that, and
- * stores a new one. VIGIL_NOT_FOUND is no failure, and leaves it alone, as VIGIL_OK does. */
+/* --- Errors. `*error` must be NULL, or an earlier error. A function that fails destroys the
+ * earlier error and stores a new error. VIGIL_OK and VIGIL_NOT_FOUND are not failures, and leave
+ * `*error` unchanged. */
 
 int vigil_error_code(const vigil_error* error);
-/* Says what to do. Valid until the error is destroyed. */
+/* Returns a message that says what to do. The string is valid until the error is destroyed. */
 const char* vigil_error_message(const vigil_error* error);
-/* Of the error of a set or a delete: 1 if the write may have been applied all the same; 0 if it
- * was not, and is safe to repeat. */
+/* For the error of a set or a delete, returns 1 if the write may have been applied despite the
+ * error. Returns 0 if the write was not applied, and is safe to repeat. */
 int vigil_error_may_have_been_applied(const vigil_error* error);
 void vigil_error_destroy(vigil_error* error);
 
 /* --- The options of a get, set or delete; NULL stands for the defaults. Many threads may use one
- * object, while nobody changes it. A call refuses an option that is not for it.
+ * object, while nobody changes it. A call refuses an option that does not apply to it.
  *
- *   database   its number; 0 by default
+ *   database   the number of the database; 0 by default
  *   timeout    0s to 1m; 5s by default
- *   ack        of a write: memory, disk, quorum, quorum-durable, or a number of replicas
+ *   ack        for writes: memory, disk, quorum, quorum-durable, or a number of replicas
  *              (docs/guarantees.md); by default the node's default_ack
- *   ttl        of a set, such as 90s; by default the key does not expire
- *   freshness  of a get: local (the default), linearizable, the greatest age such as 500ms, or the
+ *   ttl        for vigil_set: the time to live, such as 90s; by default there is no expiry
+ *   freshness  for gets: local (the default), linearizable, a maximum age such as 500ms, or the
  *              receipt of a write that the get must see
  */
 
-/* NULL: the process is out of memory. */
+/* Returns a new options object, or NULL if the process is out of memory. */
 vigil_options* vigil_options_create(void);
 int vigil_options_set(vigil_options* options, const char* name, const char* value,
                       vigil_error** error);
@@ -95,77 +98,82 @@ void vigil_options_destroy(vigil_options* options);
  *
  * `lines` has a line for each option: its name, a space, and its value. Lines that begin
  * with # are comments. "" is a private store in memory. The names and values are those of
- * vigil/options.h, where OptionTexts explains them. Beside those:
+ * vigil/options.h, where OptionTexts explains them. In addition:
  *
  *   members a=10.0.0.1:7000,b=10.0.0.2:7000     join 10.0.0.1:7000,10.0.0.2:7000
  *   autopilot yes                               secret TEXT (a line for each)
  *   tls_certificate_file, tls_key_file and tls_ca_file PATH
- *   tls_optional yes
+ *   tls_optional yes                            protected_mode no
  *   read_only_secret, read_write_secret and admin_secret TEXT: for clients (a line for each)
  *   log_descriptor 5    gets the node's log, in lines that begin with "debug ", "notice " or
  *                       "warning ". Keep it open until vigil_close has returned. Without it,
  *                       warnings go to standard error.
  *
- * These say where the node runs. The last three are only for a shared node, which logs to the file
- * `host-log.txt` in its directory.
+ * The following options say where the node runs. The last three apply only to a shared node, which
+ * logs to the file `host-log.txt` in its directory.
  *
  *   shared yes
- *   socket_dir PATH     for the socket of a node without a data_dir
- *   idle_timeout 30s    a host that this process starts closes when nobody has been attached for so long
- *   open_timeout 5m     if the host has not answered by then, the call returns VIGIL_OK, and later calls
- *                       report any failure of its start
+ *   socket_dir PATH     the directory for the socket of a node without a data_dir
+ *   idle_timeout 30s    a host that this process starts closes when nobody has been attached for
+ *                       this long
+ *   open_timeout 5m     if the host has not answered by then, the call returns VIGIL_OK, and later
+ *                       calls report any failure of its start
  *   revision 0          a number that you raise when you change an option or Vigil's version
  *
- * An opener replaces a host of a lower revision, and accepts one of a higher revision. With the same
- * revision it must give the same options: VIGIL_FAILED_PRECONDITION names those that differ.
- * VIGIL_PERMISSION_DENIED: the directory is another user's. Root may attach to a running host. */
+ * An opener replaces a host of a lower revision, and accepts one of a higher revision. With the
+ * same revision it must give the same options: VIGIL_FAILED_PRECONDITION names the options that
+ * differ. VIGIL_PERMISSION_DENIED means that the directory belongs to another user. Root may attach
+ * to a running host. */
 int vigil_open(const char* lines, vigil_node** node, vigil_error** error);
 
 /* Waits until the node has its group's data, and is the master or is linked to it. */
 int vigil_wait_ready(vigil_node* node, uint32_t timeout_ms, vigil_error** error);
 
-/* Of a shared node, this only detaches. Otherwise a master hands its role over; then the
- * data are synced, and the node's memory is freed. Calls of this process that wait are cancelled.
- * `node` itself stays valid, and takes a few KiB for ever: later calls return VIGIL_CANCELLED, and
- * vigil_close the same as before. */
+/* Closes the node. For a shared node, this only detaches the process. Otherwise a master hands its
+ * role over, the data are synced, and the node's memory is freed. Waiting calls of this process are
+ * cancelled. The pointer `node` stays valid, and its few KiB are never freed. Later calls return
+ * VIGIL_CANCELLED, and a repeated vigil_close returns the same result as the first. */
 int vigil_close(vigil_node* node, vigil_error** error);
 
 /* Reads a string; on a replica it may be stale, unless the option `freshness` is set.
- * `*value` becomes a copy, with a zero behind its `*value_size` bytes: give it to vigil_free.
- * VIGIL_NOT_FOUND: there is no such key. Unless the result is VIGIL_OK, `*value` is NULL. */
+ * Stores a copy of the value in `*value`, followed by a zero byte that `*value_size` does not
+ * count. Free the copy with vigil_free. Returns VIGIL_NOT_FOUND if there is no such key. Unless the
+ * result is VIGIL_OK, `*value` is NULL. */
 int vigil_get(vigil_node* node, const vigil_options* options, const char* key, size_t key_size,
               char** value, size_t* value_size, vigil_error** error);
 
-/* Writes on any node: a replica forwards to the master. If the host ends before its answer, the
- * result is VIGIL_DEADLINE_EXCEEDED, and the write is not sent again. `*receipt` becomes a short
- * text for the option `freshness`, on any node: give it to vigil_free. It is NULL after a failure. */
+/* Sets a key. May be called on any node, because a replica forwards the write to the master. If the
+ * host exits before answering, the result is VIGIL_DEADLINE_EXCEEDED, and the write is not sent
+ * again. `*receipt` receives a short string that can be used as the option `freshness` on any node.
+ * Free the string with vigil_free. `*receipt` is NULL after a failure. */
 int vigil_set(vigil_node* node, const vigil_options* options, const char* key, size_t key_size,
               const char* value, size_t value_size, char** receipt, vigil_error** error);
 
-/* As vigil_set. VIGIL_NOT_FOUND: there was no such key; there is a receipt all the same. */
+/* Deletes a key, with the same guarantees as vigil_set. Returns VIGIL_NOT_FOUND if there was no
+ * such key, and still stores a receipt in that case. */
 int vigil_delete(vigil_node* node, const vigil_options* options, const char* key, size_t key_size,
                  char** receipt, vigil_error** error);
 
-/* Makes `*text` the node's metrics, in Prometheus' format: give it to vigil_free. */
+/* Stores the node's metrics in `*text`, in Prometheus' format. Free the text with vigil_free. */
 int vigil_metrics(vigil_node* node, char** text, vigil_error** error);
 
-/* Makes `*socket` a new connection to the node that speaks Redis' protocol, for any Redis client
- * that can use a descriptor. It is blocking and close-on-exec, and the caller closes it. It ends
- * when the node or its host does. Its writes wait for default_ack, or for what CLIENT ACK says. The call waits
- * five seconds for a host. On failure `*socket` is -1.
- * As with any socket, a write after the connection has ended raises SIGPIPE: use MSG_NOSIGNAL. */
+/* Stores in `*socket` a new connection to the node that speaks Redis' protocol, for any Redis
+ * client that can use a descriptor. The socket is blocking and close-on-exec, and the caller must
+ * close it. The connection ends when the node or its host ends. Its writes wait for default_ack, or
+ * for what CLIENT ACK says. The call waits five seconds for a host. On failure `*socket` is -1. As
+ * with any socket, a write after the connection has ended raises SIGPIPE: use MSG_NOSIGNAL. */
 int vigil_connect(vigil_node* node, int* socket, vigil_error** error);
-/* The same, with another time to wait for a host. */
+/* Like vigil_connect, but waits up to `timeout_ms` for a host. */
 int vigil_connect_within(vigil_node* node, uint32_t timeout_ms, int* socket, vigil_error** error);
 
 /* --- The host. */
 
-/* Closes the host of a data_dir or socket_dir, if there is one, and waits until its data are synced.
- * A process that is still attached starts another. */
+/* Closes the host of a data_dir or socket_dir, if there is one, and waits until its data are
+ * synced. A process that is still attached will start a new host. */
 int vigil_stop_host(const char* directory, vigil_error** error);
 
-/* The main() of the program vigil-host, which must be in the folder of this library. It takes the
- * whole process over, so applications do not call it. */
+/* The main() of the program vigil-host, which must be in the folder of this library. It takes
+ * control of the whole process, so applications do not call it. */
 int vigil_host_main(int count, char** arguments);
 
 #ifdef __cplusplus

@@ -1,4 +1,4 @@
-// Cache<T>: a read-through cache that the nodes of a group share, and that never waits for them.
+// Cache<T>: a read-through cache that the nodes of a group share. Reads do not wait for the group.
 //
 //   vigil::Cache<Product> products(*node, "products", {.ttl = 10min, .stale_if_error = 1h});
 //
@@ -7,11 +7,11 @@
 //   db.UpdateProduct(42, ...);
 //   products.Invalidate("42");  // after the source has changed
 //
-// On a node, a hit is a read of local memory. A miss runs the loader and returns its value at
-// once; the value reaches the other nodes in the background. While the master is out of reach,
-// the node keeps loaded values for itself. So no Get on a node waits for a message, or fails
-// because of the group, unless once_per_group is set. A Client reads from the master. It waits
-// for that for a second at most, and then works like a node that is cut off.
+// On a node, a hit is a read of local memory. A miss runs the loader and returns its value at once.
+// The value reaches the other nodes in the background. While the master is unreachable, the node
+// keeps loaded values locally. So a Get on a node never waits for a message or fails because of the
+// group, unless once_per_group is set. A Client reads from the master. If the master does not
+// answer within a second, the client behaves like a node that is cut off.
 //
 // The promise: once a node has applied an invalidation, no call that begins on that node returns
 // a value whose load began before the source changed. This holds for stale values, too. The node
@@ -56,18 +56,21 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// The invalidations of one cache, as writes of a transaction or procedure. Each takes effect if
-// and when the transaction does, also in this process, and none is kept after an error. The transaction must declare the CacheKey of each.
+// Invalidates entries of one cache as part of a transaction or procedure. An invalidation takes
+// effect only when the transaction is applied, even in this process. If the transaction fails, the
+// invalidation is not kept for a retry. The transaction must declare the CacheKey of each
+// invalidation.
 //
 //   node->Update({"price:42", products.key("42")}, [&](vigil::Transaction& t) {
 //     t.Set("price:42", "990").IgnoreError();
 //     return products.In(t).Invalidate("42");
 //   });
 //
-// Thread-safety and lifetime: those of the transaction.
+// Thread-safety and lifetime: the same as for the transaction.
 class CacheInTransaction {
  public:
-  // For a procedure, which may have no Cache at hand. The transaction waits for `ack`.
+  // Use this constructor where no Cache object is available, such as in a procedure. The
+  // transaction waits for `ack`.
   CacheInTransaction(Transaction& transaction, std::string_view name, Ack ack = Ack::kQuorum)
       : transaction_(transaction), name_(name), ack_(ack) {}
 
@@ -86,14 +89,16 @@ class AsyncCache;
 
 template <typename T, typename Codec = DefaultCodec<T>>
 class Cache {
-  static_assert(sizeof(Codec) > 0);  // so that its error comes first
+  static_assert(sizeof(Codec) > 0);  // Makes a missing codec the first compiler error.
 
  public:
-  // One value for each key of a call, in the order of the keys; nullopt: not found.
+  // One value for each key of a call, in the order of the keys. A key that was not found has
+  // nullopt.
   using Values = std::vector<std::optional<T>>;
-  // What a loader of several keys returns. A key that it leaves out is not found.
+  // The result of a GetMany loader. A key that the loader omits counts as not found.
   using Loaded = std::map<std::string, T>;
-  // The options of the entries of such a loader, by key. It is empty at first.
+  // The options that a GetMany loader may set for its entries, by key. The loader receives an empty
+  // map.
   using EntryOptions = std::map<std::string, CacheEntryOptions>;
 
   Cache(Store& store, std::string_view name, const CacheOptions& options = {})
@@ -138,10 +143,11 @@ class Cache {
     return *std::move(value);
   }
 
-  // As Get, with one call of the loader for all keys that nobody else is loading. That call is
-  // loader(const std::vector<std::string>& keys) or loader(keys, EntryOptions&), and returns a
-  // Loaded or an absl::StatusOr<Loaded>. The loader is called once more if a load of another
-  // caller turns out to be outdated. Errors: the first one of any key, other than kNotFound.
+  // Like Get, for several keys. Calls the loader once, for all missing keys that nobody else is
+  // loading. That call is loader(const std::vector<std::string>& keys) or loader(keys,
+  // EntryOptions&), and returns a Loaded or an absl::StatusOr<Loaded>. The loader is called once
+  // more if a load of another caller turns out to be outdated. If any key has an error other than
+  // kNotFound, returns the first such error.
   template <typename Loader>
   absl::StatusOr<Values> GetMany(Items<std::string_view> keys, Loader&& loader) const {
     Values values(keys.size());
@@ -167,15 +173,16 @@ class Cache {
   // and delivers it when it can. The call does not wait if the store knows that too few members
   // are in reach. A Set that fails is kept as an invalidation of its key.
 
-  // Replaces the value, and discards the loads of the key that have begun on any node. A Set may
-  // arrive after a later write that begins before the Set has returned OK. So if the source of a key
-  // can change twice at about the same time, use Invalidate.
+  // Replaces the value, and discards the loads of the key that have begun on any node. If another
+  // write begins before this Set has returned OK, the two may be applied in either order. So use
+  // Invalidate if the source of a key can change twice at about the same time.
   absl::StatusOr<Receipt> Set(std::string_view key, const T& value,
                               const CacheEntryOptions& entry = {}) const {
     return cache_.Set(key, {Codec::Encode(value), entry});
   }
-  // These three discard the entries, and the loads that have begun on any node. They succeed at
-  // Options::max_memory, and their cost does not depend on the number of entries.
+  // Invalidate, InvalidateTag and Clear discard the matching entries, and the loads of those
+  // entries that have begun on any node. They succeed even when Options::max_memory is reached.
+  // Their cost does not depend on the number of entries.
   absl::StatusOr<Receipt> Invalidate(std::string_view key) const {
     return cache_.Invalidate(this->key(key));
   }
@@ -193,7 +200,7 @@ class Cache {
   CacheKey all() const { return CacheKey::OfCache(name()); }
 
   const std::string& name() const { return cache_.name(); }
-  // The statistics of this process. NodeStatus::caches has them, too.
+  // Returns the statistics of this cache in this process. They also appear in NodeStatus::caches.
   CacheStatus status() const { return cache_.status(); }
   AsyncCache<T, Codec> async() const { return AsyncCache<T, Codec>(cache_); }
 
@@ -234,18 +241,19 @@ class Cache {
   internal::UntypedCache cache_;
 };
 
-// The calls of a Cache, without a thread that waits for them (async.h).
+// Non-blocking versions of the calls of a Cache (see async.h).
 //
 //   auto product = co_await products.async().Get("42", [&](vigil::Done<Product> loaded) {
 //     db.ReadProduct(42, std::move(loaded));
 //   });
 //
-// A loader is called on the callback thread. It begins the load, and returns. It calls `loaded`
-// once, on any thread, even after the store has ended. The options of the entries stay valid until
-// then. If `loaded` is destroyed without a call, the caller gets kAborted, and another caller loads.
+// A loader is called on the callback thread, where it should start the load and return. The loader
+// must later call `loaded` once. It may do so on any thread, even after the store was destroyed.
+// The entry options stay valid until then. If `loaded` is destroyed without being called, the
+// caller gets kAborted, and another caller runs its own loader.
 //
-// Blocking and asynchronous calls share their loads. CacheOptions::timeout and Cancel() also end the
-// wait for the call's own loader; its value is still cached when it arrives.
+// Blocking and asynchronous calls share their loads. CacheOptions::timeout and Cancel() also end
+// the wait for the call's own loader. The loaded value is still cached when it arrives.
 template <typename T, typename Codec = DefaultCodec<T>>
 class AsyncCache {
   using Blocking = Cache<T, Codec>;

@@ -27,17 +27,18 @@ struct CacheOptions {
   // bounds how long a node that is cut off serves an invalidated value. Range: positive.
   Duration ttl = absl::Minutes(5);
 
-  // Each time to live is shortened by a random share of up to this, so that entries which were
-  // loaded together do not expire together. Range: 0 to 1.
+  // Each time to live is shortened by a random fraction of at most `jitter`, so that entries which
+  // were loaded together do not expire together. Range: 0 to 1.
   double jitter = 0;
 
-  // For this long after the ttl, one caller of each process reloads the value, and the other
-  // callers get the old value at once. So does that caller if the loader fails. Range: 0 or more.
+  // For this long after the ttl, one caller in each process reloads the value, and the other
+  // callers get the old value at once. The reloading caller also gets the old value if the loader
+  // fails. Range: 0 or more.
   Duration stale_while_revalidate = absl::ZeroDuration();
 
-  // For this long after the ttl, a caller gets the old value if the loader fails, or if the caller's
-  // time-out ends. After a failure the loader is not called for 100 ms, and for twice as long
-  // after each further failure, up to 10 s. Range: 0 or more.
+  // For this long after the ttl, a caller gets the old value if the loader fails or the call times
+  // out. After a failure the loader is not called for 100 ms. That pause doubles after each further
+  // failure, up to 10 s. Range: 0 or more.
   Duration stale_if_error = absl::ZeroDuration();
 
   // How long a kNotFound of the loader is cached. It is never served stale. Range: 0 (not at
@@ -52,24 +53,26 @@ struct CacheOptions {
   // Range: positive.
   Duration abandon_load_after = absl::Minutes(1);
 
-  // For expensive loaders: a miss asks the master first, and waits if another process is loading
-  // the key. Without an answer within 250 ms the caller loads by itself. If the loading process
-  // dies, another one takes over after two seconds.
+  // If true, a miss asks the master first, and waits if another process is loading the key. Use
+  // this for expensive loaders. If the master does not answer within 250 ms, the caller runs its
+  // own loader. If the loading process dies, another process loads the key after two seconds.
   bool once_per_group = false;
 
-  // What Set and the invalidations wait for. The default is the store's default_ack together with
-  // kQuorum, so that no failover brings an old value back. In a group that cannot keep a quorum Ack
-  // (SentinelOptions::takeover_after), it is default_ack alone.
+  // The Ack that Set and the invalidations wait for. The default combines the store's default_ack
+  // with kQuorum, so that no failover brings an old value back. In a group that does not offer
+  // quorum Acks (SentinelOptions::takeover_after), the default is default_ack alone.
   Ack ack = Ack::kDefault;
 };
 
-// What a loader or a Set can say about one entry.
+// The options of one entry, which a loader or a Set can provide.
 struct CacheEntryOptions {
   static constexpr size_t kMaxTags = 64;
 
-  // Replaces CacheOptions::ttl, or not_found_ttl. Range: 0 (it is not cached) or more.
+  // Overrides CacheOptions::ttl or not_found_ttl for this entry. Range: 0 (the entry is not cached)
+  // or more.
   std::optional<Duration> ttl = {};
-  // For InvalidateTag. Tags belong to their cache. Range: up to kMaxTags.
+  // The tags by which InvalidateTag finds this entry. Each cache has its own tags. Range: up to
+  // kMaxTags tags.
   std::vector<std::string> tags = {};
 };
 

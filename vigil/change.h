@@ -29,57 +29,61 @@ namespace vigil {
 
 // Each kind is one bit, so that they can be joined by |.
 enum class ChangeKind : uint32_t {
-  kSet = 1,       // now has this value and expiry; see also kPatched
-  kDeleted = 2,   // deleted by a command
-  kExpired = 4,   // deleted because its time was over; not reported if a command
-                  // wrote the key again before it was deleted, usually within a
-                  // tenth of a second
-  kEvicted = 8,   // deleted because memory was needed
-  kFlushed = 16,  // the whole database was emptied; no key is named
-  kSwapped = 32,  // the database now has all keys of another; none is named
-  // No change, but a message (Publish): `key` is its channel, `value` its text.
-  // It belongs to no database, and follows the changes of its record.
+  kSet = 1,      // The key now has this value and expiry. See also kPatched.
+  kDeleted = 2,  // A command deleted the key.
+  // The key was deleted because it had expired, usually within a tenth of a second. Not reported if
+  // a command wrote the key again before the deletion.
+  kExpired = 4,
+  kEvicted = 8,   // The key was deleted to free memory.
+  kFlushed = 16,  // The whole database was emptied. `key` is empty.
+  kSwapped = 32,  // The database was swapped with another database. `key` is empty.
+  // A message was published (Publish). `key` is the channel and `value` is the message. A message
+  // belongs to no database, and is delivered after the changes of the same log record.
   kPublished = 64,
-  // In place of kSet, when Append, SetRange or a new expiry changes a value of more
-  // than 2 KiB: `value` was written at `offset`, after zero bytes if that is beyond
-  // the end, and the key now has this expiry. `value` is empty if only the expiry has
-  // changed. One write may give several. Whoever asks for kSet gets these, too.
+  // Reported in place of kSet when Append, SetRange or a new expiry changes a value of more than 2
+  // KiB. `value` was written at `offset`, and the key now has this expiry. If `offset` was beyond
+  // the end of the old value, the gap was filled with zero bytes. `value` is empty if only the
+  // expiry has changed. One write may produce several patches. A subscriber to kSet also receives
+  // kPatched.
   kPatched = 128,
-  // A collection has changed: see Change::element. Whoever asks for kSet gets these, too.
-  // They come first among the changes of their record, in the order of the writes.
+  // A collection has changed as Change::element describes. A subscriber to kSet also receives
+  // kElement. These changes come first among the changes of their log record, in the order of the
+  // writes.
   kElement = 256,
 };
-inline constexpr uint32_t kAllChanges = 447;  // all but kPublished
+inline constexpr uint32_t kAllChanges = 447;  // Every kind except kPublished.
 constexpr uint32_t operator|(ChangeKind a, ChangeKind b) {
   return static_cast<uint32_t>(a) | static_cast<uint32_t>(b);
 }
 constexpr uint32_t operator|(uint32_t a, ChangeKind b) { return a | static_cast<uint32_t>(b); }
 
-// What has happened in a collection. The value is that of its Change or DroppedWrite.
+// Describes a change within a collection. "The value" below is the `value` field of the enclosing
+// Change or DroppedWrite.
 struct ElementChange {
-  // The numbers are stored.
+  // These numbers are stored on disk, and must not change.
   enum class Kind {
-    kCreated = 0,  // the key is an empty collection now, whatever it was before
-    // Its elements are not told: read them. It was stored, copied or renamed (from the key
-    // `name`), or one record has changed megabytes of collections.
+    kCreated = 0,  // The key is now an empty collection, whatever it was before.
+    // The whole collection was replaced. The elements are not reported, so read them from the
+    // store. This happens when a collection is stored, copied or renamed (from the key `name`), or
+    // when one record changes megabytes of collections.
     kReplaced = 1,
-    kKeyExpiry = 2,  // only the expiry of the key has changed
+    kKeyExpiry = 2,  // Only the expiry of the key has changed.
     // Hash: the field `name` has the value, and does not expire. Set: `name` is a member.
     // Sorted set: `name` has `score`. List: the element at `position` has the value.
     // Stream: the entry with the id `name` has `fields`.
     kPut = 3,
-    kInsert = 4,        // the value came into a list, at `position`
-    kRemove = 5,        // `name` is gone
-    kRemoveRange = 6,   // `count` elements from `position` on are gone
-    kFieldExpiry = 7,   // the field `name` expires at `expires_at`
-    kFieldExpired = 8,  // the field `name` is gone, because its time was over
-    // the consumer group `name` has changed; no name: the stream's last id
+    kInsert = 4,        // The value was inserted into a list at `position`.
+    kRemove = 5,        // The element `name` was removed.
+    kRemoveRange = 6,   // `count` elements were removed, starting at `position`.
+    kFieldExpiry = 7,   // The field `name` now expires at `expires_at`.
+    kFieldExpired = 8,  // The field `name` was removed because it had expired.
+    // The consumer group `name` has changed. If `name` is empty, the stream's last id has changed.
     kGroup = 9,
   };
   Kind kind = Kind::kPut;
-  ValueType type = ValueType::kString;  // of the collection
+  ValueType type = ValueType::kString;  // The type of the collection.
   std::string name = {};
-  uint64_t position = 0;  // from 0: in a list, or by rank in a sorted set or stream
+  uint64_t position = 0;  // The zero-based index in a list, or rank in a sorted set or stream.
   uint64_t count = 0;
   double score = 0;
   absl::Time expires_at = absl::InfiniteFuture();
@@ -87,50 +91,51 @@ struct ElementChange {
 };
 
 struct Change {
-  uint64_t index = 0;  // of its record; the version that Get then returns
+  uint64_t index = 0;  // The index of the log record, which is also the key's new version.
   ChangeKind kind = ChangeKind::kSet;
   // The number that the database had at the time of the change. A swap of two
   // databases is one kSwapped for each.
   int database = 0;
   std::string key;
-  std::string value;  // if it has one, unless WatchOptions::values is off
+  std::string value;  // The new value, if the kind has one and WatchOptions::values is true.
   absl::Time expires_at = absl::InfiniteFuture();
-  uint64_t offset = 0;         // of kPatched
-  ElementChange element = {};  // of kElement
+  uint64_t offset = 0;         // Set only for kPatched.
+  ElementChange element = {};  // Set only for kElement.
 
-  // Of kPatched: turns the key's old value into its new one.
+  // Applies a kPatched change: turns the key's old value into its new value.
   void Patch(std::string& old) const {
     if (old.size() < offset) old.resize(offset);
     old.replace(offset, value.size(), value);
   }
 };
 
-// The changes with these indexes were not delivered. The log no longer holds
-// them; or, after a failover that lost writes below Ack::kQuorum, it holds
-// others than those that were delivered; or databases were swapped while the
-// subscriber was away; or this node was catching up when the stream began
-// (WatchOptions::after). Rebuild what you derived from changes: a Scan that
-// begins now reflects everything up to ChangeBatch::position. Every change
-// after that position will be delivered, even one whose index is not above
-// last_missing: the new log may be shorter than the old one.
+// A range of log indexes whose changes were not delivered. A gap has one of these causes:
+//   - The log no longer holds the changes.
+//   - A failover lost writes below Ack::kQuorum, so the log now differs from what was delivered.
+//   - Databases were swapped while the subscriber was away.
+//   - This node was catching up when the stream began (WatchOptions::after).
+//
+// After a gap, rebuild whatever you derived from the changes. A Scan that begins now reflects
+// everything up to ChangeBatch::position. Every change after that position will be delivered, even
+// if its index is not above last_missing, because the new log may be shorter than the old log.
 struct ChangeGap {
   uint64_t first_missing = 0;
   uint64_t last_missing = 0;
   friend bool operator==(const ChangeGap&, const ChangeGap&) = default;
 };
 
-// What one call of the callback delivers: a gap, or changes. All changes of a
-// batch are in one call. Now and then there is neither: then only the position
-// has moved.
+// What one call of the callback delivers: either a gap or changes. All changes of one atomic write
+// arrive in the same call. Occasionally a call has neither a gap nor changes, and only advances the
+// position.
 struct ChangeBatch {
   std::vector<Change> changes;
   std::optional<ChangeGap> gap;
-  LogPosition position;  // everything up to here was delivered
-  // `changes` are all keys that exist at `position` (WatchOptions::initial). They replace
-  // whatever was delivered before.
+  LogPosition position;  // Every change up to this position has been delivered.
+  // If true, `changes` lists all keys that exist at `position` (WatchOptions::initial), and
+  // replaces whatever was delivered before.
   bool initial = false;
-  // Not OK: the watch has ended, and this call has nothing else. Only that of a Client
-  // can: its secret is no longer valid, or a batch is too large for the network.
+  // If not OK, the watch has ended and the other fields are unset. Only the watch of a Client can
+  // fail: when its secret is no longer valid, or when a batch is too large for the network.
   absl::Status status = {};
 
   // Keeps `copy`, a map from std::string to std::string, equal to the watched strings.
@@ -157,36 +162,38 @@ struct WatchOptions {
   // reported whatever the prefix is.
   std::string prefix = {};
 
-  // Begin with the keys that exist: the first batch has all of them, sorted, exactly as
-  // they were at its position, and ChangeBatch::initial is set. A string is a kSet, and a
-  // collection a kElement of kind kReplaced. Every later change follows. In place of a gap
-  // or a kSwapped there is another such batch. Writers are not held up, but the batch is a
-  // copy in memory, and all keys are examined for it. It is for one `database`, by
-  // default 0. `after` must not be set, and `kinds` must be kAllChanges. A key whose
-  // time is over is among them until the master has deleted it, which gives a kExpired.
+  // If true, the stream begins with a snapshot of the existing keys. The first batch lists all
+  // keys, sorted, exactly as they were at the batch's position, and has ChangeBatch::initial set. A
+  // string is reported as a kSet, and a collection as a kElement of kind kReplaced. Every later
+  // change follows. A new snapshot is delivered in place of a gap or a kSwapped.
+  //
+  // A snapshot does not block writers, but it is a copy in memory, and building it examines all
+  // keys. It covers one `database`, by default 0. An expired key is included until the master has
+  // deleted it, which is reported as a kExpired. `after` must not be set, and `kinds` must be
+  // kAllChanges.
   bool initial = false;
 
-  // Report only these kinds: ChangeKinds joined by |. Not empty.
+  // Report only these kinds of changes, given as ChangeKinds joined by |. Must not be 0.
   uint32_t kinds = kAllChanges;
 
   // Report only this database; default: all. Range: 0 to
   // Options::databases - 1.
   std::optional<int> database = {};
 
-  // Begin with the first change after this position, for example the last
-  // ChangeBatch::position received, or a Receipt. {} is the beginning of the log, which
-  // usually gives a gap; so does a position from another node, if this one is
-  // still behind it, and a position from before the last SwapDatabases.
-  // Default: now, for the whole group. Nothing that was written before the call
-  // is reported, and everything that is written after it has returned. To know
-  // when now is, a replica asks the master, and Watch waits until it has caught up.
-  // After `timeout` without an answer Watch returns, and later calls do not wait;
-  // the stream then begins when this node has caught up, with a gap if it has
-  // missed anything.
+  // Begin with the first change after this position, for example the last ChangeBatch::position
+  // received, or a Receipt. {} is the beginning of the log, which usually gives a gap. A position
+  // that this node has not reached yet also gives a gap, as does a position from before the last
+  // SwapDatabases.
+  //
+  // By default the stream begins at the current end of the group's log. Writes made before the call
+  // are not reported, and all writes made after it has returned are reported. A replica asks the
+  // master for the end of the log, and Watch waits until the replica has caught up. If the master
+  // does not answer within `timeout`, Watch returns, and later calls do not wait. The stream then
+  // begins when this node has caught up, with a gap if changes were missed.
   std::optional<LogPosition> after = {};
 
-  // Whether changes carry the value. Without it there is less to copy, which
-  // suits a subscriber that only invalidates a cache. Messages always do.
+  // Whether changes carry their values. Turning this off saves copying, which suits a subscriber
+  // that only invalidates a cache. Published messages always carry their text.
   bool values = true;
 
   // Report a change as soon as it is in the memory of this node. That is
@@ -195,13 +202,13 @@ struct WatchOptions {
   // back.
   bool uncommitted = false;
 
-  // Instead of `after`: begin with the first change that this node's data do not
-  // have yet, however old it is. Watch then never waits. For a copy of what this
-  // node's reads return.
+  // An alternative to `after`. If true, the stream begins with the first change that this node has
+  // not applied yet, however old that change is, and Watch never waits. Use this to maintain a copy
+  // of what this node's reads return.
   bool from_local_data = false;
 
-  // How long Watch may wait for the master; see `after`. The default is enough to
-  // find one after a restart, or for a failover. Zero or less: it does not wait.
+  // How long Watch may wait for the master (see `after`). The default is long enough to find the
+  // master after a restart or a failover. With zero or less, Watch does not wait.
   Duration timeout = absl::Seconds(2);
 };
 

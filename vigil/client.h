@@ -1,36 +1,38 @@
-// Client: a group as a program without a node uses it. Given the address of any
-// node, it finds the others and the master, and follows failovers.
+// Client: gives a program that has no node access to a group over the network. Given the address of
+// any node, the client finds the other nodes and the master, and follows failovers.
 //
 //   auto client = vigil::Client::Connect({.addresses = {"shop-a.internal:7001"}});
 //   if (!client.ok()) return client.status();
 //   auto set = (*client)->Set("cart:42", "tea", {.ack = vigil::Ack::kQuorum});
 //
-// It is a Store (store.h). Writes travel like those of a replica, so they
-// wait for a master, and are applied once however often they have to be sent. Their
-// time-out must be positive. Reads go to the master, so they see these writes.
+// A Client is a Store (store.h). It forwards writes as a replica does: a write waits for a master,
+// and is applied once however often it has to be sent. The time-out of a write must be positive.
+// Reads go to the master, so they see the client's earlier writes.
 //
-// What the network adds:
-//   - A read takes up to 1 MiB of arguments. That of a handle returns up to 64 MiB
-//     (Reason::kTooLarge), GetMany 16 MiB (kResourceExhausted).
-//   - Scan begins at cursor 0, and a count above 1000 is 1000.
-//   - Up to 24 calls that wait for an element learn of it at once; further ones ask ten
-//     times a second.
-//   - Update fetches the strings among its keys, up to 16 MiB. Each write in its body, and
-//     each call of a handle, is a round trip that carries the writes so far, up to 1 MiB
-//     (Reason::kTooLarge). Such a call fails once another writer has come first: return its
-//     error, and the body runs again. Transaction::Watch and whole databases are refused
-//     (kFailedPrecondition). Even with read_only it needs ClientAccess::kWrite.
-//   - Watch and Subscribe wait for a master, for ClientOptions::timeout at least. There may
-//     be 256 of them at once, with prefixes and channels of up to 1 KiB (kResourceExhausted).
-//     WatchOptions::initial takes up to 16 MiB, a record 48 MiB (ChangeBatch::status).
+// Limits that come from the network:
+//   - The arguments of a read may have up to 1 MiB. A read through a handle may return up to 64 MiB
+//     (Reason::kTooLarge), and GetMany up to 16 MiB (kResourceExhausted).
+//   - Scan always begins at cursor 0, and its count is capped at 1000.
+//   - Up to 24 calls that wait for an element are notified at once. Further calls poll ten times a
+//     second.
+//   - Update fetches the string values of its keys, up to 16 MiB. Each write in the body, and each
+//     call of a handle, is a round trip that carries the writes so far, up to 1 MiB
+//     (Reason::kTooLarge). Such a call fails after a conflict with another writer. Return that
+//     error from the body, and the body runs again. Transaction::Watch and operations on whole
+//     databases are refused (kFailedPrecondition). Update needs ClientAccess::kReadWrite, even with
+//     read_only.
+//   - Watch and Subscribe wait for a master for at least ClientOptions::timeout. A client may have
+//     256 subscriptions at once, with prefixes and channels of up to 1 KiB (kResourceExhausted).
+//     The snapshot of WatchOptions::initial may have up to 16 MiB, and a log record up to 48 MiB
+//     (ChangeBatch::status).
 //
-// Errors are those of Store and Admin, and for every call:
+// Calls return the errors of Store and Admin. In addition, every call may return:
 //   kUnavailable       the node, or a master, was not in reach in time; nothing
 //                      was changed
 //   kPermissionDenied  the secret does not allow this (ClientAccess); nothing was
 //                      changed
-//   kDeadlineExceeded  of a change: also if the node stopped answering; the outcome
-//                      is unknown
+//   kDeadlineExceeded  the node stopped answering during a call that changes
+//                      something; the outcome is unknown
 //
 // Thread-safety: all methods may be called from any thread, including from
 // callbacks. Share one client: it has three threads, and a connection to each node
@@ -64,64 +66,65 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// A member or read replica, with its labels; or a newcomer, if it is among the given
-// addresses.
+// A member or read replica, with its labels. A joining node is listed only if its address is in
+// ClientOptions::addresses.
 struct TopologyNode : MemberStatus {
-  // OK: it answers this client. Otherwise why not, or that it is being asked. A
-  // frozen node is noticed within three seconds.
+  // OK if the node answers this client. Otherwise the status says why not, or that the first
+  // request is still in flight. A frozen node is noticed within three seconds.
   absl::Status reachable;
-  int sdown_count = 0;  // how many of the nodes that answer see it down
-  // The group has recorded it, and it is the master or has caught up with that. False
-  // for a member that has lost its data and has no vote again yet, and for all nodes
-  // while the group takes no writes.
+  int sdown_count = 0;  // How many of the reachable nodes consider this node down.
+  // True if the group has recorded this node, and the node is the master or has caught up with the
+  // master. False for a member that has lost its data and has not regained its vote. False for all
+  // nodes while the group accepts no writes.
   bool ready = false;
 };
 
-// A group, as its nodes last described it. A new master shows at once, other
+// A group, as its nodes last described it. The client learns of a new master at once, and of other
 // changes within two seconds.
 struct Topology {
   std::string group;
-  // The newest master that any node has named; empty: none. One that has died stays
-  // here until it is replaced. One that is replaced may not know it yet: only a
-  // quorum Ack or a linearizable read proves that a node is the master.
+  // The newest master that any node has reported, or empty if there is none. A dead master stays
+  // here until it is replaced. A replaced master may not know that yet: only a quorum Ack or a
+  // linearizable read proves that a node is the master.
   std::string master;
   std::string master_address;
-  uint64_t epoch = 0;               // of that master
-  std::string unavailable_reason;   // why no master takes writes; empty: one does
-  std::vector<TopologyNode> nodes;  // ordered by name
+  uint64_t epoch = 0;               // The epoch of `master`.
+  std::string unavailable_reason;   // Why no master accepts writes. Empty if a master does.
+  std::vector<TopologyNode> nodes;  // Ordered by name.
 
-  // Null: there is no such node.
+  // Returns the node called `name`, or null if there is no such node.
   const TopologyNode* Find(std::string_view name) const;
 };
 
 struct ClientOptions {
-  // Of any nodes of the group, in the form of Options::members; one that answers is
-  // enough. With a secret, each must be spelt as in that node's own `members`.
+  // The addresses of some nodes of the group, in the format of Options::members. One address that
+  // answers is enough. With a secret, each address must be spelt as in that node's own `members`.
   // Range: 1 to 64 addresses.
   std::vector<std::string> addresses = {};
-  // Nodes of another group are ignored. Empty: the group of the first that answers.
+  // The group's name. Nodes of another group are ignored. If empty, the client uses the group of
+  // the first node that answers.
   std::string group = {};
-  // One of the nodes' SecurityOptions::clients. (A member's secret works, too.)
-  // Empty: the group has no secret.
+  // One of the secrets in the nodes' SecurityOptions::clients. (A member's secret works, too.)
+  // Leave it empty if the group has no secret.
   std::string secret = {};
-  // Of a group with TLS. Leave out the certificate and the key if it does not ask
-  // for client_certificates. The files are read once.
+  // Set this if the group uses TLS. Omit the certificate and the key if the group does not require
+  // client_certificates. The files are read once.
   std::optional<TlsOptions> tls = {};
-  // How long a call that has no time-out of its own may take, and how long a change
+  // How long a call that has no time-out of its own may take, and how long an administrative change
   // waits for a master. Range: positive.
   Duration timeout = absl::Seconds(5);
-  // The Ack of the writes that name none.
+  // The Ack for writes that do not specify one.
   Ack default_ack = Ack::kMemory;
-  // Gets the latest topology after each change. If it is slow it misses some in
-  // between, never the last one.
+  // Called with the latest topology after each change. A slow callback may miss intermediate
+  // topologies, but never the latest.
   std::function<void(const Topology&)> on_topology = {};
-  // Gets the events of every node's sentinel, from when that node first answered,
-  // in that node's order. So several nodes report the same failover.
+  // Called with the events of every node's sentinel, starting when that node first answered. The
+  // events of one node arrive in order. Several nodes report the same failover.
   std::function<void(const std::string& node, const Event&)> on_event = {};
   // As Options::logger. A client logs only exceptions of callbacks, and watches that fail.
   std::function<void(LogSeverity, std::string_view)> logger = {};
 
-  // kInvalidArgument names the first option that is out of range.
+  // Returns kInvalidArgument, naming the first option that is out of range, or OK.
   absl::Status Validate() const;
 };
 
@@ -138,23 +141,25 @@ class Client : public Store {
   static absl::StatusOr<std::unique_ptr<Client>> Connect(const ClientOptions& options,
                                                          Duration wait = absl::Seconds(5));
 
-  // --- The group. `node` is the name of one; empty: the master. kNotFound: the
-  // topology has no such node.
+  // --- The group. In these methods `node` is the name of a node, or empty for the master. They
+  // return kNotFound if the topology has no such node.
 
-  virtual Topology topology() const = 0;  // does not wait
-  // How often a callback of ClientOptions has thrown.
+  virtual Topology topology() const = 0;  // Returns the last known topology without waiting.
+  // Returns how many exceptions the callbacks in ClientOptions have thrown.
   virtual uint64_t callback_exceptions() const = 0;
   virtual absl::StatusOr<NodeStatus> status(const std::string& node = {}) const = 0;
-  // Up to 256, the oldest first.
+  // Returns up to 256 of the node's most recent events, oldest first.
   virtual absl::StatusOr<std::vector<Event>> RecentEvents(const std::string& node = {}) const = 0;
-  // As vigil::ListDroppedFiles, for the node's data_dir. Empty if it has none.
+  // Returns vigil::ListDroppedFiles for the node's data_dir, or an empty list if the node has no
+  // data_dir.
   virtual absl::StatusOr<std::vector<DroppedFile>> ListDroppedFiles(
       const std::string& node = {}) const = 0;
 
-  // What an operator does with `node` (admin.h). Changes of members need the master,
-  // and Recover a surviving member. All but ConfigGet need ClientAccess::kAdmin.
-  // Backup takes an absolute path, and no TaskOptions::cancel. After Failover,
-  // topology() may show the new master a moment later. Lifetime: the client's.
+  // Returns the administrative interface of `node` (admin.h). Membership changes must go to the
+  // master, and Recover to a surviving member. All calls except ConfigGet need
+  // ClientAccess::kAdmin. Backup needs an absolute path, and does not support TaskOptions::cancel.
+  // After Failover, topology() may take a moment to show the new master. The result is valid as
+  // long as the client.
   virtual Admin& admin(const std::string& node = {}) = 0;
 
  protected:

@@ -25,13 +25,14 @@ struct MessageCodec {
       "or a std::string. Write Table<T, MyCodec>, with: struct MyCodec { static std::string "
       "Encode(const T&); static std::optional<T> Decode(std::string_view); };");
 
-  // A codec that cannot fail may return std::string.
+  // Returns the bytes of `message`. In a codec that cannot fail, Encode may return a plain
+  // std::string.
   static absl::StatusOr<std::string> Encode(const T& message) {
     std::string bytes;
     if (message.IsInitialized() && message.SerializeToString(&bytes)) return bytes;
     return absl::InvalidArgumentError("the message lacks a required field, or is too large");
   }
-  // nullopt: the bytes do not parse.
+  // Returns nullopt if the bytes do not parse.
   static std::optional<T> Decode(std::string_view bytes) {
     T message;
     if (!message.ParseFromString(std::string(bytes))) return std::nullopt;
@@ -39,7 +40,7 @@ struct MessageCodec {
   }
 };
 
-// As decimal text, so that Increment and Redis' clients understand it.
+// Stores a number as decimal text, so that Increment and Redis clients understand it.
 template <typename T>
 struct NumberCodec {
   static std::string Encode(T number) {

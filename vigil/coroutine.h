@@ -8,15 +8,16 @@
 //
 //   auto job = co_await vigil::Await(queue.async().Pop(wait), asio::use_awaitable);
 //
-// g++ 12 has two faults in co_await expressions that a library cannot mend. It does not compile
-// a list in braces, such as {"a", "b"}. And it destroys twice what a lambda captures by value,
-// such as a std::string. In both cases, make the call first and await it in the next statement:
+// g++ 12 has two bugs in co_await expressions that a library cannot work around. It does not
+// compile a braced list, such as {"a", "b"}. It also destroys a lambda's by-value captures twice,
+// which matters for types such as std::string. In both cases, make the call first and await it in
+// the next statement:
 //
 //   auto update = store.async().Update({"a", "b"}, [text](vigil::Transaction& t) { ... });
 //   auto receipt = co_await update;
 //
-// Cancellation is that of AsyncOperation::Cancel. Lifetime: do not destroy a coroutine while it
-// awaits a call; cancel the call.
+// Cancellation works as described at AsyncOperation::Cancel.
+// Lifetime: do not destroy a coroutine while it awaits a call. Cancel the call instead.
 #ifndef VIGIL_COROUTINE_H_
 #define VIGIL_COROUTINE_H_
 
@@ -72,12 +73,14 @@ class [[nodiscard]] Awaiter {
   std::stop_token cancel_;
   ResumeOn resume_;
   absl::StatusOr<T> result_;
-  // Of the result and the suspension, the later one goes on with the coroutine.
+  // The result callback and await_suspend both set this flag. Whichever comes second continues the
+  // coroutine.
   std::atomic<bool> met_{false};
   std::optional<std::stop_callback<std::function<void()>>> on_cancel_;
 };
 
-// Without `resume`, the coroutine goes on on the callback thread, and must keep to its rules.
+// Makes `call` awaitable. Without `resume`, the coroutine continues on the callback thread, and
+// must obey the rules for callbacks (node.h).
 template <typename T>
 Awaiter<T> Await(Deferred<T> call, std::stop_token cancel = {}, ResumeOn resume = {}) {
   return {std::move(call), std::move(cancel), std::move(resume)};
@@ -87,8 +90,9 @@ Awaiter<T> operator co_await(Deferred<T> call) {
   return Await(std::move(call));
 }
 
-// For asio and Boost.Asio 1.19 or later, whose functions are found through `token`. The
-// coroutine goes on on its own executor, and its cancellation slot cancels the call.
+// The overload for asio and Boost.Asio 1.19 or later, whose functions are found by
+// argument-dependent lookup on `token`. The coroutine continues on its own executor, and its
+// cancellation slot cancels the call.
 template <typename T, typename Token>
 requires(!std::is_convertible_v<Token, std::stop_token>) auto Await(Deferred<T> call, Token token) {
   const auto begin = [call](auto handler) {

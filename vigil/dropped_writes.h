@@ -41,41 +41,41 @@ namespace vigil {
 // the same position.
 struct DroppedWrite {
   enum class Kind {
-    kSet = 0,      // had this value and expiry
-    kDeleted = 1,  // deleted by a command
-    kExpired = 2,  // deleted because its time was over
-    kEvicted = 3,  // deleted because memory was needed
-    kFlushed = 4,  // the whole database was emptied; no key is named
-    kSwapped = 5,  // two databases were swapped; no key or database is named
-    // had `value` at `offset`, and this expiry; as ChangeKind::kPatched
+    kSet = 0,      // The key was set to this value and expiry.
+    kDeleted = 1,  // A command deleted the key.
+    kExpired = 2,  // The key was deleted because it had expired.
+    kEvicted = 3,  // The key was deleted to free memory.
+    kFlushed = 4,  // The whole database was emptied. `key` is empty.
+    kSwapped = 5,  // Two databases were swapped. `key` and `database` are not set.
+    // `value` was written at `offset`, and the key got this expiry. See ChangeKind::kPatched.
     kPatched = 6,
-    kElement = 7,  // a collection had changed as `element` says
+    kElement = 7,  // A collection was changed as `element` describes.
   };
   Kind kind = Kind::kSet;
-  int database = 0;  // as numbered after the last kSwapped, if any
+  int database = 0;  // The number of the database after the last kSwapped, if there is one.
   std::string key;
-  std::string value;           // of kSet, kPatched and kElement
-  uint64_t offset = 0;         // of kPatched
-  ElementChange element = {};  // of kElement
+  std::string value;           // Set for kSet, kPatched and kElement.
+  uint64_t offset = 0;         // Set only for kPatched.
+  ElementChange element = {};  // Set only for kElement.
   absl::Time expires_at = absl::InfiniteFuture();
-  LogPosition position;  // the epoch and index of its receipt
-  // The level that it had reached when it was dropped, which may be more than its
-  // caller waited for: kDisk if it was synced to this node's disk, else kMemory.
-  // Replicas that held it have lost it, too, so they do not count.
+  LogPosition position;  // The position in the write's receipt.
+  // The Ack that the write had reached when it was dropped: kDisk if it was synced to this node's
+  // disk, otherwise kMemory. This may be more than the writer waited for. Replicas do not count,
+  // because they have lost the write, too.
   Ack reached = Ack::kMemory;
-  // Another node had forwarded it. If that node got no answer, it sent the write
-  // to the next master, too. This node cannot always tell: it may return before
-  // that happens, or when the group has forgotten it, after an hour. So look at
-  // the data before you repeat such a write.
+  // True if another node had forwarded the write. If the forwarding node got no answer, it also
+  // sent the write to the next master. This node cannot always detect such a retry: it may rejoin
+  // before the retry, or after the group has forgotten the retry, which takes an hour. So check the
+  // data before you repeat a forwarded write.
   bool forwarded = false;
 };
 
 // What one call of on_dropped_writes delivers: writes from one tail of the log
 // that was lost, in log order.
 struct DroppedWrites {
-  std::string file;  // holds the whole tail; empty: there is no data_dir
+  std::string file;  // The file that holds the whole tail. Empty if there is no data_dir.
   std::vector<DroppedWrite> writes;
-  bool more = false;  // the next call continues the same tail
+  bool more = false;  // True if the next call continues the same tail.
   // Records of this tail that cannot be reported, because the log no longer
   // held them.
   uint64_t unread_records = 0;
@@ -101,15 +101,15 @@ absl::Status ReadDroppedWrites(const std::string& file,
 struct DroppedFile {
   std::string path;
   uint64_t writes = 0;
-  uint64_t bytes = 0;           // of their keys and values
-  uint64_t unread_records = 0;  // as in DroppedWrites
+  uint64_t bytes = 0;           // The total size of the keys and values.
+  uint64_t unread_records = 0;  // See DroppedWrites::unread_records.
   // If not OK, the rest of the file could not be read, and is not counted. Codes as
   // for ReadDroppedWrites.
   absl::Status error = {};
 };
 
-// The files of dropped writes that `data_dir` has now, whenever they were written,
-// ordered by name. It reads them all, and needs no node. Thread-safe.
+// Returns all files of dropped writes in `data_dir`, however old, ordered by name. Reads every
+// file, and needs no node. Thread-safe.
 //   kUnavailable       the directory cannot be read
 //   kDeadlineExceeded  options.timeout has passed
 //   kCancelled         options.cancel was requested

@@ -18,7 +18,7 @@ class Duration : public absl::Duration {
  public:
   constexpr Duration() = default;
   constexpr Duration(absl::Duration from) : absl::Duration(from) {}  // NOLINT
-  // The max() of each std::chrono type is infinite.
+  // The max() of any std::chrono duration type converts to an infinite duration.
   template <typename Rep, typename Period>
   constexpr Duration(std::chrono::duration<Rep, Period> from) {  // NOLINT
     if (from == from.max()) {
@@ -30,7 +30,7 @@ class Duration : public absl::Duration {
     }
   }
 
-  // Abseil's own operator would take this divisor for a number.
+  // Without this overload, Abseil's templated operator/ would treat a Duration divisor as a number.
   friend int64_t operator/(absl::Duration a, Duration b) { return a / absl::Duration(b); }
 };
 

@@ -1,5 +1,5 @@
-// Freshness: how old the data that a read sees may be. ReadPoint: how old they
-// were. Plain values.
+// Freshness specifies how stale the data that a read sees may be. ReadPoint reports how stale the
+// data actually were. Both are plain values.
 #ifndef VIGIL_FRESHNESS_H_
 #define VIGIL_FRESHNESS_H_
 
@@ -17,10 +17,9 @@ struct ReadPoint : LogPosition {
   explicit ReadPoint(const LogPosition& at, absl::Duration of_age = absl::InfiniteDuration())
       : LogPosition(at), age(of_age) {}
 
-  // The read saw every write that was acknowledged at least this long ago.
-  // While the master is in reach this is about a second more than this node lags
-  // behind it. Infinite: not known, because this node has not caught up with a
-  // master since it started.
+  // The read saw every write that was acknowledged at least this long ago. While the master is
+  // reachable, the age is this node's replication lag plus about a second. The age is infinite if
+  // this node has not caught up with a master since it started.
   absl::Duration age = absl::InfiniteDuration();
 };
 
@@ -35,13 +34,12 @@ struct Freshness {
     // and may for a moment include a write that no quorum holds yet (whatever
     // its Ack is), and that a failover takes back.
     kLocal = 0,
-    // Likewise, but no older than `max_staleness` when the read began. This
-    // node asks the master, which asks a quorum, only if it has not done so
-    // within that time. (It does so once a second by itself.)
+    // Like kLocal, but the data are no older than `max_staleness` when the read begins. The node
+    // confirms its freshness with the master, which asks a quorum, only if the last confirmation is
+    // older than that. (The node also confirms once a second by itself.)
     kMaxStaleness = 1,
-    // Likewise, but with everything up to a receipt, or up to what another read
-    // has seen. So you can read your own writes on any node, and never see time
-    // run backwards.
+    // Like kLocal, but the data include everything up to a receipt, or up to what another read has
+    // seen. This gives read-your-writes and monotonic reads on any node.
     kAtLeast = 2,
     // The read sees every write that was acknowledged before it began, anywhere
     // in the group, except those below kQuorum that a failover loses. It sees
@@ -49,7 +47,7 @@ struct Freshness {
     // replica. Costs a round trip to a quorum, which all waiting reads share.
     kLinearizable = 3,
   };
-  // A level is written as Freshness::kLocal. It does not convert to a number.
+  // These constants allow writing Freshness::kLocal, while Level remains a scoped enum.
   static constexpr Level kLocal = Level::kLocal;
   static constexpr Level kMaxStaleness = Level::kMaxStaleness;
   static constexpr Level kAtLeast = Level::kAtLeast;
@@ -67,8 +65,9 @@ struct Freshness {
   static Freshness Linearizable() { return {.level = kLinearizable}; }
 
   Level level = kLocal;
-  Duration max_staleness = absl::ZeroDuration();  // of kMaxStaleness
-  uint64_t epoch = 0;                             // these three of kAtLeast
+  Duration max_staleness = absl::ZeroDuration();  // Used only by kMaxStaleness.
+  // `epoch`, `index` and `leader` are the log position that kAtLeast waits for.
+  uint64_t epoch = 0;
   uint64_t index = 0;
   uint64_t leader = 0;
 };

@@ -25,7 +25,8 @@
 namespace vigil {
 namespace internal {
 
-// Its elements must be stored: a view of a temporary would dangle.
+// A container whose elements convert to T. Its iterators must return references to stored elements,
+// because a view of a temporary would dangle.
 template <typename Container, typename T>
 concept ContainerOf = requires(const Container& container) {
   { *std::begin(container) } -> std::convertible_to<T>;
@@ -56,7 +57,8 @@ class Items : public absl::Span<const T> {
   std::shared_ptr<const std::vector<T>> converted_;
 };
 
-// A std::string, std::vector or std::optional as a member of options. Use it as a T.
+// Wraps a std::string, std::vector or std::optional that is a member of an options struct. Use it
+// like a T.
 //
 // Within a co_await expression, g++ 12 copies the members of a temporary aggregate bit by bit,
 // and then destroys both copies (GCC bug 99576). An Owned knows its own address, so the second

@@ -11,11 +11,10 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// For the header Content-Type of the response.
+// The Content-Type of an HTTP response that contains the result of Metrics().
 inline constexpr char kMetricsContentType[] = "text/plain; version=0.0.4";
 
-// The status in Prometheus' text format, for your program to
-// serve under /metrics.
+// Returns the status in Prometheus' text format, for your program to serve under /metrics.
 //
 //   # HELP vigil_keys Keys in all databases.
 //   # TYPE vigil_keys gauge
@@ -44,16 +43,16 @@ std::string Metrics(const NodeStatus& status);
 // Empty if there is no such section.
 std::string InfoText(const NodeStatus& status, std::string_view section = {});
 
-// The lines of one of these sections.
+// One line of a section of InfoText. InfoFields returns all lines of a section.
 struct InfoField {
   std::string name;
   std::string value;
 };
 std::vector<InfoField> InfoFields(const NodeStatus& status, std::string_view section);
 
-// The whole status as one line of JSON, with the names of status.h. Durations are
-// in seconds, times in seconds since 1970. What is infinite, absent or OK is null.
-// A key that is not UTF-8 has C's escapes.
+// Returns the whole status as one line of JSON, with the field names of status.h. Durations are in
+// seconds, and times are in seconds since 1970. Infinite values, absent values and OK statuses are
+// null. A key that is not valid UTF-8 is written with C escapes.
 std::string InfoJson(const NodeStatus& status);
 
 }  // namespace vigil

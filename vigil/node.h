@@ -1,5 +1,5 @@
-// Node: a private store, or one member of a group, in this process. Its everyday calls are
-// those of Store (store.h); here is what only a node can do.
+// Node: a private store, or one member of a group, in this process. Store (store.h) declares the
+// everyday calls. This header adds the calls that only a node offers.
 //
 // Every node serves reads from its own memory. Writes go to the master; a
 // replica forwards them to it (Options::forward_writes). The nodes also watch
@@ -16,24 +16,26 @@
 // as the result of a call of async(). Only Options::logger and on_progress run
 // on other threads; they must not call the node. These threads end when they
 // are idle, so thread_local objects may not last from one call to the next.
-// If a callback throws on one of them, the exception is caught, logged, and counted
-// in NodeStatus::callback_exceptions; the call counts as made, and a subscription
-// goes on. What runs on the caller's thread, such as a loader, throws to the caller.
+// If a callback throws on one of these threads, the exception is caught, logged, and counted in
+// NodeStatus::callback_exceptions. The call counts as delivered, and a subscription continues. A
+// function that runs on the caller's thread, such as the body of a transaction, throws to the
+// caller.
 //
-// Lifetime: stop your own threads before you destroy the node. The destructor
-// first lets the writes that are being forwarded to the master end, for up to half
-// of Options::close_timeout. It cancels the calls that still wait, and waits for
-// the running callback to return; after that only logger and on_progress are still
-// called, until it returns. Apart from that callback it takes at most
-// close_timeout: a master spends up to
-// half of it handing over (Admin::Failover), or, if the others are no quorum without
-// it, waiting until a quorum holds the writes that it accepted. Then the log is
-// synced. So a planned stop loses no write if the other members are
-// up. If the disk hangs, the threads and the directory of the node, and perhaps
-// its port, stay in use until the disk answers, and unsynced data are left as a
-// crash would leave them. The rest of that time, or half a second, is for logger
-// and on_progress; a call of theirs that has not returned by then is left
-// behind. Never destroy a node in one of its own callbacks.
+// Lifetime: stop your own threads before you destroy the node, and never destroy a node in one of
+// its own callbacks. Apart from waiting for a running callback, the destructor takes at most
+// Options::close_timeout:
+//   1. It waits for writes that are being forwarded to the master, for up to half of close_timeout.
+//   2. It cancels the calls that are still waiting, and waits for the running callback to return.
+//      After that only logger and on_progress are called, until the destructor returns.
+//   3. A master spends up to half of close_timeout handing over (Admin::Failover). If the other
+//      members are no quorum by themselves, the master instead waits until a quorum holds the
+//      writes that it has accepted.
+//   4. The log is synced. So a planned stop loses no write if the other members are up.
+//   5. logger and on_progress get the rest of close_timeout, or half a second. A call of theirs
+//      that has not returned by then is abandoned.
+//
+// If the disk hangs, the node's threads, its directory and perhaps its port stay in use until the
+// disk responds. Unsynced data are then left as a crash would leave them.
 //
 // exit(), or the return from main, closes a node that is still open in the same
 // way, before the static objects that are older than the node are destroyed.
@@ -97,11 +99,11 @@ class Node : public Store {
 
   // --- Writes
 
-  // Update for event loops: applies the transaction here and now, or not at all.
-  // It is never forwarded, and waits neither for back-pressure nor for its Ack
-  // (TransactResult::pending). Over one key it costs little more than Get or Set.
-  // Errors, with nothing applied, whether or not the body has run; ReasonOf tells
-  // more:
+  // A non-blocking form of Update, for event loops. Applies the transaction on this node
+  // immediately, or not at all. The transaction is never forwarded, and waits neither for
+  // back-pressure nor for its Ack (TransactResult::pending). With one key it costs little more than
+  // Get or Set. After the following errors nothing was applied, even if the body has run. ReasonOf
+  // gives details.
   //   kFailedPrecondition  this node is not the master, and not read_only; or
   //                        the body has called a node
   //   kUnavailable         also: the body ran for too long (busy_after); or, if
@@ -109,18 +111,18 @@ class Node : public Store {
   //   kInvalidArgument     a key was not declared, a database does not exist,
   //                        the transaction is too large, or its Acks or
   //                        time-outs do not go together
-  //   others               the body's, and those of all writes
-  // Only kDeadlineExceeded, unless it is the body's, means that the outcome is
-  // unknown: this node lost its role and regained it during the call.
+  //   others               the body's error, and the errors common to all writes
+  // The outcome is unknown only after a kDeadlineExceeded that did not come from the body. That
+  // error means that this node lost and regained the master role during the call.
   absl::StatusOr<TransactResult> Transact(Items<KeyName> keys, Transaction::Body body,
                                           const TransactOptions& options = {});
 
-  // How many other members (no read replicas) are known to hold this write: the
-  // answer of Redis' WAIT. Does not wait; Wait with Ack::Replicas does. 0 unless this node is the
-  // master, and has the write.
+  // Returns how many other members are known to hold `write`, like the reply of Redis' WAIT. Read
+  // replicas do not count. Returns 0 unless this node is the master and has the write. Does not
+  // block: to wait for replicas, call Wait with Ack::Replicas.
   int CountReplicas(const LogPosition& write) const;
 
-  // --- Reads, with the guarantees and errors of those of Store.
+  // --- Reads. They have the same guarantees and errors as the reads of Store.
 
   using Store::Get;
   absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
@@ -129,15 +131,14 @@ class Node : public Store {
   // Like Get, but does not copy long values. Worth it above a few KiB.
   absl::StatusOr<PinnedValue> GetPinned(std::string_view key,
                                         const ReadOptions& options = {}) const;
-  // Marks the key as used, for eviction, and returns whether it exists. Exists,
-  // Inspect and TimeToLive do not mark it, as in Redis. A replica tells the
+  // Marks the key as recently used for the eviction policy, and returns whether the key exists. As
+  // in Redis, Exists, Inspect and TimeToLive do not mark a key. A replica reports the use to the
   // master a moment later.
   absl::StatusOr<bool> Touch(std::string_view key, const ReadOptions& options = {}) const;
 
   absl::Status Scan(const ScanOptions& options, const PageVisitor& visit) const override;
-  // One page of such a scan, and a cursor for the next call.
-  // A cursor is valid on this node only, until the node is destroyed; elsewhere
-  // it points to an arbitrary place.
+  // Returns one page of a scan, and a cursor for the next call. A cursor is valid only on this
+  // node, until the node is destroyed. On another node it points to an arbitrary place.
   absl::StatusOr<ScanPage> Scan(const ScanOptions& options = {}) const;
   // Returns any key, each with about the same probability. kNotFound: the
   // database is empty. For a small database in a store with millions of keys it
@@ -168,10 +169,10 @@ class Node : public Store {
                                                const std::function<void()>& read,
                                                Duration timeout = absl::Seconds(5)) const;
 
-  // Hands all writes so far to the operating system, so that they survive if this
-  // process is killed; the node does that by itself within about a millisecond. As
-  // RocksDB's FlushWAL: one write call on this thread, and no sync. Without a
-  // data_dir it does nothing.
+  // Hands all writes so far to the operating system, so that they survive if this process is
+  // killed. The node also does that by itself, within about a millisecond. Like RocksDB's FlushWAL,
+  // this makes one write() call on the caller's thread, and does not sync. Without a data_dir it
+  // does nothing.
   //   kResourceExhausted  the volume is full; the node hands them over once there is space
   //   others              as NodeStatus::health
   [[nodiscard]] absl::Status PersistLog();
@@ -184,33 +185,33 @@ class Node : public Store {
   //   kCancelled         the node is closed
   absl::Status WaitUntilReady(Duration timeout = absl::Seconds(30));
 
-  // Ends the node as the destructor does. OK: all that it holds is synced, if it has a
-  // data_dir. Other threads may go on calling it: reads see its last data, and writes are
-  // kCancelled. Memory and directory are freed by the destructor. Idempotent.
+  // Shuts the node down as the destructor does. OK means that all its data are synced, if it has a
+  // data_dir. Other threads may continue to call the node: reads see its last data, and writes
+  // return kCancelled. Only the destructor releases the memory and the directory. Idempotent.
   //   kDeadlineExceeded    the disk did not answer within close_timeout
   //   kFailedPrecondition  called from a callback; the node stays open
   //   others               the disk failed, or is full
   absl::Status Close();
 
-  // What an operator calls: members, handover, recovery, backups, options and
-  // certificates (admin.h). Lifetime: the node's.
+  // Returns the administrative interface: members, handover, recovery, backups, options and
+  // certificates (admin.h). The result is valid as long as the node.
   NodeAdmin& admin();
 
-  // Tells the group whether the application in this process works. While `health`
-  // is not OK, this node hands over if it is master, and is not chosen as one. It
-  // goes on replicating, voting, reading and forwarding. If no healthy member can
-  // take over, it stays or becomes master all the same. Does not wait. The error
-  // is logged. A node is opened healthy, and does not take the role back when it
-  // is healthy again. No effect in a private store.
+  // Reports to the group whether the application in this process is healthy. While `health` is not
+  // OK, this node hands the master role over, and is not chosen as master. The node continues to
+  // replicate, vote, serve reads and forward writes. If no healthy member can be master, this node
+  // stays or becomes master anyway.
+  //
+  // Does not wait. The error is logged. A node starts out healthy, and does not reclaim the master
+  // role when it becomes healthy again. Has no effect in a private store.
   void SetHealth(const absl::Status& health);
 
-  // This node's role, and who the master is. Does not wait. OnRole reports each
-  // change. Do not elect a leader with it: a master that is cut off still says master
-  // after the others have replaced it. Use WhileLeader (vigil/recipes/leader.h).
+  // Returns this node's role and the current master, without waiting. OnRole reports each change.
+  // Do not use the role for leader election: a master that is cut off still reports kMaster after
+  // the other members have replaced it. Use WhileLeader (vigil/recipes/leader.h) instead.
   RoleView role() const;
-  // Everything that the node reports about itself, each part true at this
-  // moment. Made for people and monitoring, a few times a second: it looks at
-  // every shard and every histogram.
+  // Returns everything that the node reports about itself. Each part is current at the time of the
+  // call. The call reads every shard and every histogram, so make it at most a few times a second.
   NodeStatus status() const;
 
   // Calls `listener` with the present view at once and with the latest view
@@ -223,7 +224,7 @@ class Node : public Store {
   [[nodiscard]] Subscription OnEvent(std::function<void(const Event&)> listener);
 
  private:
-  friend class HookedNode;  // every node is one (internal/hooks.h)
+  friend class HookedNode;  // The base of every actual node (internal/hooks.h).
   explicit Node(Ack default_ack) : Store(default_ack) {}
 };
 

@@ -14,11 +14,13 @@
 #include "vigil/duration.h"
 
 namespace vigil::internal {
-struct Access;  // the library's way to what is private in the API
+struct Access;  // Gives the library access to the private members of the API's classes.
 struct AckAccess;
 struct Command;
 struct Outcome;
-inline constexpr int kCacheDatabase = 127;  // see engine/record/databases.h
+// The number of the hidden database that holds the entries of caches. See
+// engine/record/databases.h.
+inline constexpr int kCacheDatabase = 127;
 }  // namespace vigil::internal
 
 #pragma GCC visibility push(default)
@@ -28,15 +30,15 @@ namespace vigil {
 //
 //   store.Set("schema", "7", {.database = vigil::kProtectedDatabase});
 //
-// Every store has it, besides those of Options::databases. A key in it goes only if it
-// expires, or if a write names it:
+// Every store has this database in addition to the Options::databases numbered ones. A key in it is
+// removed only if the key expires, or if a write names the key:
 //
-//   - No policy evicts it. It counts towards max_memory, so it displaces other keys, and
-//     writes are refused when none of those is left.
-//   - FlushAll spares it. FlushDatabase, SwapDatabases and DeletePrefix refuse this
-//     database with kInvalidArgument.
-//   - The Redis port, RDB files, NodeStatus::keyspaces and a Watch of all databases
-//     leave it out. Replicas and backups have it.
+//   - No policy evicts a protected key. Protected keys count towards max_memory, so they displace
+//     other keys. Writes are refused when no evictable key is left.
+//   - FlushAll skips this database. FlushDatabase, SwapDatabases and DeletePrefix refuse it with
+//     kInvalidArgument.
+//   - The Redis port, RDB files, NodeStatus::keyspaces and a Watch of all databases omit this
+//     database. Replicas and backups include it.
 //
 // Keys that begin with "lock:", "queue:" or "rate:" belong to the recipes. The key
 // "redis:functions" holds the libraries of FUNCTION LOAD, which RDB files do have.
@@ -71,11 +73,11 @@ class Ack {
     // Synced to disk by a majority of the members. Survives all that kQuorum
     // does, and a power cut of all machines at once.
     kQuorumDurable = 4,
-    // The default_ack of the Node or Client that is called. For a lock, a queue,
-    // a rate limiter and an import, that Ack together with kQuorum.
+    // Stands for the default_ack of the Node or Client that is called. Locks, queues, rate limiters
+    // and imports combine default_ack with kQuorum.
     kDefault = 5,
   };
-  // A level is written as Ack::kQuorum. It does not convert to a number.
+  // These constants allow writing Ack::kQuorum, while Level remains a scoped enum.
   static constexpr Level kMemory = Level::kMemory;
   static constexpr Level kDisk = Level::kDisk;
   static constexpr Level kReplicas = Level::kReplicas;
@@ -86,7 +88,8 @@ class Ack {
   // kReplicas by itself means one replica.
   constexpr Ack(Level level)  // NOLINT: a level is an Ack.
       : level_(level), replicas_(level == kReplicas ? 1 : 0) {}
-  // Range: 1 to the number of the other members.
+  // Returns an Ack that waits until `count` replicas hold the write. Range: 1 to the number of
+  // other members.
   static constexpr Ack Replicas(int count) {
     Ack ack(kReplicas);
     ack.replicas_ = count;
@@ -94,7 +97,8 @@ class Ack {
   }
 
   constexpr Level level() const { return level_; }
-  // Of kReplicas, and of a combined Ack; otherwise 0.
+  // Returns the number of replicas that a kReplicas or combined Ack waits for, and 0 for other
+  // Acks.
   constexpr int replicas() const { return replicas_; }
   friend constexpr bool operator==(const Ack&, const Ack&) = default;
 
@@ -123,16 +127,17 @@ struct LogPosition {
       : epoch(in_epoch), leader(of_leader), index(at_index) {}
 
   uint64_t epoch = 0;
-  // Who began that epoch. It keeps apart two epochs of one number, which a forced recovery or
-  // two takeovers can leave. It is 0 only in {}.
+  // Identifies the leader that began the epoch. It distinguishes two epochs with the same number,
+  // which a forced recovery or two takeovers can produce. It is 0 only in the position {}.
   uint64_t leader = 0;
   uint64_t index = 0;
 
-  // As text, such as "3-1207-5581093217745", for a URL, a header, a cookie or a file.
+  // Returns the position as text, such as "3-1207-5581093217745", for use in a URL, a header, a
+  // cookie or a file.
   std::string ToString() const;
-  // The reverse, for any input; nullopt: not such a text. A position grants nothing: an
-  // invented one can at worst make the call that is given it wait for its time-out, or read
-  // as if it had none.
+  // Parses the result of ToString(). Returns nullopt if `text` is malformed. Untrusted input is
+  // safe, because a position grants no rights. At worst, a forged position makes a call wait for
+  // its time-out, or read as if no position had been given.
   static std::optional<LogPosition> Parse(std::string_view text);
 
   friend bool operator==(const LogPosition&, const LogPosition&) = default;
@@ -143,8 +148,9 @@ struct Receipt : LogPosition {
   Receipt() = default;
   Receipt(const LogPosition& at, Ack has_reached) : LogPosition(at), reached(has_reached) {}
 
-  // The Ack that the write is known to have reached: the one that was asked for
-  // (kDisk for kMemory with Fsync::kAlways); in an error, perhaps a weaker one.
+  // The Ack that the write is known to have reached. After a success this is the requested Ack,
+  // except that Fsync::kAlways raises kMemory to kDisk. In the receipt of an error it may be
+  // weaker.
   Ack reached = Ack::kMemory;
   friend bool operator==(const Receipt&, const Receipt&) = default;
 };
@@ -164,14 +170,15 @@ using ReadOptions = KeyOptions;
 // A key with its database: `"stock"`, or `{"stock", {.database = 3}}`. It does not own
 // its bytes.
 struct KeyName {
-  // A string is a name, so these are implicit.
+  // These constructors are implicit, so that a plain string can be passed as a KeyName.
   constexpr KeyName(std::string_view key, KeyOptions options = {})  // NOLINT
       : name(key), database(options.database) {}
   KeyName(const std::string& key, KeyOptions options = {})  // NOLINT
       : name(key), database(options.database) {}
   constexpr KeyName(const char* key, KeyOptions options = {})  // NOLINT
       : name(key), database(options.database) {}
-  // Or the list {"stock", 0} would have a null pointer as its second key.
+  // These are deleted because the list {"stock", 0} would otherwise compile, with a null pointer as
+  // its second key.
   template <std::integral Number>
   KeyName(Number) = delete;
   KeyName(std::nullptr_t) = delete;
@@ -181,16 +188,17 @@ struct KeyName {
 };
 
 struct DeleteOptions {
-  std::optional<uint64_t> if_version = {};  // as in SetOptions
+  std::optional<uint64_t> if_version = {};  // See SetOptions::if_version.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
 struct IncrementOptions {
-  // Of a key that this call creates, as in SetOptions. One that exists keeps its expiry.
+  // The time to live if this call creates the key (see SetOptions::ttl). An existing key keeps its
+  // expiry.
   Duration ttl = absl::InfiniteDuration();
-  // A condition: the sum is at most this.
+  // The increment is applied only if the sum does not exceed this value.
   int64_t max = INT64_MAX;
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
@@ -238,14 +246,15 @@ struct SetOptions {
   // Freshness::Linearizable(), or from the receipt of a kQuorum write: such a
   // version is not used again. The same holds for Batch::Check.
   std::optional<uint64_t> if_version = {};
-  bool return_previous = false;  // works even if the condition does not hold
+  // If true, the result includes the previous value, even if the condition does not hold.
+  bool return_previous = false;
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
 struct SetManyOptions {
-  Duration ttl = absl::InfiniteDuration();  // of each key, as in SetOptions
+  Duration ttl = absl::InfiniteDuration();  // Applies to each key. See SetOptions::ttl.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
@@ -253,12 +262,12 @@ struct SetManyOptions {
 
 struct Value {
   std::string data;
-  uint64_t version = 0;  // index of the write that set it
+  uint64_t version = 0;  // The log index of the write that set the value.
   absl::Time expires_at = absl::InfiniteFuture();
 };
 
-// The types of Redis. All but kString are collections (handle.h). The numbers are
-// stored, in three bits.
+// Redis' value types. All except kString are collections (handle.h). The numbers are stored on disk
+// in three bits, and must not change.
 enum class ValueType : uint8_t {
   kString = 0,
   kList = 1,
@@ -273,10 +282,10 @@ struct KeyInfo {
   ValueType type = ValueType::kString;
   uint64_t version = 0;
   absl::Time expires_at = absl::InfiniteFuture();
-  size_t size = 0;          // of the value, in bytes; a collection's as it is stored
-  size_t memory_bytes = 0;  // of key and value on this node, as allocated
-  // What this node's eviction policy knows, if it is an LRU or an LFU one: the
-  // time since the last use, and Redis' logarithmic counter of uses (0 to 255).
+  size_t size = 0;          // The size of the value in bytes. For a collection, the size as stored.
+  size_t memory_bytes = 0;  // The memory allocated for the key and the value on this node.
+  // With an LRU eviction policy, `idle` is the time since the key was last used on this node. With
+  // an LFU policy, `frequency` is Redis' logarithmic use counter (0 to 255).
   std::optional<absl::Duration> idle = {};
   std::optional<int> frequency = {};
 };
@@ -284,7 +293,7 @@ struct KeyInfo {
 // --- Results of writes. If a write changed nothing, its receipt is the end of
 // the log.
 
-// What a write of a handle returns, or the body of an Update.
+// The result of a write through a handle, or of an Update whose body returns a value.
 template <typename T>
 struct WriteResult {
   T value = {};
@@ -292,37 +301,38 @@ struct WriteResult {
 };
 
 struct SetResult {
-  bool applied = true;            // false: the condition did not hold
-  std::optional<Value> previous;  // if return_previous, and the key existed
+  bool applied = true;            // False if the condition did not hold.
+  std::optional<Value> previous;  // Set if return_previous was true and the key existed.
   Receipt receipt;
 };
 
 struct DeleteResult {
-  bool existed = false;  // and was deleted; with if_version: in that version
+  // True if the key was deleted: it existed, and matched if_version if that was set.
+  bool existed = false;
   Receipt receipt;
 };
 
 struct DeleteManyResult {
-  uint64_t deleted = 0;  // how many of the keys existed
+  uint64_t deleted = 0;  // How many of the keys existed.
   Receipt receipt;
 };
 
 struct IncrementResult {
-  bool applied = true;                             // false: the sum would have exceeded `max`
-  int64_t value = 0;                               // after the call, whether or not it was applied
-  absl::Time expires_at = absl::InfiniteFuture();  // of the key, likewise
+  bool applied = true;  // False if the sum would have exceeded `max`.
+  int64_t value = 0;    // The value after the call, whether or not the increment was applied.
+  absl::Time expires_at = absl::InfiniteFuture();  // The key's expiry after the call.
   Receipt receipt;
 };
 
 struct IncrementFloatResult {
-  // The new value, to the nearest double; an infinity beyond that type's range.
-  // Get returns all its digits.
+  // The new value, rounded to the nearest double, or an infinity if it is out of range. Get returns
+  // the value with all its digits.
   double value = 0;
   Receipt receipt;
 };
 
 struct SizeResult {
-  uint64_t size = 0;  // new size of the value, in bytes
+  uint64_t size = 0;  // The new size of the value, in bytes.
   Receipt receipt;
 };
 
@@ -334,25 +344,26 @@ struct ChangeResult {
 
 // The result of one operation of a batch.
 struct OperationResult {
-  bool applied = false;  // false: nothing to delete, expire or persist
-  int64_t integer = 0;   // Increment: the value after it
-  double real = 0;       // IncrementFloat: the value after it
-  uint64_t size = 0;     // Append, SetRange: the size of the value after it
-  absl::Time expires_at = absl::InfiniteFuture();  // Increment: of the key
+  bool applied = false;  // False if there was nothing to delete, expire or persist.
+  int64_t integer = 0;   // The value after an Increment.
+  double real = 0;       // The value after an IncrementFloat.
+  uint64_t size = 0;     // The size of the value after an Append or SetRange.
+  absl::Time expires_at = absl::InfiniteFuture();  // The key's expiry after an Increment.
 };
 
 struct BatchResult {
-  std::vector<OperationResult> results;  // in the order of the batch
-  Receipt receipt;                       // if nothing changed: the log's end
+  std::vector<OperationResult> results;  // In the order of the batch's operations.
+  Receipt receipt;                       // The end of the log if the batch changed nothing.
 };
 
-// When a new expiry is set. A key without an expiry counts as one that expires last.
+// The condition under which a new expiry is set. A key without an expiry counts as expiring
+// infinitely late.
 enum class ExpireIf {
   kAlways = 0,
-  kNoExpiry = 1,   // the key has none so far (Redis' NX)
-  kHasExpiry = 2,  // it has one (XX)
-  kGreater = 3,    // the new one is later (GT)
-  kLess = 4,       // the new one is earlier (LT)
+  kNoExpiry = 1,   // The key has no expiry (Redis' NX).
+  kHasExpiry = 2,  // The key has an expiry (XX).
+  kGreater = 3,    // The new expiry is later than the current expiry (GT).
+  kLess = 4,       // The new expiry is earlier than the current expiry (LT).
 };
 
 struct ExpireOptions {
@@ -365,18 +376,18 @@ struct ExpireOptions {
 };
 
 struct RenameOptions {
-  bool only_if_absent = false;  // do nothing if the new name is taken
+  bool only_if_absent = false;  // If true, does nothing when the new key already exists.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
   int database = 0;
 };
 
 struct ScanOptions {
-  uint64_t cursor = 0;      // 0: from the beginning
-  std::string prefix = {};  // keys must begin with it
+  uint64_t cursor = 0;      // The cursor of the previous page, or 0 to start a scan.
+  std::string prefix = {};  // Only keys that begin with this prefix are returned.
   // If not empty, keys must match it: a pattern as in Redis, with * ? [a-z] \.
   std::string pattern = {};
-  std::optional<ValueType> type = {};  // only keys whose value is of this type
+  std::optional<ValueType> type = {};  // If set, only keys of this type are returned.
   // About how many keys to examine per call. Keys that do not match count, too.
   // (Keys are stored in groups of some hundred.)
   size_t count = 10;
@@ -385,7 +396,7 @@ struct ScanOptions {
 
 struct ScanPage {
   std::vector<std::string> keys;
-  uint64_t cursor = 0;  // for the next call; 0: the scan is complete
+  uint64_t cursor = 0;  // The cursor for the next call, or 0 if the scan is complete.
 };
 
 }  // namespace vigil

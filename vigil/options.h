@@ -28,7 +28,7 @@ namespace vigil {
 
 // One voting member of the group.
 struct MemberAddress {
-  std::string name;  // the member's own Options::node_id
+  std::string name;  // The member's Options::node_id.
   // Where the other nodes reach it: "host:port", or "unix:/path" for a socket
   // on this machine. The path has up to 107 bytes; the permissions of its
   // folder decide who may connect. The group records the address, and only
@@ -36,7 +36,7 @@ struct MemberAddress {
   std::string address;
 };
 
-// What the monitor in this process does when nodes fail. The names are Redis'.
+// Options for failure detection and failover. The names follow Redis Sentinel.
 struct SentinelOptions {
   // How many sentinels must see the master down before a failover may start. A
   // failover also needs the votes of a majority, so less than a majority only
@@ -59,25 +59,28 @@ struct SentinelOptions {
   // host answers, but the process is gone), instead of after down_after.
   bool fast_fail = true;
 
-  // Prefer having a master to keeping every write. After power cuts or restarts
-  // without a data_dir, a member that is down may be the only one with the last
-  // writes; and if a majority has lost its directories, they may only be
-  // unmounted. By default the group then waits (NodeStatus::unavailable_reason). With this
-  // option it waits only so long, and then a majority goes on with the newest data
-  // that it has (NodeStatus::possible_loss). kQuorumDurable writes stay as long as
-  // a majority keeps its directories. Give all members the same. Range: 0 to 24 h.
+  // Set this to prefer having a master over keeping every write. After power cuts, or restarts
+  // without a data_dir, a member that is down may be the only member with the last writes.
+  // Likewise, if a majority has lost its directories, the volumes may only be unmounted. By default
+  // the group then waits indefinitely (NodeStatus::unavailable_reason).
+  //
+  // With this option the group waits only this long. Then a majority continues with the newest data
+  // that it has (NodeStatus::possible_loss). kQuorumDurable writes survive as long as a majority
+  // keeps its directories. Use the same value on all members. Range: 0 to 24 h.
   std::optional<Duration> unclean_election_after = {};
 
-  // Asks for the available mode, in which the group has a master as long as one node lives, as
-  // with Redis Sentinel. After so long without a quorum, witnesses let one node take over, and
-  // unclean elections are allowed. That can lose any write, so such a group refuses Ack::kQuorum,
-  // kQuorumDurable and locks. The mode is the group's: its first master sets it, and it changes
-  // when all members ask for the other one (NodeStatus::failover_mode). Needs
-  // Options::autopilot. Range: 0 to 24 h. Default: the strict mode.
+  // Setting this requests the available mode, in which the group has a master as long as one node
+  // is alive, as with Redis Sentinel. After this long without a quorum, witnesses let one node take
+  // over alone, and unclean elections are allowed. A takeover can lose any write, so such a group
+  // refuses Ack::kQuorum, kQuorumDurable and locks.
+  //
+  // The mode applies to the whole group. The first master sets it, and it changes when all members
+  // request the other mode (NodeStatus::failover_mode). Requires Options::autopilot. Range: 0 to 24
+  // h. Default: the strict mode.
   std::optional<Duration> takeover_after = {};
 };
 
-// What a node says about failures and failovers, with Redis' names.
+// An event about a failure or failover. Events have the same names as in Redis Sentinel.
 struct Event {
   std::string name;  // "+sdown", "+switch-master", ...
   std::string text;  // "master a 127.0.0.1 7001 ..."
@@ -91,88 +94,87 @@ struct Event {
 // no network and no sentinel. Its data_dir can later be opened with these three,
 // as the only member, and the group can then grow (`join`).
 struct Options {
-  // A private store that evicts keys at `max_memory`. Should it get a data_dir,
-  // it does not sync its log. Add members to make it a shared cache: it has
-  // unclean elections after 5 seconds.
+  // Returns the options of a private store that evicts keys at `max_memory`. If you add a data_dir,
+  // the log is not synced. If you add members to share the cache, the group allows unclean
+  // elections after 5 seconds.
   static Options ForCache(size_t max_memory);
 
-  // The group's name. Nodes of different groups refuse each other. 1 to 64 of
+  // The group's name. Nodes of different groups refuse each other. Range: 1 to 64 characters from
   // A-Z a-z 0-9 . - _
   std::string group = {};
 
-  // This node's name: one of those in `members`. Same alphabet.
+  // This node's name, which must appear in `members`. The same characters are allowed as in
+  // `group`.
   std::string node_id = {};
 
-  // "host:port" to listen on, for example "127.0.0.1:7001", or "unix:/path".
-  // Empty: this node's address in `members`. A socket file that a killed
-  // process left there is replaced. Port 0: any free one, which
-  // ServerStatus::port names.
+  // The address to listen on: "host:port", for example "127.0.0.1:7001", or "unix:/path". If empty,
+  // the node listens on its address in `members`. A socket file left behind by a killed process is
+  // replaced. Port 0 picks a free port, which ServerStatus::port reports.
   std::string listen = {};
 
-  // The voting members of the group, this node included: 1 to 7, the same list
-  // on all nodes. Use an odd number; an even one tolerates no more failures
-  // than one fewer. The list forms the group at its first start: there is no
-  // master until all of them are running. After that the members recorded in
-  // the log count, which Admin::AddMember and the like change; a member's own
-  // address must be the recorded one. With `join`: this node alone.
+  // The 1 to 7 voting members of the group, including this node. Use the same list on all nodes.
+  // Prefer an odd number: four members tolerate no more failures than three. The list forms the
+  // group at its first start, and there is no master until all listed members are running. After
+  // that the group uses the members recorded in the log, which Admin::AddMember and similar calls
+  // change. A member's own address must match its recorded address. With `join`, list only this
+  // node.
   //
-  // A node that is alone in its group may be opened at another address. If this
-  // list has only this node, its port may be 0: the one that it listens on
-  // (ServerStatus::address). Once its group has other nodes, it gets the same
-  // port at every start from its data_dir.
+  // A node that is alone in its group may be opened at another address. If the list has only this
+  // node, the port may be 0, which stands for the port that the node listens on
+  // (ServerStatus::address). Once the group has other nodes, the node reuses the port stored in its
+  // data_dir at every start.
   std::vector<MemberAddress> members = {};
 
-  // Addresses of nodes in an existing group that this node is to join. It
-  // follows the master and serves reads as a newcomer, until Admin::AddMember or
-  // AddReadReplica on the master names it. One address that answers is enough:
-  // the other nodes are found through it, and from then on the recorded members
-  // count, not this list. Same form as an address in `members`; up to 16. With
-  // a secret, each must be spelt as in that node's own `members`. This node's own
-  // address is skipped, so all nodes can have the same list.
+  // Addresses of up to 16 nodes of an existing group that this node is to join, in the same format
+  // as in `members`. The joining node follows the master and serves reads, but the group records it
+  // only when Admin::AddMember or AddReadReplica is called on the master. One address that answers
+  // is enough to find the other nodes. From then on the node uses the recorded members, not this
+  // list. With a secret, each address must be spelt as in that node's own `members`. This node's
+  // own address is skipped, so all nodes can have the same list.
   //
-  // Without `join`, nodes without data form a new group as soon as all in their
-  // `members` are running (one that is alone there: at once), even if they
-  // belonged to a group that has grown since, unless its master finds them
-  // first. So after the first change of members, open every node with `join`. If a
-  // majority then restarts empty, the group waits for Admin::Recover, or for
-  // SentinelOptions::unclean_election_after.
+  // Without `join`, nodes that have no data form a new group as soon as all their `members` are
+  // running. A sole member does so at once. This happens even if the nodes belonged to a group that
+  // has grown since, unless that group's master finds them first. So after the first membership
+  // change, open every node with `join`. If a majority then restarts empty, the group waits for
+  // Admin::Recover, or for SentinelOptions::unclean_election_after.
   std::vector<std::string> join = {};
 
-  // This member's former address, if Admin::MoveMember has given it a new one
-  // while it was down. Its data_dir does not know of that yet, and is otherwise
-  // refused at the new address, because it might be a copy. With this option you
-  // vouch that no node will run at the former address again. It does no harm
-  // once the member has caught up.
+  // This member's former address, if Admin::MoveMember has given it a new address while it was
+  // down. The data_dir still records the former address. Without this option the directory is
+  // refused at the new address, because it might be a copy. By setting the option you promise that
+  // no node will run at the former address again. The option may stay set after the member has
+  // caught up.
   std::string moved_from = {};
 
-  // With this on all members, nobody has to call AddMember, RemoveMember or MoveMember.
-  // This node gets a vote when it has joined. It may be opened with its data_dir at
-  // another address, and finds the others through `join`, where a host name stands for all
-  // its addresses. The price: a copy of a data_dir is recognized only while the original
-  // answers, and only follows until then. Leave it out on a read replica.
+  // If set on all members, the group manages its own membership, and nobody has to call AddMember,
+  // RemoveMember or MoveMember. This node gets a vote after it has joined. It may be opened with
+  // its data_dir at another address, and then finds the other nodes through `join`, where a host
+  // name stands for all its addresses.
+  //
+  // The drawback is that a copy of a data_dir is recognized only while the original node answers. A
+  // recognized copy follows the master without a vote. Leave this option unset on a read replica.
   std::optional<AutopilotOptions> autopilot = {};
 
-  // What this node publishes about itself, such as its zone or its other
-  // addresses. Every node sees them in NodeStatus::members; only `zone` has a
-  // meaning: the autopilot spreads the votes over zones. Up to 16. A name is like that of a group; a value is up to 255
-  // printable ASCII characters, without a comma.
+  // Labels that this node publishes about itself, such as its zone or its other addresses. Every
+  // node sees them in NodeStatus::members. Vigil interprets only `zone`: the autopilot spreads the
+  // votes over zones. Range: up to 16 labels. Names follow the rules for `group`. A value has up to
+  // 255 printable ASCII characters, and no comma.
   Labels labels = {};
 
-  // Address of another replica from which this node gets the log, instead of
-  // from the master. Used only while this node is a read replica
-  // (Admin::AddReadReplica). Read replicas in a chain spare the master a stream
-  // each, but have each write one step later. While the other replica is down,
-  // or does not get the log itself, this node follows the master. Spelt as in
-  // that replica's `members`. Empty: the master.
+  // The address of another replica from which this node gets the log, spelt as in that replica's
+  // `members`. If empty, the log comes from the master. Used only while this node is a read replica
+  // (Admin::AddReadReplica). Each chained replica saves the master one stream, but receives writes
+  // one hop later. While the other replica is down, or is not receiving the log itself, this node
+  // follows the master.
   std::string replicate_from = {};
 
-  // The directory for this node's data, identity and promises. Each node needs
-  // its own; it is created if its parent exists. Empty: memory only. A
-  // memory-only node that restarts comes back as a newcomer: it votes and
-  // counts again once it has copied the group's data and the group has
-  // recorded it (NodeStatus::kind is kMember). Restart such nodes one at a
-  // time, and wait for that after each: nodes that are down at the same time
-  // lose the data that only they held.
+  // The directory for this node's data, identity and election state. Each node needs its own
+  // directory, which is created if its parent exists.
+  //
+  // If empty, the node keeps everything in memory, and restarts as a joining node. It votes and
+  // counts again once it has copied the group's data and the group has recorded it
+  // (NodeStatus::kind is kMember). Restart such nodes one at a time, and wait for kMember after
+  // each: nodes that are down at the same time lose the data that only they held.
   //
   // Never put back an older copy of a node's directory: the node would pretend
   // to have the writes that it has acknowledged since. Give it an empty one.
@@ -185,11 +187,11 @@ struct Options {
 
   SentinelOptions sentinel = {};
 
-  // Among nodes with equal data, a failover prefers the one with the lowest
-  // priority. If that one takes part but lacks the last writes, the new master hands over to it
-  // when it has caught up, within sentinel.failover_timeout. A member that returns later does not
-  // get the role back. 0: this member votes and holds data, but never becomes the master
-  // that takes writes, unless it is the only member. Range: 0 to 1000.
+  // Among nodes with equal data, a failover prefers the node with the lowest priority. If the
+  // preferred node takes part in the failover but lacks the last writes, the new master hands over
+  // to it once it has caught up, within sentinel.failover_timeout. A member that returns later does
+  // not get the role back. A member with priority 0 votes and holds data, but never becomes a
+  // master that accepts writes, unless it is the only member. Range: 0 to 1000.
   int priority = 100;
 
   // A master that has not heard from a quorum of the members for this long
@@ -199,10 +201,10 @@ struct Options {
   // sentinel.down_after.
   std::optional<Duration> isolation_timeout = {};
 
-  // Whether such a master refuses all other writes, too. A cut then loses only
-  // the writes of one isolation_timeout, but there are no writes while a
-  // majority is down. Off: as in Redis, it accepts them for as long as it
-  // believes that it is the master, and a failover loses them all.
+  // If true, an isolated master (see isolation_timeout) refuses all other writes, too. A network
+  // partition then loses only the writes of one isolation_timeout, but no writes are possible while
+  // a majority is down. If false, the node accepts writes for as long as it believes that it is the
+  // master, as in Redis, and a failover loses all of those writes.
   bool refuse_writes_when_isolated = false;
 
   // A master with fewer good replicas than this refuses every write
@@ -210,10 +212,10 @@ struct Options {
   // writes that would be lost. A replica is good if it has finished its sync,
   // was heard from within min_replicas_max_lag, and has not closed its
   // connection. A higher number protects more writes, but fewer failed replicas
-  // then stop all writes. A new master accepts writes until it has had this
-  // many for the first time, but for min_replicas_max_lag at most. Zero: off.
-  // Read replicas do not count. Range: 0 to one less than the number of
-  // members; with `join`, to 6. SetOptions on a node that is alone takes any number.
+  // then stop all writes. A new master does not enforce the limit until it has had enough good
+  // replicas once, or until min_replicas_max_lag has passed. Read replicas do not count. Range: 0
+  // (off) to one less than the number of members, or to 6 with `join`. SetOptions accepts any
+  // number on a node that is alone.
   int min_replicas_to_write = 0;
 
   // A replica that was silent for longer than this is not good. With a shorter
@@ -235,8 +237,8 @@ struct Options {
   //
   // This one counts the bytes that these records take in the log. Range: any.
   uint64_t max_unreplicated_bytes = 0;
-  // Age of the oldest of these records, to within 100 ms. Range: 0, or
-  // 10 ms to 1 h.
+  // Bounds the age of the oldest unreplicated record, to within 100 ms. See max_unreplicated_bytes.
+  // Range: 0 (off), or 10 ms to 1 h.
   Duration max_unreplicated_time = absl::ZeroDuration();
 
   // Whether this node forwards its writes to the master while it is not the
@@ -248,79 +250,82 @@ struct Options {
   // accepts forwarded writes whatever its own setting is. Default: on.
   bool forward_writes = true;
 
-  // The Ack of the writes that are called on this node and name none. It does not apply to
-  // the values that a Cache has loaded, or to a Redis port, which has its own. A write fails
-  // if the master cannot give this Ack, as if the write had named it.
+  // The Ack for writes on this node that do not specify one. It does not apply to values that a
+  // Cache has loaded, or to a Redis port, which uses RedisServerOptions::ack. A write fails if the
+  // master cannot provide this Ack, just as if the write had specified it.
   Ack default_ack = Ack::kMemory;
 
   Fsync fsync = Fsync::kEverySecond;
 
-  // Limit for the memory of keys, values and their bookkeeping. The log and all
-  // buffers are not included, but follow it: the process grows by at most 1.25
-  // times the limit + 24 MiB, and by 64 MiB more with a data_dir (see "Memory" in
-  // docs/operations.md). A write may exceed the limit by a few KiB, and
-  // writes in progress at the same time also by their own size. At the limit
-  // the master evicts what `eviction` allows, and refuses a write for which that
-  // is not enough. A replica holds what the master holds, even
-  // above its own limit. Zero: no limit.
+  // The memory limit for keys, values and their bookkeeping, or zero for no limit. The log and the
+  // buffers are not included, but their sizes are derived from the limit. The process grows by at
+  // most 1.25 times the limit + 24 MiB, and by 64 MiB more with a data_dir (see "Memory" in
+  // docs/operations.md). A write may exceed the limit by a few KiB, and concurrent writes also by
+  // their own size. At the limit the master evicts what `eviction` allows, and refuses a write if
+  // eviction does not free enough. A replica holds what the master holds, even above its own limit.
   //
-  // The group remembers the limit of its master. A lower one is overruled, with a
-  // MemoryStatus::warning, until all members have it or SetOptions gives it to the
-  // master. A limit that SetOptions has raised also outlasts a restart of all nodes
-  // with their old options ("Changing options" in docs/operations.md).
+  // The group remembers the limit of its master. A node's lower limit is overruled, with a
+  // MemoryStatus::warning, until all members have the lower limit or SetOptions sets it on the
+  // master. A limit that SetOptions has raised also survives a restart of all nodes with their old
+  // options ("Changing options" in docs/operations.md).
   //
   // A replica keeps its old data until a full sync is complete. With a data_dir it frees their
   // memory once both data sets exceed this limit, and reads then return kUnavailable until the
-  // sync has ended. Without a data_dir it holds both, so the process needs room for twice the limit.
+  // sync has ended. Without a data_dir it holds both, and so needs room for twice the limit.
   size_t max_memory = 0;
 
-  // What is evicted when max_memory is reached. A policy that evicts keys does so
-  // whatever their Ack was. Only the master evicts, and replicas follow through the
-  // log. Replicas tell it, in batches, which keys they have read; under load, a
-  // sample of those. Set the same policy on all nodes. One that would
-  // evict keys which the group's policy keeps is overruled like a lower
-  // max_memory; meanwhile such a master refuses writes at the limit.
+  // Selects what is evicted when max_memory is reached. A policy that evicts keys does so
+  // regardless of the Ack they were written with. Only the master evicts, and replicas follow
+  // through the log. Replicas report the keys they have read to the master in batches, or a sample
+  // of those keys under load.
   //
-  // Default: kCacheEntries, so no key is evicted; without a max_memory, kNoEviction. But a group
-  // or a data_dir that remembers a policy that may evict any key, such as the default of version
-  // 0.4, goes on evicting keys: a node that is opened with a max_memory then uses kS3Fifo.
+  // Set the same policy on all nodes. A node's policy is overruled, like a lower max_memory, if it
+  // would evict keys that the group's policy keeps. A master whose policy is overruled refuses
+  // writes at the limit.
+  //
+  // The default is kCacheEntries, which evicts no keys, or kNoEviction if there is no max_memory.
+  // However, a group or data_dir may remember a policy that can evict any key, such as the default
+  // of version 0.4. In that case a node that is opened with a max_memory defaults to kS3Fifo.
   // MemoryStatus::policy names the policy in force.
   std::optional<Eviction> eviction = {};
 
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
 
-  // The number of databases. This option and the next two are the group's: its first master
-  // records them in the log, and every node obeys the log. A value changes when all members
-  // have been opened with the same new one (see NodeStatus::limits_warning). But `databases`
-  // falls only when a node is opened that is alone in its group, and never so far that keys
-  // would be lost. Range: 1 to 126. There is one more: kProtectedDatabase.
+  // The number of databases, not counting kProtectedDatabase. Range: 1 to 126.
+  //
+  // This option, max_key_bytes and max_value_bytes apply to the whole group. The first master
+  // records them in the log, and every node obeys the log. A value changes when all members have
+  // been opened with the same new value (see NodeStatus::limits_warning). However, `databases`
+  // decreases only when a node that is alone in its group is opened, and never so far that keys
+  // would be lost.
   int databases = 16;
 
-  // The longest key, and the longest value or element accepted. One write may change 32 such
-  // values, but 512 MiB at most. If they are lowered, what is stored stays and is replicated;
-  // but a longer key cannot be changed or deleted.
-  // Range: 1 to 64 KiB; 1 to 64 MiB.
+  // The longest key, and the longest value or element, that a write may store. One write may change
+  // 32 times max_value_bytes, but at most 512 MiB. If the limits are lowered, existing data are
+  // kept and replicated, but a key above the new limit cannot be changed or deleted. Range: 1 byte
+  // to 64 KiB for keys, and 1 byte to 64 MiB for values.
   size_t max_key_bytes = 64 << 10;
   size_t max_value_bytes = 16 << 20;
 
-  // Size of the part of the log that is kept in memory; a record of more than
-  // half of it comes on top. When so much of the log is not yet written to disk, writers wait.
-  // Replicas that are further behind are served from disk; without a data_dir
-  // they need a full sync. Range: 0, or 1 MiB to 64 GiB.
+  // The size of the part of the log that is kept in memory. A record larger than half of this size
+  // is kept in addition. Writers wait when this much of the log is not yet written to disk.
+  // Replicas that are further behind are served from disk, or need a full sync if there is no
+  // data_dir. Range: 0, or 1 MiB to 64 GiB.
   //
-  // Zero: it follows the data. It is twice their size, between 16 and 64 MiB (or two
-  // of the longest values); with a max_memory at most a sixteenth of that, and half as much
-  // with a data_dir, but 4 MiB at least.
-  // And two seconds after most of the data are gone, as after FlushAll, the log
-  // up to there leaves memory, too, if it is larger than what is left of them. With a data_dir, so
-  // does all of it after five seconds without a write.
+  // Zero selects the size automatically:
+  //   - The size is twice the size of the data, between 16 and 64 MiB (or twice max_value_bytes).
+  //   - With a max_memory, the size is at most 1/16 of max_memory, or 1/32 with a data_dir, but at
+  //     least 4 MiB.
+  //   - Two seconds after most of the data were deleted, as by FlushAll, the log up to that point
+  //     is released from memory if it is larger than the remaining data.
+  //   - With a data_dir, the whole log is released from memory after five seconds without a write.
   size_t log_memory_bytes = 0;
 
-  // Size of the part of the log that is kept on disk, so that a replica that
-  // was away gets only what it missed, not all data. The log stays shorter if it
-  // would take more of its volume than it leaves free, and up to a quarter of it is
-  // left free for bursts of writes. The log since the last snapshot is kept in any case. A data_dir takes at most 3.5 times
-  // the data, this, and 128 MiB (docs/operations.md). Range: at least 1 MiB.
+  // The size of the part of the log that is kept on disk, so that a returning replica needs only
+  // the records that it missed, not a full sync. The log is kept shorter if it would use more of
+  // the volume than it leaves free. Up to a quarter of this size is reserved for bursts of writes.
+  // The log since the last snapshot is always kept. A data_dir takes at most 3.5 times the size of
+  // the data, plus log_disk_bytes, plus 128 MiB (docs/operations.md). Range: at least 1 MiB.
   uint64_t log_disk_bytes = uint64_t{1} << 30;
 
   // Whether a master compresses what it sends to replicas. This takes CPU time
@@ -333,40 +338,39 @@ struct Options {
   // the size of its data. Each costs as much as writing all data. Range: 100 ms to 7 days.
   Duration checkpoint_period = absl::Hours(24);
 
-  // How long a master waits between two comparisons of its group's copies (Admin::Check). They take
-  // half a percent of a core on each node. Without writes, once a day is enough. Range: at least
-  // 100 ms; infinite: only on demand.
+  // How long a master waits between two comparisons of the nodes' data (Admin::Check). The
+  // comparisons use half a percent of a core on each node. While there are no writes, they run only
+  // once a day. Range: at least 100 ms. If infinite, comparisons run only on demand.
   Duration check_period = absl::Minutes(10);
 
-  // Whether this node replaces its data by its group's if a majority agrees against them, or if Open
-  // finds its data_dir damaged (docs/guarantees.md, "Damage"). It keeps the
-  // old files in the folder `damaged` of data_dir while there is room. Off: it only reports, or Open fails.
+  // If true, this node replaces its data with the group's when its copy differs from the
+  // majority's, or when Open finds its data_dir damaged (docs/guarantees.md, "Damage"). The old
+  // files are kept in the folder `damaged` of the data_dir while there is room. If false, a
+  // differing copy is only reported, and a damaged data_dir makes Open fail.
   bool auto_repair = true;
 
-  // For how long after its first start with a new version of Vigil this node keeps its group at the
-  // previous protocol, so that all nodes can still be rolled back (docs/operations.md, "Upgrading").
-  // Admin::FinishUpgrade ends that sooner. Without a data_dir, each start counts as the first.
-  // Not negative; infinite: until that call.
+  // How long after its first start with a new version of Vigil this node keeps its group at the
+  // previous protocol, so that all nodes can still be rolled back (docs/operations.md,
+  // "Upgrading"). Admin::FinishUpgrade ends the window early. Without a data_dir, each start counts
+  // as the first. Range: 0 or more. An infinite window lasts until FinishUpgrade is called.
   Duration rollback_window = absl::Hours(24);
 
-  // Operations that take at least this long are recorded in
-  // NodeStatus::slow_log. Timed are batches, transactions, scans, reads of several keys,
-  // and calls that go through many bytes or wait for another thread; of the others, one in
-  // 128. With a threshold below 1 ms, all writes are timed. Neither the wait for an Ack nor
-  // the copy that GetRange makes counts. Zero records all that are timed, infinite none.
-  // Not negative.
+  // Operations that take at least this long are recorded in NodeStatus::slow_log. The node times
+  // all batches, transactions, scans, reads of several keys, and calls that process many bytes or
+  // wait for another thread. It times one in 128 of the other calls. With a threshold below 1 ms,
+  // all writes are timed. The time excludes the wait for an Ack, and the copy that GetRange makes.
+  // Range: zero (records every timed operation) to infinite (records none).
   Duration slow_log_threshold = absl::Milliseconds(10);
 
-  // How many slow operations are kept: the newest. Range: 0 to 100,000.
+  // How many of the most recent slow operations are kept. Range: 0 to 100,000.
   size_t slow_log_length = 128;
 
-  // The longest time that the node's destructor takes, apart from callbacks. A
-  // replica may use half of it to forward the writes that it has accepted, and a
-  // master to hand over, or get its writes to a quorum. The other half is for the
-  // last sync. node.h says what is left behind
-  // if the time runs out. A shorter time returns sooner from a disk that hangs,
-  // but if it cuts the sync short the next start is slower. Range: 100 ms to
-  // 1 h.
+  // The longest time that the node's destructor takes, apart from callbacks. A replica may use half
+  // of this time to forward the writes that it has accepted. A master may use half to hand over, or
+  // to replicate its writes to a quorum. The other half is for the final sync of the log. node.h
+  // says what is left behind if the time runs out. With a shorter time the destructor returns
+  // sooner when the disk hangs, but an interrupted sync makes the next start slower. Range: 100 ms
+  // to 1 h.
   Duration close_timeout = absl::Seconds(20);
 
   // How many operations of Node::async() may be in progress or waiting for
@@ -374,9 +378,10 @@ struct Options {
   // what its callback holds. Range: 1 to 10,000,000.
   size_t max_async_operations = 100'000;
 
-  // The procedures that Call() can run while this node is master, by name (procedure.h). The node
-  // has them before it can become master, and for as long as it is open. So one may run before Open
-  // returns, and what it captures must outlive the node. None may be empty.
+  // The procedures that Call() can run while this node is master, by name (procedure.h). They are
+  // registered before the node can become master, and stay registered while it is open. So a
+  // procedure may run before Open returns, and whatever it captures must outlive the node. No
+  // function may be empty.
   std::map<std::string, Procedure> procedures = {};
 
   // Receives the lines of the node's log, one at a time and in order, on a thread
@@ -406,10 +411,10 @@ struct Options {
 
   bool is_private() const { return group.empty() && node_id.empty() && members.empty(); }
 
-  // `eviction`, or its default in a new group or store.
+  // Returns `eviction` if it is set, and otherwise the default policy of a new group or store.
   Eviction eviction_policy() const;
 
-  // kInvalidArgument names an option that is out of range.
+  // Returns kInvalidArgument, naming an option that is out of range, or OK.
   absl::Status Validate() const;
 };
 
@@ -418,13 +423,13 @@ struct Options {
 //
 //   node->admin().SetOptions({.max_memory = 1 << 30, .down_after = absl::Seconds(3)});
 struct OptionChanges {
-  // A new limit never begins the eviction of keys: a node that was opened without a limit
-  // and without a policy evicts only entries of caches, unless `eviction` is set, too. What
-  // is above a lowered limit is evicted in the background. The log and the
-  // buffers keep the sizes that they got from the limit at Open.
+  // Setting a limit does not by itself enable the eviction of keys. A node that was opened without
+  // a limit and without a policy evicts only cache entries, unless `eviction` is set, too. After
+  // the limit is lowered, the excess is evicted in the background. The log and the buffers keep the
+  // sizes that were derived from the limit at Open.
   std::optional<size_t> max_memory = {};
-  // A new policy begins without knowing which keys were used. The call visits
-  // every key, and meanwhile blocks a 64th of them at a time.
+  // A new eviction policy starts without knowing which keys were used. To change the policy,
+  // SetOptions visits every key, and blocks access to 1/64 of the keys at a time.
   std::optional<Eviction> eviction = {};
 
   std::optional<int> min_replicas_to_write = {};
@@ -436,21 +441,21 @@ struct OptionChanges {
   std::optional<size_t> slow_log_length = {};
 
   std::optional<int> priority = {};
-  // Those of SentinelOptions. The heartbeat and the time-outs of replication
-  // follow down_after.
+  // The next three fields change SentinelOptions. The heartbeat period and the replication
+  // time-outs are derived from down_after.
   std::optional<Duration> down_after = {};
   std::optional<Duration> failover_timeout = {};
-  std::optional<int> quorum = {};  // 0: a majority
+  std::optional<int> quorum = {};  // 0 means a majority.
 
-  std::optional<Labels> labels = {};  // replaces all of them
+  std::optional<Labels> labels = {};  // Replaces all labels.
 
-  // For the writes that begin after the call. Two things stay as Fsync::kAlways at Open has
-  // decided: a node that had it goes on syncing each record, though its writes no longer
-  // wait for that; and only such a node votes at once after a power cut.
+  // Applies to writes that begin after the call. Two behaviours depend only on whether the node was
+  // opened with Fsync::kAlways. Such a node continues to sync each record, even if its writes no
+  // longer wait for the sync. And only such a node votes at once after a power cut.
   std::optional<Fsync> fsync = {};
 };
 
-// Values by the names of the members of Options and SentinelOptions.
+// Option values as text, keyed by the field names of Options and SentinelOptions.
 //
 //   auto changes = vigil::ParseOptions({{"max_memory", "1gb"}});
 //   if (changes.ok()) status = node->admin().SetOptions(*changes);
@@ -464,11 +469,11 @@ struct OptionChanges {
 //   labels     "http=10.0.0.1:80,zone=west"
 using OptionTexts = std::map<std::string, std::string>;
 
-// All options but `security` and the callbacks.
+// Returns all options as text, except `security` and the callbacks.
 OptionTexts FormatOptions(const Options& options);
 
-// kInvalidArgument: a name is not that of a member of OptionChanges, or a text
-// is not a value of its type. Ranges are checked by NodeAdmin::SetOptions.
+// Parses options for NodeAdmin::SetOptions, which checks their ranges. Returns kInvalidArgument if
+// a name is not a field of OptionChanges, or if a text is not a value of the field's type.
 absl::StatusOr<OptionChanges> ParseOptions(const OptionTexts& texts);
 
 }  // namespace vigil

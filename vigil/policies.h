@@ -1,5 +1,5 @@
-// The policies that Options chooses from: for syncs, eviction, a failed disk, writes
-// that the group does not have yet, and changes of members.
+// The policies that Options chooses from: for syncing, eviction, disk failures and automatic
+// membership changes.
 #ifndef VIGIL_POLICIES_H_
 #define VIGIL_POLICIES_H_
 
@@ -9,11 +9,11 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// When a node syncs its log to the disk without being asked to by a write
-// (Ack::kDisk). This also decides what a group needs after a power cut of a
-// majority of its machines, the master's among them: with kAlways it has a
-// master again when a majority is back, else only when all members are (but see
-// SentinelOptions::unclean_election_after).
+// When a node syncs its log to disk, apart from the syncs that Ack::kDisk requests.
+//
+// The policy also affects recovery after a majority of the machines, including the master's, have
+// lost power. With kAlways the group has a master again as soon as a majority is back. With the
+// other policies it waits for all members (but see SentinelOptions::unclean_election_after).
 enum class Fsync {
   kNever = 0,        // the operating system decides; a power cut may lose minutes
   kEverySecond = 1,  // a power cut may lose about a second, as in Redis
@@ -25,20 +25,21 @@ enum class Fsync {
 // key is used when it is read or written. Redis' policies and kS3Fifo treat an entry of a
 // Cache (cache.h) like a key.
 enum class Eviction {
-  kNoEviction = 0,  // none: writes that need memory get kResourceExhausted
-  kAllkeysLru = 1,  // the one used longest ago, of a sample
-  kAllkeysLfu = 2,  // the one used least often, of a sample
+  kNoEviction = 0,  // Evicts nothing. Writes that need memory get kResourceExhausted.
+  kAllkeysLru = 1,  // Evicts the least recently used key of a sample.
+  kAllkeysLfu = 2,  // Evicts the least frequently used key of a sample.
   kAllkeysRandom = 3,
   kVolatileLru = 4,
   kVolatileLfu = 5,
   kVolatileRandom = 6,
-  kVolatileTtl = 7,  // the one that expires soonest, of a sample
-  // A key that was not used again soon after it was added, or not for long.
-  // The best choice if all keys may be lost: a scan over many keys does
-  // not push out the others.
+  kVolatileTtl = 7,  // Evicts the key of a sample that expires soonest.
+  // Evicts a key that was not used again soon after it was added, or that has not been used for a
+  // long time. This is the best choice if any key may be lost, because a scan over many keys does
+  // not push out the frequently used keys.
   kS3Fifo = 8,
-  // Only entries of a Cache, in the order of kS3Fifo. Writes of keys evict entries, too, and
-  // get kResourceExhausted when none are left. This is the default (Options::eviction).
+  // Evicts only entries of a Cache, in the order of kS3Fifo. Writes of ordinary keys also evict
+  // entries, and get kResourceExhausted when no entry is left. This is the default
+  // (Options::eviction).
   kCacheEntries = 9,
 };
 
@@ -54,15 +55,14 @@ enum class Eviction {
 enum class OnStorageFailure {
   // All writes get kInternal.
   kRefuseWrites = 0,
-  // Writes go on in this node's memory, and are lost with the process. Those
-  // with Ack::kDisk get kInternal. NodeStatus::health reports the failure. Writes
-  // do not wait for a full disk either: it counts as failed when the log can
-  // hold no more of them.
+  // Writes continue in this node's memory, and are lost when the process ends. Writes with
+  // Ack::kDisk get kInternal. NodeStatus::health reports the failure. Writes do not wait for a full
+  // disk either: a full disk counts as failed once the log in memory can hold no more writes.
   kContinueInMemory = 1,
 };
 
-// A group that looks after its own members (docs/operations.md, "The autopilot"). The
-// master's values count.
+// Options for a group that manages its own membership (docs/operations.md, "The autopilot"). The
+// values of the current master apply.
 struct AutopilotOptions {
   // A node that has joined gets a vote when it has kept up with the master for this
   // long, in place of a member that is down if there is one. Range: 0 to 1 h.

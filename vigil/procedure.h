@@ -1,5 +1,5 @@
-// Procedure: a transaction with a name, which runs on the master wherever it is called. A
-// call takes one round trip, is applied once, and never loses against other writers.
+// Procedure: a named transaction that runs on the master, wherever it is called. A call takes one
+// round trip, is applied once, and never conflicts with other writers.
 //
 //   // In the options of every node:
 //   options.procedures["sign"] =
@@ -12,10 +12,11 @@
 //   // On any node or client:
 //   auto answer = client->Call("sign", {"contract:7"}, "Ada");
 //
-// All that transaction.h says of a body holds for a procedure. It runs on the caller's
-// thread, or on a network thread of the master, and on several threads at once. While it
-// runs, later writes of the calling replica or client wait. Whoever may write can call it,
-// with any keys and any argument. docs/guide.md says how to add or change one in a running group.
+// The rules for the body of a transaction (transaction.h) also apply to a procedure. A procedure
+// runs on the caller's thread or on a network thread of the master, and may run on several threads
+// at once. While it runs, later writes of the calling replica or client wait. Anybody with write
+// access can call it, with any keys and any argument. docs/guide.md explains how to add or change a
+// procedure in a running group.
 #ifndef VIGIL_PROCEDURE_H_
 #define VIGIL_PROCEDURE_H_
 
@@ -33,12 +34,13 @@ namespace vigil {
 
 class Transaction;
 
-// Its result and its changes together may be as large as a batch (WriteCommands::Write).
+// The function of a procedure. Its result and its changes together must not exceed the size limit
+// of a batch (WriteCommands::Write).
 using Procedure = std::function<absl::StatusOr<std::string>(
     Transaction&, absl::Span<const KeyName> keys, std::string_view argument)>;
 
 struct CallOptions {
-  // As in TransactOptions.
+  // TransactOptions describes these fields.
   bool all_keys = false;
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
@@ -46,8 +48,8 @@ struct CallOptions {
 };
 
 struct CallResult {
-  std::string value;     // what the procedure returned
-  bool changed = false;  // it wrote or published something
+  std::string value;     // The value that the procedure returned.
+  bool changed = false;  // True if the procedure wrote or published something.
   Receipt receipt;
 };
 

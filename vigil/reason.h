@@ -1,5 +1,5 @@
-// Reason: why a call was refused, where its status code leaves that open. Each is
-// given with its code, and with the error that Redis has for it.
+// Reason: why a call was refused, for status codes that have several causes. The reasons below are
+// grouped by status code. A word in capitals is the corresponding Redis error.
 //
 //   if (ReasonOf(set.status()) == Reason::kBackPressure) RetryLater();
 #ifndef VIGIL_REASON_H_
@@ -10,33 +10,34 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// The numbers are stored, and sent over the wire.
+// These numbers are stored on disk and sent over the network, so they must not change.
 enum class Reason {
-  kNone = 0,  // OK, or the code says all that is known
-  // kFailedPrecondition
-  kNotMaster = 1,  // READONLY; MasterOf(status) may name the master
-  kReadOnly = 2,   // a write in a transaction that is read_only
-  // kUnavailable
-  kNoReplicas = 3,  // NOREPLICAS: fewer than min_replicas_to_write
-  kNoQuorum = 4,    // the master reaches too few members
-  kLoading = 5,     // LOADING: this node does not have its data yet
-  // kResourceExhausted
-  kOutOfMemory = 6,   // OOM: max_memory is reached, and eviction cannot help
-  kBackPressure = 7,  // the disk or the replicas are behind; soon over
-  // kInvalidArgument
-  kNotAnInteger = 8,  // the value, for Increment
-  kNotAFloat = 9,     // the value or the delta, for IncrementFloat
-  kTooLarge = 10,     // a key, a value, or all changes of a batch or transaction
-  // WRONGTYPE: the key has another type than the operation needs
+  kNone = 0,  // The status is OK, or nothing is known beyond its code.
+  // With kFailedPrecondition:
+  kNotMaster = 1,  // This node is not the master (READONLY). MasterOf(status) may name it.
+  kReadOnly = 2,   // A read_only transaction tried to write.
+  // With kUnavailable:
+  kNoReplicas = 3,  // There are fewer good replicas than min_replicas_to_write (NOREPLICAS).
+  kNoQuorum = 4,    // The master reaches too few members.
+  kLoading = 5,     // This node does not have its data yet (LOADING).
+  // With kResourceExhausted:
+  kOutOfMemory = 6,   // max_memory is reached, and eviction cannot help (OOM).
+  kBackPressure = 7,  // The disk or the replicas are temporarily behind.
+  // With kInvalidArgument:
+  kNotAnInteger = 8,  // Increment found a value that is not an integer.
+  kNotAFloat = 9,     // The value or the delta of IncrementFloat is not a number.
+  kTooLarge = 10,     // A key, a value, a batch or a transaction exceeds its size limit.
+  // The key has a different type than the operation needs (WRONGTYPE).
   kWrongType = 11,
-  // kUnavailable
-  // READONLY: the store follows a Redis (redis/follower.h)
+  // With kUnavailable:
+  // The store follows a Redis, and accepts no other writes (READONLY). See redis/follower.h.
   kExternalReplica = 12,
-  // kUnauthenticated
-  kWrongSecret = 13,  // of PeerStatus: two nodes have no secret in common
+  // With kUnauthenticated:
+  kWrongSecret = 13,  // Two nodes have no secret in common. Reported in PeerStatus.
 };
 
-// Also of the error of a write that was forwarded to the master.
+// Returns the reason attached to `status`. This also works for a write that was forwarded to the
+// master.
 Reason ReasonOf(const absl::Status& status);
 
 }  // namespace vigil

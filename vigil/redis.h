@@ -40,17 +40,19 @@ struct RedisServerOptions {
   // have it. (bind)
   std::vector<std::string> bind = {"127.0.0.1"};
 
-  // The port without TLS. 0: any free one; nullopt: none. (port)
+  // The port for connections without TLS. 0 picks a free port, and nullopt disables the port.
+  // (port)
   std::optional<int> port = 6379;
 
-  // The port with TLS, likewise. `tls.client_certificates` demands a certificate
-  // of the authority from each client; without it no authority is needed. The
-  // files are read again when CONFIG SET names one of them;
-  // reload_period and check_host have no effect, and `optional` is refused. (tls-port)
+  // The port for TLS connections. 0 picks a free port, and nullopt disables the port. With
+  // `tls.client_certificates`, each client must present a certificate signed by the CA. Otherwise
+  // no CA is needed. The files are read again when CONFIG SET names one of them.
+  // `tls.reload_period` and `tls.check_host` have no effect, and `tls.optional` is refused.
+  // (tls-port)
   std::optional<int> tls_port = {};
   TlsOptions tls = {};
 
-  // The path of a Unix socket, and its mode. Empty: none. (unixsocket,
+  // The path and file mode of a Unix socket. An empty path disables the socket. (unixsocket,
   // unixsocketperm)
   std::string unix_socket = {};
   int unix_socket_permissions = 0700;
@@ -59,8 +61,8 @@ struct RedisServerOptions {
   // up to 8. (io-threads)
   int threads = 0;
 
-  // A client is disconnected if it has not finished the TLS handshake, and sent the
-  // password if there is one, so long after it has connected. Range: 1 ms to 1 h.
+  // How long a new client has to finish the TLS handshake and to send the password, if there is
+  // one. A slower client is disconnected. Range: 1 ms to 1 h.
   Duration auth_timeout = absl::Seconds(10);
 
   // Users, each as a name and the rules of ACL SETUSER, with spaces between them:
@@ -68,14 +70,14 @@ struct RedisServerOptions {
   // rights. (user)
   std::vector<std::string> users = {};
 
-  // In place of `users`: a file with a line "user NAME RULE..." for each. ACL LOAD reads it
-  // again, and ACL SAVE replaces it. (aclfile)
+  // An alternative to `users`: a file with one line "user NAME RULE..." for each user. ACL LOAD
+  // reads the file again, and ACL SAVE replaces it. (aclfile)
   std::string acl_file = {};
 
   // --- CONFIG SET can change what follows.
 
-  // The password of the user "default", unless that is declared without nopass.
-  // Empty: none. (requirepass)
+  // The password of the user "default", or empty for no password. Ignored if that user is declared
+  // explicitly without the rule nopass. (requirepass)
   std::string password = {};
 
   // How many refusals ACL LOG keeps. (acllog-max-len)
@@ -85,8 +87,8 @@ struct RedisServerOptions {
   // (protected-mode)
   bool protected_mode = true;
 
-  // What the reply to a write means: with Ack::kQuorum, that no failover loses it.
-  // A connection can choose its own, by CLIENT ACK.
+  // The Ack that a write reaches before the server replies. For example, with Ack::kQuorum no
+  // failover loses a write that was answered. A connection can choose its own Ack with CLIENT ACK.
   Ack ack = Ack::kMemory;
 
   // With Ack::kMemory, a reply waits until the operating system has the write, so
@@ -112,32 +114,36 @@ struct RedisServerOptions {
   // (notify-keyspace-events)
   std::string notify_keyspace_events = {};
 
-  // More clients are refused. So is one that would leave the process less than an
-  // eighth of its file descriptors (ulimit -n; at least 16, at most 256). But a
-  // connection that has not authenticated gives its place to a new one.
-  // At least 1. (maxclients)
+  // The maximum number of clients. A client is also refused if it would leave the process less than
+  // an eighth of its file descriptors (ulimit -n; the reserve is between 16 and 256). At the limit,
+  // an unauthenticated connection is closed to make room for a new connection. Range: at least 1.
+  // (maxclients)
   size_t max_clients = 10'000;
 
   // A client that is silent for so long is disconnected, unless it is a subscriber
   // or waits for a reply. Zero: never. (timeout)
   Duration idle_timeout = absl::ZeroDuration();
 
-  // After so much silence TCP probes whether a client's machine is still there.
-  // Range: 0 (never) to 9 h. (tcp-keepalive)
+  // How long a connection may be idle before TCP probes whether the client's machine is still
+  // there. Range: 0 (never) to 9 h. (tcp-keepalive)
   Duration tcp_keepalive = absl::Seconds(300);
 
-  // A client is disconnected if it exceeds one of the next four. Each is at least
-  // 1 KiB. The longest argument (proto-max-bulk-len):
+  // A client is disconnected if it exceeds one of the next four limits. Each limit is at least 1
+  // KiB.
+  //
+  // Limits the size of one argument. (proto-max-bulk-len)
   size_t max_bulk_bytes = 512 << 20;
-  // An incomplete command, with those queued by MULTI (client-query-buffer-limit):
+  // Limits an incomplete command plus the commands queued by MULTI. (client-query-buffer-limit)
   size_t max_input_bytes = 1 << 30;
-  // Replies that it has not read; 0: no limit (client-output-buffer-limit normal):
+  // Limits the replies that a client has not read yet. 0 means no limit.
+  // (client-output-buffer-limit normal)
   size_t max_output_bytes = 1 << 30;
-  // The same for subscribers and MONITOR (client-output-buffer-limit pubsub):
+  // Limits the unread output of subscribers and MONITOR clients. (client-output-buffer-limit
+  // pubsub)
   size_t max_subscriber_output_bytes = 32 << 20;
 
-  // The soft limits of the last two: a client is also disconnected if it leaves more than
-  // `bytes` unread for all of `time`. 0 bytes: no limit.
+  // A soft limit on unread output. A client is also disconnected if it leaves more than `bytes`
+  // unread continuously for `time`. If `bytes` is 0, there is no soft limit.
   struct SoftLimit {
     size_t bytes = 0;
     absl::Duration time = absl::ZeroDuration();
@@ -145,18 +151,19 @@ struct RedisServerOptions {
   SoftLimit output_soft_limit = {};
   SoftLimit subscriber_output_soft_limit = {8 << 20, absl::Minutes(1)};
 
-  // Commands that run for at least so long are kept for SLOWLOG; the newest so
-  // many of them. Infinite: none. (slowlog-log-slower-than, slowlog-max-len)
+  // SLOWLOG keeps the newest `slow_log_length` commands that ran for at least `slow_log_threshold`.
+  // An infinite threshold disables the log. (slowlog-log-slower-than, slowlog-max-len)
   Duration slow_log_threshold = absl::Milliseconds(10);
   size_t slow_log_length = 128;
 
-  // A script that runs longer, or needs more memory, is ended and undone. While it
-  // runs, every other read and write of the node waits. Zero: no time limit. (lua-time-limit)
+  // A script that exceeds this time or memory limit is aborted and undone. While a script runs,
+  // every other read and write of the node waits. A time of zero means no time limit.
+  // (lua-time-limit)
   Duration script_time_limit = absl::Seconds(5);
   size_t max_script_bytes = 256 << 20;
 
-  // Up to so many elements, of so many bytes each, OBJECT ENCODING names Redis' compact
-  // encoding. They do not change how Vigil stores a collection.
+  // OBJECT ENCODING reports Redis' compact encoding for collections within these limits on the
+  // number and size of elements. The limits do not change how Vigil stores a collection.
   struct Encodings {
     size_t max_hash_entries = 512;           // (hash-max-listpack-entries)
     size_t max_hash_value_bytes = 64;        // (hash-max-listpack-value)
@@ -168,11 +175,11 @@ struct RedisServerOptions {
   };
   Encodings encodings = {};
 
-  // Is told why clients were disconnected or could not be accepted, on the threads
-  // that serve clients, perhaps on several at once. Empty: nobody is.
+  // If set, receives the reasons why clients were disconnected or could not be accepted. It is
+  // called on the threads that serve clients, possibly concurrently.
   std::function<void(LogSeverity, std::string_view)> logger = {};
 
-  // kInvalidArgument names the first option that is out of range.
+  // Returns kInvalidArgument, naming the first option that is out of range, or OK.
   absl::Status Validate() const;
 };
 
@@ -191,12 +198,13 @@ class RedisServer {
   RedisServer(const RedisServer&) = delete;
   RedisServer& operator=(const RedisServer&) = delete;
 
-  // The ports that it listens on; 0: none.
+  // Return the ports that the server listens on, or 0 for a disabled port.
   virtual int port() const = 0;
   virtual int tls_port() const = 0;
 
-  // Returns a connection from within this process: one end of a socket pair, blocking and
-  // close-on-exec, which the caller closes. For these alone the server needs no port.
+  // Returns an in-process connection to the server: one end of a socket pair, blocking and
+  // close-on-exec, which the caller must close. A server that is used only in this way needs no
+  // port.
   //   kResourceExhausted   the process lacks descriptors
   //   kFailedPrecondition  the process is a forked child
   virtual absl::StatusOr<int> Connect() = 0;

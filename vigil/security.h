@@ -62,16 +62,16 @@ struct TlsOptions {
   // which may do so from any address.
   bool check_host = true;
 
-  // A second certificate and its key, which are shown when this side opens a connection.
-  // The first certificate then needs to be valid only for servers. Empty: there is none.
+  // An optional second certificate and key, which this side presents when it opens a connection.
+  // The first certificate then needs to be valid only for servers.
   std::string client_certificate_file = {};
   std::string client_key_file = {};
-  // A folder with further authorities, under the names that `openssl rehash` gives them.
+  // A directory with further CA certificates, under the names that `openssl rehash` gives them.
   std::string ca_directory = {};
 
-  // For moving a running group to TLS, or back (docs/security.md). The node accepts
-  // connections with and without TLS. It dials without TLS, and with it if the other node
-  // demands that. So it is no safer than a node without TLS: only `secrets` keep anybody out.
+  // Set this while moving a running group to or from TLS (docs/security.md). The node accepts
+  // connections with and without TLS. It connects without TLS unless the other node requires TLS.
+  // So the node is no safer than a node without TLS: only `secrets` keep anybody out.
   bool optional = false;
 
   friend bool operator==(const TlsOptions&, const TlsOptions&) = default;
@@ -79,10 +79,10 @@ struct TlsOptions {
 
 // What a client (client.h, vigil-cli, any gRPC program) may do.
 enum class ClientAccess {
-  kReadOnly,   // read keys, the status, the topology and events
-  kReadWrite,  // and write keys
-  // And steer the group: change members and options, fail over, recover, and
-  // write backups to any directory that the node may write to.
+  kReadOnly,   // May read keys, the status, the topology and events.
+  kReadWrite,  // May also write keys.
+  // May also administer the group: change members and options, fail over, recover, and write
+  // backups to any directory that the node may write to.
   kAdmin,
 };
 
@@ -92,15 +92,15 @@ struct ClientSecret {
 };
 
 struct SecurityOptions {
-  // Empty: connections are not encrypted. A node without TLS and a node with it work together
-  // only if the second has TlsOptions::optional.
+  // If unset, connections are not encrypted. A node without TLS can talk to a node with TLS only if
+  // the latter has TlsOptions::optional.
   std::optional<TlsOptions> tls = {};
 
   // The secret that all members share. It is never sent: before anything else,
   // both ends prove by a keyed hash that they know it. Use at least 32 random
   // bytes, because anyone who records a proof can test guesses against it.
-  // Without TLS the secret keeps strangers out, but someone between two nodes
-  // can still read and change what they send.
+  // Without TLS the secret keeps unauthenticated clients out, but an attacker between two nodes can
+  // still read and change what they send.
   //
   // Two nodes accept each other if they have one secret in common. To replace a
   // secret without an interruption, set the secrets on all nodes, one after
@@ -108,10 +108,10 @@ struct SecurityOptions {
   // {new}. Empty: no proof is required. Range: up to 4 secrets, of 16 to
   // 1024 bytes each.
   std::vector<std::string> secrets = {};
-  // The secrets of clients. None of them lets its holder act as a member. They
-  // need `secrets`, because without those whoever may connect is a member. With
-  // client_certificates a client needs a certificate, too. The same on all nodes.
-  // Range: up to 16, of 16 to 1024 bytes, unlike each other and `secrets`.
+  // The secrets of clients. A client secret does not let its holder act as a member. Requires
+  // `secrets`, because otherwise anybody who can connect counts as a member. With
+  // client_certificates a client also needs a certificate. Use the same list on all nodes. Range:
+  // up to 16 secrets of 16 to 1024 bytes, all different from each other and from `secrets`.
   std::vector<ClientSecret> clients = {};
 
   // As in Redis, protected mode keeps a node without credentials away from other machines. If the
@@ -120,13 +120,14 @@ struct SecurityOptions {
   // to false only if everybody who can reach the port may read and change all data.
   bool protected_mode = true;
 
-  // kInvalidArgument names the first option that is out of range. Does not read
+  // Returns kInvalidArgument, naming the first option that is out of range, or OK. Does not read
   // the files.
   absl::Status Validate() const;
 };
 
-// A secret that works as `secret` does. For one of vigil-server, "redis-password=...", it
-// is a digest, which does not show the password. Other secrets are returned as they are.
+// Returns an equivalent of `secret` to be written to a file. For a vigil-server secret of the form
+// "redis-password=...", the result is a digest that does not reveal the password. Other secrets are
+// returned unchanged.
 std::string StorableSecret(const std::string& secret);
 
 }  // namespace vigil

@@ -1,18 +1,18 @@
-// Store: the data of a group, as both a Node and a Client offer them. Code that takes a
+// Store: the interface to a group's data, which both Node and Client implement. Code that takes a
 // Store& runs on a master, on a replica, on a private store, and in a program without a node.
 //
 //   absl::Status LogOut(vigil::Store& store, const std::string& user) {
 //     return store.DeletePrefix("session:" + user + ":").status();
 //   }
 //
-// Writes, collections and Call are those of WriteCommands (write_commands.h).
+// Writes, collections and Call are inherited from WriteCommands (write_commands.h).
 //
-// One rule says how a call reports that something is missing:
-//   - A call that returns one thing is kNotFound if there is none: Get, Hash().Get,
+// Calls report missing data as follows:
+//   - A call that returns one item returns kNotFound if there is none: Get, Hash().Get,
 //     List().PopFront, SortedSet().Score, Queue::Pop.
-//   - A call that returns several is OK. Its list is empty, or has nullopt for each missing one:
-//     GetMany, List().Range, List().PopMany.
-//   - So is a call whose result already says whether anything was there: Exists, Size, Delete.
+//   - A call that returns several items returns OK. Its list is empty, or has nullopt for each
+//     missing item: GetMany, List().Range, List().PopMany.
+//   - A call whose result already says whether anything was there returns OK: Exists, Size, Delete.
 // The reads of a Transaction that return no status give nullopt in place of kNotFound.
 //
 // Thread-safety: all methods may be called from any thread, including from callbacks.
@@ -62,14 +62,14 @@ class Store : public WriteCommands {
   //                 group yet. Or it has unloaded its data for a full sync
   //                 (Options::max_memory)
 
-  // Returns a copy of the value, with its version and expiry. Like all reads of a
-  // string it refuses a collection (kInvalidArgument, Reason::kWrongType); but GetMany
-  // and ForEach pass collections over, as Redis' MGET does.
+  // Returns a copy of the value, with its version and expiry. Like all string reads, Get fails if
+  // the key is a collection (kInvalidArgument, Reason::kWrongType). Only GetMany and ForEach skip
+  // collections instead, as Redis' MGET does.
   virtual absl::StatusOr<Value> Get(std::string_view key,
                                     const ReadOptions& options = {}) const = 0;
-  // Like Get, as fresh as `freshness` asks for; so is a kNotFound. It also returns the
-  // point that the read saw. While the master is not in reach, a client asks another
-  // node. Errors: also those of Node::Read.
+  // Like Get, but the result is at least as fresh as `freshness` requires, even if it is kNotFound.
+  // Also returns the log position that the read saw. While the master is unreachable, a client asks
+  // another node. May also return the errors of Node::Read.
   virtual absl::StatusOr<FreshValue> Get(std::string_view key, const Freshness& freshness,
                                          const ReadOptions& options = {},
                                          Duration timeout = absl::Seconds(5)) const = 0;
@@ -93,12 +93,11 @@ class Store : public WriteCommands {
   // Returns the time until the key expires; infinite if it never does.
   virtual absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
                                                     const ReadOptions& options = {}) const = 0;
-  // The number of keys at one moment. Expired keys count until the master has
-  // deleted them. It holds up all other calls for some microseconds, so do not
-  // call it in a tight loop.
+  // Returns the number of keys at one moment. Expired keys count until the master has deleted them.
+  // The call blocks all other calls for some microseconds, so do not make it in a tight loop.
   virtual absl::StatusOr<uint64_t> KeyCount(const ReadOptions& options = {}) const = 0;
 
-  // Writes and reads that do not wait: see async.h. Lifetime: the store's.
+  // Returns the non-blocking writes and reads (async.h). The result is valid as long as the store.
   virtual Async& async() = 0;
 
   // --- Keys by prefix. A prefix is plain text, not a pattern. Keys are not stored in
@@ -109,10 +108,10 @@ class Store : public WriteCommands {
   // meanwhile; it may be visited twice. (After SwapDatabases, begin a new scan.) A page
   // may be empty. A scan is no snapshot: a batch may be applied between two of its keys.
   //   kInvalidArgument  `type` is not a value of ValueType
-  //   kAborted          of a client: the master changed or restarted; begin again
+  //   kAborted          the master changed or restarted during a client's scan; begin again
   using PageVisitor = std::function<bool(const std::vector<std::string>& keys)>;
   virtual absl::Status Scan(const ScanOptions& options, const PageVisitor& visit) const = 0;
-  // The keys that a scan finds with this prefix: sorted, and each once.
+  // Scans for the keys with this prefix, and returns them sorted and without duplicates.
   absl::StatusOr<std::vector<std::string>> Keys(std::string_view prefix,
                                                 const ReadOptions& options = {}) const;
   // Deletes the keys with this prefix that existed when it was called. It is not atomic,
@@ -123,22 +122,25 @@ class Store : public WriteCommands {
 
   // --- Transactions
 
-  // Runs `body` as one transaction over `keys` (transaction.h), and waits for its Ack,
-  // like any other write. On a replica or a client it is optimistic: the master applies
-  // the body's writes only if all that it has read is still so, also across a failover.
-  // Otherwise the body runs again. An error of the body is confirmed likewise.
-  // After two such conflicts it pauses between its attempts. It never holds up other
-  // writers, so on a hot key it may lose every time: call a procedure instead.
-  // If the outcome is unknown, what the body has popped may be gone.
-  //   kAborted             other writers came first until the time-out; nothing
-  //                        was applied
-  //   kFailedPrecondition  also: the body used a whole database, which only the
-  //                        master's can
-  //   others               the body's, with nothing applied; those of Node::Transact
-  //                        and of all writes
+  // Runs `body` as one transaction over `keys` (transaction.h), and waits for its Ack like any
+  // other write.
+  //
+  // On a replica or a client the transaction is optimistic. The master applies the body's writes
+  // only if nothing that the body has read has changed, even across a failover. Otherwise the body
+  // runs again. If the body returns an error, its reads are validated in the same way. After two
+  // conflicts, Update pauses between attempts. It never blocks other writers, so on a hot key every
+  // attempt may conflict. Use a procedure for such keys. If the outcome is unknown, elements that
+  // the body has popped may be gone.
+  //   kAborted             every attempt until the time-out conflicted with another
+  //                        writer; nothing was applied
+  //   kFailedPrecondition  also returned if the body used a whole database, which is
+  //                        allowed only on the master
+  //   others               the body's error, with nothing applied; the errors of
+  //                        Node::Transact; and the errors common to all writes
   virtual absl::StatusOr<Receipt> Update(Items<KeyName> keys, Transaction::Body body,
                                          const TransactOptions& options = {}) = 0;
-  // For a body that returns an absl::StatusOr<T>: `value` is that of the run that counted.
+  // The overload for a body that returns an absl::StatusOr<T>. The result's `value` comes from the
+  // last run of the body.
   template <typename Body,
             typename T = typename std::invoke_result_t<Body&, Transaction&>::value_type>
   absl::StatusOr<WriteResult<T>> Update(Items<KeyName> keys, Body&& body,
@@ -168,13 +170,13 @@ class Store : public WriteCommands {
   virtual absl::StatusOr<Subscription> Watch(const WatchOptions& options,
                                              std::function<void(const ChangeBatch&)> callback) = 0;
 
-  // Calls `callback` with each message that is published on `channel` from now
-  // on, on any node of the group, in the order of the log. Reads then see the
-  // writes that came before the message. It begins and delivers as Watch does for
-  // ChangeKind::kPublished, but is silent about gaps: use that for all channels with
-  // a prefix, to learn of lost messages, or to continue after a restart.
-  // Subscriptions to other channels add nothing to the cost of a message, whereas
-  // each Watch reads the log for itself.
+  // Calls `callback` with each message that is published on `channel` from now on, on any node of
+  // the group, in log order. Reads then see the writes that came before the message.
+  //
+  // The subscription starts and delivers like a Watch for ChangeKind::kPublished, but does not
+  // report gaps. Use Watch to receive all channels with a prefix, to learn of lost messages, or to
+  // continue after a restart. Subscriptions to other channels add nothing to the cost of a message,
+  // whereas each Watch reads the log separately.
   virtual absl::StatusOr<Subscription> Subscribe(
       std::string_view channel, std::function<void(std::string_view message)> callback) = 0;
 
@@ -183,15 +185,16 @@ class Store : public WriteCommands {
   virtual Subscription OnClose(std::function<void()> listener) = 0;
 
  private:
-  // For a test, open a private store (node.h) or a testing::Group in place of a subclass.
+  // Only Client and Node may derive from Store. In a test, use a private store (node.h) or a
+  // testing::Group in place of a mock.
   friend class Client;
   friend class Node;
 
   explicit Store(Ack default_ack) : WriteCommands(default_ack) {}
 };
 
-// The name and address of the master, from a status that says "not the master";
-// nullopt if the status says something else or no master is known.
+// MasterOf returns the name and address of the master from a "not the master" error. It returns
+// nullopt for any other status, or if no master is known.
 struct MasterHint {
   std::string name;
   std::string address;
@@ -207,8 +210,8 @@ std::optional<MasterHint> MasterOf(const absl::Status& status);
 // Queue::Pop that fails undoes its own steps, or leaves them to expire.
 bool MayHaveBeenApplied(const absl::Status& status);
 
-// The receipt of a write whose outcome is unknown; nullopt if the status has
-// none.
+// Returns the receipt attached to the error of a write whose outcome is unknown, or nullopt if
+// `status` has no receipt.
 std::optional<Receipt> ReceiptOf(const absl::Status& status);
 
 }  // namespace vigil

@@ -26,7 +26,7 @@ class [[nodiscard]] Subscription {
     }
     return *this;
   }
-  // As the destructor does, but now. Idempotent.
+  // Ends the subscription now, in the same way as the destructor. Idempotent.
   void Cancel() {
     if (auto cancel = std::exchange(cancel_, nullptr)) cancel();
   }

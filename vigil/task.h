@@ -21,9 +21,9 @@
 namespace vigil {
 
 struct TaskOptions {
-  // The default is longer than a healthy disk needs for any data that fit in
-  // memory. Zero or less: the call returns kDeadlineExceeded. Infinite: it may
-  // wait for ever.
+  // How long the call may take. The default is longer than a healthy disk needs for any data that
+  // fit in memory. With zero or less, the call returns kDeadlineExceeded. With an infinite
+  // time-out, it may wait forever.
   Duration timeout = absl::Hours(1);
 
   std::stop_token cancel = {};

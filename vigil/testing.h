@@ -10,10 +10,10 @@
 // The nodes have the numbers 0, 1, ... and the names "a", "b", ... Their network
 // checks no secrets or certificates.
 //
-// Time: the real one. A killed master is replaced within a quarter of
-// SentinelOptions::down_after or little more, one that is cut off after down_after.
-// Errors: where the test cannot go on, a method throws a std::exception that says
-// why: a node does not open, there is no master in time, a number is out of range.
+// Time: the nodes use the real clock. A killed master is replaced in about a quarter of
+// SentinelOptions::down_after. A master that is cut off is replaced after down_after.
+// Errors: if the test cannot continue, a method throws a std::exception that says why. For example,
+// a node does not open, there is no master in time, or a number is out of range.
 // Thread-safety: call the group from one thread at a time, and never from a node's
 // callback. Any thread may use its nodes and clients meanwhile.
 // Lifetime: every Node& and Client& is valid until the group is destroyed, even after
@@ -39,11 +39,11 @@ struct GroupOptions {
   // Gives each node a temporary data_dir, so that its data outlast a restart. Without
   // one, a node comes back empty and copies the data of the others.
   bool directories = false;
-  // May change the options of each node, except its name and its members. Called
-  // once for each, before the first start.
+  // Called once for each node before its first start. May change any option except the node's name
+  // and members.
   std::function<void(Options&)> configure = {};
-  // For what else the application does with a new node. Called for each at the end of
-  // the constructor, and at the end of Restart.
+  // Lets the application set up a newly started node. Called for each node at the end of the
+  // constructor, and for the restarted node at the end of Restart.
   std::function<void(int number, Node&)> on_start = {};
   // How long WaitForMaster waits. The default allows for an overloaded machine.
   Duration timeout = absl::Minutes(1);
@@ -56,15 +56,16 @@ class Group {
   ~Group();
 
   int size() const;
-  // The node that was last started with this number.
+  // Returns the node that was last started with this number.
   Node& operator[](int node);
-  // A new client. The group fills in the addresses.
+  // Returns a new client. The group fills in the addresses.
   Client& Connect(ClientOptions options = {});
 
   // Waits until a master reaches a majority, and all members that it reaches have
   // caught up and could succeed it. Returns its number.
   int WaitForMaster();
-  // What WaitForMaster last returned, and the numbers of the other nodes.
+  // master() returns the last result of WaitForMaster. replicas() returns the numbers of the other
+  // nodes.
   int master() const;
   std::vector<int> replicas() const;
 
@@ -73,33 +74,35 @@ class Group {
   // later writes fail, and its reads see its last data. Waits for a callback or procedure
   // that is running. Does nothing to a node that is down.
   void Kill(int node);
-  // As Kill, but in good order: a master hands over, and the log is synced.
+  // Like Kill, but shuts down gracefully: a master hands over, and the log is synced.
   void Stop(int node);
-  // Starts a new node in the place of this one, after Stop if that is running. The
-  // old Node stays down. Does not wait for the new one to catch up.
+  // Stops the node if it is running, and starts a new Node in its place. The old Node object stays
+  // closed. Does not wait for the new node to catch up.
   void Restart(int node);
 
-  // Cuts these nodes off from the other nodes, and from all clients. Cuts add up, and
-  // outlast restarts.
+  // Cuts these nodes off from the other nodes, and from all clients. Earlier cuts stay in effect,
+  // and all cuts last until Heal, even across restarts.
   void Partition(const std::vector<int>& nodes);
   void Isolate(int node) { Partition({node}); }
   // Cuts only the connections between two nodes.
   void Cut(int node, int other);
-  // Everything between two nodes takes so much longer, in each direction.
+  // Delays all messages between two nodes by `delay`, in each direction.
   void Delay(int node, int other, Duration delay);
   // Ends all cuts and delays.
   void Heal();
 
-  // Stops a node's threads, as SIGSTOP or a stalled machine would. It keeps its connections, and
-  // answers nothing. Your own calls of it may block meanwhile. Kill, Stop and Restart resume it first.
+  // Suspends a node's threads, as SIGSTOP or a stalled machine would. The node keeps its
+  // connections, but answers nothing. Your own calls to the node may block meanwhile. Kill, Stop
+  // and Restart resume the node first.
   void Pause(int node);
   void Resume(int node);
-  // Moves a node's wall clock forward, or back. Moves add up, and outlast restarts.
+  // Moves a node's wall clock forward, or back. The offsets of several calls accumulate, and
+  // survive restarts.
   void MoveClock(int node, Duration by);
 
-  // The options for the node's next start.
+  // Returns the options for the node's next start, which the test may change.
   Options& options(int node);
-  // What the node has logged since its last start, up to the last MiB.
+  // Returns the last MiB of what the node has logged since its last start.
   std::string log(int node) const;
 
  private:

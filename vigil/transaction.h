@@ -12,33 +12,33 @@
 // If it returns an error or throws, nothing is applied. A write that fails has no
 // effect, and the body may go on.
 //
-// The body runs on the caller's thread while its keys are locked, and with them
-// a share of all other keys. So:
+// The body runs on the caller's thread while its keys are locked. The locks also cover a fraction
+// of all other keys. So:
 //   - Keep it short, and never wait in it. A member whose keys stay locked counts
 //     as down (TransactOptions::busy_after).
-//   - Use only the handle. A call of any node or client from a body does nothing, and the
-//     whole transaction fails with kFailedPrecondition, whatever the body returns.
-//     Only a node's role(), GetOptions() and ConfigGet(), and topology(), are allowed.
-//   - It may run again, after keys were evicted for it or after a conflict. Only
-//     the last run counts: begin by resetting what it passes out.
+//   - Use only the Transaction object. A call to any node or client from a body does nothing, and
+//     the whole transaction fails with kFailedPrecondition, whatever the body returns. Only role(),
+//     GetOptions(), ConfigGet() and topology() are allowed.
+//   - The body may run again, after keys were evicted for it or after a conflict. Only the last run
+//     counts, so the body should begin by resetting its output variables.
 //
-// The writes are those of WriteCommands. Their receipts are empty: the transaction
-// has one for all. Until then a key that it has changed has the version UINT64_MAX.
-// Wait and Call are refused.
+// The writes are inherited from WriteCommands. Their receipts are empty, because the whole
+// transaction has a single receipt. Within the body, a key that the transaction has changed has the
+// version UINT64_MAX. Wait and Call are refused.
 //
 // The transaction waits for every Ack that its options or any of its writes ask for
 // (see Ack). It fails with kInvalidArgument if a write names another `timeout` than
 // the transaction's.
 //
-// All changes and messages together may be as large as a batch
-// (WriteCommands::Write). The memory that a transaction holds, for those and for
-// what it has read, may be 1 GiB or Options::max_memory, whichever is less, but
-// always four of the longest values. Beyond either limit it fails with Reason::kTooLarge.
+// All changes and messages together have the size limit of a batch (WriteCommands::Write). The
+// memory that a transaction holds for its changes and reads is limited to 1 GiB or
+// Options::max_memory, whichever is less. That limit is never below four times max_value_bytes.
+// Beyond either limit the transaction fails with Reason::kTooLarge.
 //
-// A key that was not declared is not found and cannot be written, and the whole
-// transaction fails with kInvalidArgument. So it does without
-// TransactOptions::all_keys after Scan, RandomKey, KeyCount, FlushDatabase,
-// FlushAll or SwapDatabases. Publish needs no declaration.
+// A key that was not declared is not found and cannot be written, and using it fails the whole
+// transaction with kInvalidArgument. Scan, RandomKey, KeyCount, FlushDatabase, FlushAll and
+// SwapDatabases cause the same error unless TransactOptions::all_keys is set. Publish needs no
+// declaration.
 //
 // Thread-safety: for the body's thread only. Lifetime: until the body returns.
 #ifndef VIGIL_TRANSACTION_H_
@@ -73,7 +73,8 @@ struct TransactOptions {
   // It runs on any node, on that node's data, and `ack` must be kMemory.
   bool read_only = false;
   Ack ack = Ack::kDefault;
-  // Of Update, for all its attempts and the Ack. Transact never waits.
+  // How long Update may take, including all attempts and the wait for the Ack. Transact never
+  // waits.
   Duration timeout = absl::Seconds(5);
   // How long one run of the body may take (Redis' busy-reply-threshold). If it is
   // still running sentinel.down_after later, this node counts as down until it
@@ -83,20 +84,20 @@ struct TransactOptions {
 };
 
 struct TransactResult {
-  Receipt receipt;       // if nothing changed: the log's end; read_only: empty
-  bool changed = false;  // it wrote or published something
-  // The Ack is not reached yet (or, with Fsync::kAlways, the disk). Call
-  // Wait(receipt, ack), blocking or asynchronously, before you tell anybody. A
-  // wait for the last of several receipts of one epoch covers them all.
+  Receipt receipt;       // The end of the log if nothing changed. Empty if read_only was set.
+  bool changed = false;  // True if the transaction wrote or published something.
+  // True if the transaction has not reached its Ack yet or, with Fsync::kAlways, is not synced yet.
+  // Call Wait(receipt, ack), blocking or asynchronously, before you report success. Waiting for the
+  // last of several receipts of one epoch covers them all.
   bool pending = false;
-  Ack ack = Ack::kMemory;  // the strongest of the options and the writes
+  Ack ack = Ack::kMemory;  // The strongest Ack that the options or any write requested.
 };
 
 // What Transaction::Watch saw of a key. Copyable. Lifetime: may outlive the node.
 class WatchedKey {
  public:
-  // To declare it in the transaction that asks whether it has changed. Valid as
-  // long as this object is neither moved nor destroyed.
+  // Returns the key, which must be declared in the transaction that calls Changed(). The result is
+  // valid until this object is moved or destroyed.
   KeyName key() const { return {name_, {database_}}; }
 
  private:
@@ -111,12 +112,13 @@ class Transaction : public WriteCommands {
  public:
   using Body = absl::FunctionRef<absl::Status(Transaction&)>;
 
-  // The time by which keys expire in this transaction. It stands still.
+  // Returns the time against which this transaction checks expiries. It does not advance while the
+  // body runs.
   virtual absl::Time now() = 0;
 
-  // The value, not copied; nullopt: no such key. The view stays valid, even if the
-  // key is written, until the body returns or Get returns a newer value of it.
-  // If the key is a collection, the transaction fails (Reason::kWrongType).
+  // Returns a view of the value, or nullopt if there is no such key. The view stays valid, even if
+  // the key is written, until the body returns or Get returns a newer value of the key. If the key
+  // is a collection, the transaction fails (Reason::kWrongType).
   virtual std::optional<ValueView> Get(std::string_view key, const ReadOptions& options = {}) = 0;
   // Like Get, for a key of any type. The data of a collection are empty.
   virtual std::optional<ValueView> Find(std::string_view key, const ReadOptions& options = {}) = 0;
@@ -130,16 +132,17 @@ class Transaction : public WriteCommands {
     return Inspect(key, options).has_value();
   }
 
-  // As those of Node, whose cursors are the same. REQUIRES: all_keys.
+  // These behave like the Node methods of the same names, and use the same cursors.
+  // REQUIRES: TransactOptions::all_keys.
   virtual ScanPage Scan(const ScanOptions& options = {}) = 0;
   virtual std::optional<std::string> RandomKey(const ReadOptions& options = {}) = 0;
   virtual uint64_t KeyCount(const ReadOptions& options = {}) = 0;
 
-  // Redis' WATCH. Changed() tells a later transaction on the same node whether
-  // the key was written, deleted, flushed or evicted, or has expired, since
-  // Watch(): also if it did not exist, and came and went. A swap of its database
-  // and a full sync count as changes. Both ignore the writes of the transaction
-  // in which they are called, and both need the key declared.
+  // These implement Redis' WATCH. In a later transaction on the same node, Changed() returns
+  // whether the key was written, deleted, flushed or evicted, or has expired, since Watch(). A key
+  // that was created and deleted again counts as changed. A swap of its database and a full sync
+  // also count as changes. Both methods ignore the writes of the calling transaction, and both
+  // require the key to be declared.
   virtual WatchedKey Watch(std::string_view key, const ReadOptions& options = {}) = 0;
   virtual bool Changed(const WatchedKey& watched) = 0;
 

@@ -1,5 +1,5 @@
-// UntypedCache: what Cache<T> and AsyncCache<T> (cache.h) call, with bytes in place of T. It is
-// not for applications.
+// UntypedCache: the implementation behind Cache<T> and AsyncCache<T> (cache.h), with bytes in place
+// of T. Applications must not use it directly.
 #ifndef VIGIL_UNTYPED_CACHE_H_
 #define VIGIL_UNTYPED_CACHE_H_
 
@@ -32,15 +32,16 @@ struct LoadedEntry {
   absl::StatusOr<std::string> value;
   CacheEntryOptions options = {};
 };
-// One for each key that the loader was given, in that order.
+// One entry for each key that the loader was given, in the same order.
 using LoadedEntries = std::vector<LoadedEntry>;
-// `keys` stays valid as long as `loaded`.
+// Loads `keys` and passes the entries to `loaded`. `keys` stays valid as long as `loaded` exists.
 using CacheLoader =
     std::function<void(const std::vector<std::string>& keys, Done<LoadedEntries> loaded)>;
 
 class UntypedCache {
  public:
-  // Takes the value of the key with this index in the call. Returns false if it does not parse.
+  // A callback that receives the value of the call's key number `index`. It returns false if the
+  // bytes do not parse.
   using Parse = bool(size_t index, std::string& bytes);
 
   UntypedCache(Store& store, std::string_view name, const CacheOptions& options);
@@ -50,7 +51,8 @@ class UntypedCache {
   absl::Status GetIfPresent(std::string_view key, absl::FunctionRef<Parse> parse) const;
   absl::Status GetMany(Items<std::string_view> keys, absl::FunctionRef<Parse> parse,
                        CacheLoader loader) const;
-  // Any of the three. With `many`, kNotFound is no error. Without a loader it is GetIfPresent.
+  // Begins an asynchronous Get. If `many` is true, it acts as GetMany, where a missing key is not
+  // an error. If `loader` is empty, it acts as GetIfPresent.
   AsyncOperation BeginGet(const std::vector<std::string>& keys, bool many,
                           std::function<Parse> parse, CacheLoader loader,
                           absl::AnyInvocable<void(absl::Status)> done) const;
@@ -60,11 +62,12 @@ class UntypedCache {
   Deferred<Receipt> DeferSet(std::string_view key, LoadedEntry entry) const;
   Deferred<Receipt> DeferInvalidate(const CacheKey& key) const;
 
-  // --- For the Redis port, so only on a node.
+  // --- The following methods serve the Redis port, and work only on a node.
 
   struct Peeked {
     std::string value;
-    // For this long a copy is good, unless HookedNode::ListenToKeys names the entry.
+    // How long a copy of the value stays valid, unless HookedNode::ListenToKeys reports a change of
+    // the entry.
     absl::Duration valid_for;
   };
   // As GetIfPresent, but it changes no statistics.
@@ -76,12 +79,14 @@ class UntypedCache {
     bool was_present = false;
     int64_t sum = 0;
   };
-  // Runs the rule "cache.update" on the master. Only a deletion is kept after an error.
+  // Adds, increments, touches or deletes one entry, atomically on the master. `kind` is an
+  // engine::CacheUpdateKind, and `number` is the increment or the time to live. A failed deletion
+  // is retried in the background, like an invalidation. The other kinds are not retried.
   Deferred<Updated> DeferUpdate(std::string_view key, int64_t kind, int64_t number,
                                 std::string_view value) const;
 
   const std::string& name() const;
-  // What an invalidation waits for at present.
+  // Returns the Ack that an invalidation currently waits for.
   Ack ack() const;
   CacheStatus status() const;
 

@@ -24,9 +24,9 @@ class Node;
 
 struct ValueView {
   std::string_view data;
-  uint64_t version = 0;  // index of the write that set it
+  uint64_t version = 0;  // The log index of the write that set the value.
   absl::Time expires_at = absl::InfiniteFuture();
-  ValueType type = ValueType::kString;  // see Transaction::Find
+  ValueType type = ValueType::kString;  // Only Transaction::Find returns other types.
 };
 
 class Values {
@@ -37,7 +37,8 @@ class Values {
 
   size_t size() const { return views_.size(); }
   bool empty() const { return views_.empty(); }
-  // nullopt: no such key. REQUIRES: i < size().
+  // Returns the value of key number `i`, or nullopt if that key does not exist.
+  // REQUIRES: i < size().
   const std::optional<ValueView>& operator[](size_t i) const { return views_[i]; }
   const_iterator begin() const { return views_.begin(); }
   const_iterator end() const { return views_.end(); }
@@ -45,15 +46,15 @@ class Values {
  private:
   friend struct internal::Access;
 
-  // For `size` keys, none of them found yet.
+  // Creates a result for `size` keys, all of which start out as not found.
   explicit Values(size_t size) : views_(size) {}
   // Stores a copy of what was found for key i. Other views stay valid.
   void Put(size_t i, const ValueView& found);
 
   std::vector<std::optional<ValueView>> views_;
   std::vector<std::unique_ptr<char[]>> blocks_;
-  char* next_ = nullptr;  // free part of the last block
-  size_t free_ = 0;       // and its size
+  char* next_ = nullptr;  // The start of the free part of the last block.
+  size_t free_ = 0;       // The size of the free part.
   size_t allocated_ = 0;
 };
 

@@ -1,14 +1,15 @@
-// Witness: judges a group's master from outside, as a Redis Sentinel does. It holds no data
-// and opens no port. Run it in any process, where the group's users are:
+// Witness: monitors a group's master from outside, as a Redis Sentinel does. A witness holds no
+// data and opens no port. Run it in any process, ideally near the group's clients:
 //
-//   auto witness = vigil::Witness::Start({.group = "shop",
-//                                         .addresses = {"shop-a.internal:7001", "shop-b.internal:7001"}});
+//   auto witness = vigil::Witness::Start(
+//       {.group = "shop", .addresses = {"shop-a.internal:7001", "shop-b.internal:7001"}});
 //
-// - A group of two fails over. The survivor has every quorum write, and takes writes with
-//   weaker Acks. Quorum writes, linearizable reads, locks and messages need both members.
-// - A master that only the witnesses have lost hands over.
-// - With SentinelOptions::unclean_election_after or takeover_after, a silent master is replaced
-//   only if the witnesses have lost it, too.
+// Witnesses have these effects:
+// - A group of two members can fail over. The survivor has every quorum write, and accepts writes
+//   with weaker Acks. Quorum writes, linearizable reads, locks and messages need both members.
+// - A master that the members can reach but the witnesses cannot hands its role over.
+// - With SentinelOptions::unclean_election_after or takeover_after, an unresponsive master is
+//   replaced only if the witnesses cannot reach it either.
 // - With SentinelOptions::takeover_after, one node is enough: the witnesses let it take
 //   over without a majority. That can lose any write (docs/guarantees.md).
 //
@@ -35,18 +36,21 @@ namespace vigil {
 struct WitnessOptions {
   // The group's name, as in Options::group.
   std::string group = {};
-  // Of some nodes, the last known master first. It finds the others, and keeps to their group.
+  // The addresses of some nodes, with the last known master first. The witness discovers the other
+  // nodes, and from then on monitors only that group.
   std::vector<std::string> addresses = {};
-  // How many witnesses must agree. With several, give each a majority of them. Range: 1 to 16.
+  // How many witnesses must agree that the master is down. With several witnesses, set this to a
+  // majority of them on each. Range: 1 to 16.
   int quorum = 1;
   // As SentinelOptions::down_after. Range: 50 ms to 1 h.
   absl::Duration down_after = absl::Seconds(1);
-  // One of the members' SecurityOptions::secrets, or better its WitnessSecret. A client's
-  // secret is not enough.
+  // The secret with which the witness authenticates: one of the members' SecurityOptions::secrets
+  // or, with fewer rights, the WitnessSecret() of one. A client's secret is not enough.
   std::string secret = {};
   // As ClientOptions::tls.
   std::optional<TlsOptions> tls = {};
-  // Different for each witness. With a name, one that has restarted counts again at once.
+  // An optional name, which must be different for each witness. The members recognize a named
+  // witness after it restarts, so it counts towards `quorum` again immediately.
   std::string name = {};
   // Called on the witness' thread whenever the report changes. It must not wait, throw, or
   // destroy the witness.
@@ -55,31 +59,34 @@ struct WitnessOptions {
 
 class Witness {
  public:
-  // Does not wait: the group may be down.
+  // Starts a witness. Does not wait for the group, which may be down.
   //   kInvalidArgument    an option is out of range, or a file cannot be read
   //   kResourceExhausted  the process lacks descriptors, threads or memory
   static absl::StatusOr<std::unique_ptr<Witness>> Start(const WitnessOptions& options);
   virtual ~Witness() = default;
 
-  // OK while a member answers it. kUnavailable says why none does, such as a wrong secret.
+  // Returns OK while at least one member answers the witness. Otherwise returns kUnavailable with
+  // the cause, such as a wrong secret.
   virtual absl::Status health() const = 0;
 
-  // Takes over quorum, down_after, secret and tls. Errors as for Start; kInvalidArgument also
-  // if the group or the name differs. Addresses are added, and on_report stays.
+  // Applies the quorum, down_after, secret and tls of `options`, and adds its addresses to the
+  // known addresses. on_report is not changed. Returns the errors of Start, and kInvalidArgument if
+  // the group or the name differs.
   [[nodiscard]] virtual absl::Status SetOptions(const WitnessOptions& options) = 0;
 
-  // Asks the nodes now, not only at the next ping. Does not wait.
+  // Probes the nodes now, ahead of the next regular ping. Does not wait.
   virtual void Refresh() = 0;
 
-  // Has the present master replaced, whatever other witnesses see, as SENTINEL FAILOVER does. A
-  // master that answers its replicas hands over. Does not wait, and gives up after 15 seconds.
-  // With the `epoch` of a report, it does nothing if that master is replaced already.
+  // Requests a failover regardless of what other witnesses see, as SENTINEL FAILOVER does. A master
+  // that still answers its replicas hands over. The call does not wait, and the request is
+  // abandoned after 15 seconds. If `epoch` is taken from a WitnessReport, the call does nothing
+  // when the master of that epoch has already been replaced.
   virtual void ForceFailover(uint64_t epoch = 0) = 0;
 };
 
-// A digest of one of the members' secrets, which they accept from a witness. It gives no access to
-// keys or to the status. A Client that has it can follow the topology and the events, fail over,
-// remove a member, and set down_after and failover_timeout.
+// Returns a digest of one of the members' secrets, which the members accept from a witness. The
+// digest gives no access to keys or to the status. A Client that has it can follow the topology and
+// the events, fail over, remove a member, and set down_after and failover_timeout.
 std::string WitnessSecret(const std::string& members_secret);
 
 }  // namespace vigil

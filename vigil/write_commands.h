@@ -85,10 +85,10 @@ class WriteCommands : public Collections<WriteCommands> {
   // Replaces the value of the key, and its expiry unless `options` keep it.
   absl::StatusOr<SetResult> Set(std::string_view key, std::string_view value,
                                 const SetOptions& options = {});
-  // Sets all keys at once, as a batch, whose limits apply (Write, MSET).
+  // Sets all keys atomically, as Redis' MSET does. The size limits of a batch apply (see Write).
   absl::StatusOr<Receipt> SetMany(Items<std::pair<std::string_view, std::string_view>> entries,
                                   const SetManyOptions& options = {});
-  // A key that does not exist is not an error: `existed` is false.
+  // Deletes the key. It is not an error if the key does not exist: `existed` is then false.
   absl::StatusOr<DeleteResult> Delete(std::string_view key, const DeleteOptions& options = {});
   // Deletes all `keys` at once, as a batch, whose limits apply (Write). A key
   // that is named twice counts once. An empty list is not an error.
@@ -111,9 +111,9 @@ class WriteCommands : public Collections<WriteCommands> {
   // Append writes at the end of the value, SetRange from byte `offset` on; a
   // gap before `offset` is filled with zero bytes. Both keep the expiry, and
   // create the key if it does not exist. But SetRange with an empty value
-  // changes nothing and creates no key. Of a value of more than 2 KiB, the log
-  // and the replicas get only the change, as they do of a new expiry. A value that
-  // grows is still copied in memory.
+  // changes nothing and creates no key. For a value of more than 2 KiB, only the changed bytes are
+  // logged and replicated. (A new expiry does not log such a value either.) A value that grows is
+  // still copied in memory.
   absl::StatusOr<SizeResult> Append(std::string_view key, std::string_view value,
                                     const WriteOptions& options = {});
   absl::StatusOr<SizeResult> SetRange(std::string_view key, uint64_t offset, std::string_view value,
@@ -152,18 +152,18 @@ class WriteCommands : public Collections<WriteCommands> {
   //   kAborted   a condition does not hold; nothing was applied
   //   kNotFound  the key of a Rename does not exist; nothing was applied
   //   others     as for all writes, and for the operations in the batch
-  // All changes together are one record of the log. It may have 32 times max_value_bytes,
-  // but 512 MiB at most, and no more than max_memory unless that is below four such values.
-  // More is kInvalidArgument with Reason::kTooLarge.
+  // All changes together form one log record. Its size is limited to 32 times max_value_bytes, to
+  // 512 MiB, and to max_memory. The last limit is never below four times max_value_bytes. A larger
+  // batch returns kInvalidArgument with Reason::kTooLarge.
   absl::StatusOr<BatchResult> Write(const Batch& batch, const WriteOptions& options = {});
 
   // Runs the procedure `name` on the master, as one transaction over `keys` (procedure.h).
   // Errors, with nothing applied:
   //   kUnimplemented  the master has no such procedure
   //   kUnknown        the procedure threw an exception
-  //   others          the procedure's, with code, message and Reason; and those of
-  //                   Node::Transact
-  // Beyond those, the errors of all writes.
+  //   others          the procedure's own error, with its code, message and Reason; and
+  //                   the errors of Node::Transact
+  // The call may also return the errors common to all writes.
   absl::StatusOr<CallResult> Call(std::string_view name, Items<KeyName> keys,
                                   std::string_view argument, const CallOptions& options = {});
 
@@ -191,8 +191,8 @@ class WriteCommands : public Collections<WriteCommands> {
  private:
   friend struct internal::Access;
 
-  // Every write, and every call of a handle, is a command. `outcome` means something only if it
-  // returns OK.
+  // Executes `command`. Every write and every call of a handle goes through this method. `outcome`
+  // is valid only if the result is OK.
   virtual absl::Status ExecuteCommand(const internal::Command& command,
                                       internal::Outcome& outcome) = 0;
 

@@ -29,19 +29,20 @@ class LeaderElection {
   LeaderElection(Store& store, std::string_view name, const LockOptions& options = {})
       : store_(&store), lock_(store, name, options) {}
 
-  // Waits until the caller is the leader, and runs `job` on this thread, with the fencing
-  // token. If the lead may be lost, `stop` is requested a fifth of the ttl before another
-  // job can begin (unless this process is paused). When the job has returned, the call then
-  // waits for the lead again. An exception of the job gives the lead up, and passes to the caller.
+  // Waits until the caller is the leader, and runs `job` on this thread with the fencing token. If
+  // leadership may be lost, `stop` is requested a fifth of the ttl before another job can begin
+  // (unless this process is paused). After the stopped job has returned, the call waits to become
+  // leader again. If the job throws, leadership is released and the exception propagates to the
+  // caller.
   //
-  // `cancel` stops the job, or the wait. So does closing the store, which waits for the job for up
-  // to five seconds. Either way, the next process leads as soon as the job has returned.
+  // `cancel` stops the job or the wait. Closing the store does the same, and waits up to five
+  // seconds for the job. In both cases the next process becomes leader as soon as the job has
+  // returned.
   //   OK          the job has returned although it was not stopped; the next process leads
   //   kCancelled  `cancel` was requested, or the store was closed
-  //   others      the error of a job that was not stopped; or those errors of
-  //               Lock::Acquire that waiting does not cure
+  //   others      the error of a job that was not stopped, or a permanent error of Lock::Acquire
   absl::Status WhileLeader(const Job& job, const std::stop_token& cancel = {}) const;
-  // For a job that returns nothing.
+  // The overload for a job that returns void.
   template <typename Function>
   requires std::is_void_v<std::invoke_result_t<Function&, std::stop_token, uint64_t>> absl::Status
   WhileLeader(Function&& job, const std::stop_token& cancel = {})
@@ -53,8 +54,8 @@ class LeaderElection {
     return WhileLeader(run, cancel);
   }
 
-  // The LockOptions::holder of who leads, as the master sees it. kNotFound: nobody does, or the
-  // last leader has been silent for its ttl.
+  // Returns the LockOptions::holder of the current leader, as the master sees it. Returns kNotFound
+  // if there is no leader, or if the last leader has not renewed its lease within its ttl.
   absl::StatusOr<std::string> Leader() const;
 
  private:

@@ -5,11 +5,13 @@
 //   if (!guard.ok()) return guard.status();
 //   while (guard->held() && MoreToDo()) WriteRow(guard->token());
 //
-// A holder that cannot reach its group loses the lock, and held() is false before anybody
-// else can acquire it. That does not depend on wall clocks. But a process can stall right
-// after it has asked, so let the protected resource check the token, too. A lock is not
-// reentrant. Waiters are served in the order of asking; one that has died delays the others by
-// its ttl at most. vigil/recipes/README.md has the limits, and target.h what all recipes share.
+// A holder that cannot reach its group loses the lock, and held() becomes false before anybody else
+// can acquire the lock. This guarantee does not depend on wall clocks. However, a process can stall
+// right after calling held(), so the protected resource should also check the fencing token.
+//
+// A lock is not reentrant. Waiters are served in arrival order. A dead waiter delays the other
+// waiters by at most its ttl. vigil/recipes/README.md lists the limits, and target.h describes what
+// all recipes have in common.
 #ifndef VIGIL_RECIPES_LOCK_H_
 #define VIGIL_RECIPES_LOCK_H_
 
@@ -35,20 +37,22 @@ class Holder;
 namespace vigil {
 
 struct LockOptions {
-  // If the holder dies, a waiter gets the lock after 1 to 1.2 times this; without a waiter, the
-  // master frees it within about twice this. A holder keeps the lock through an outage of half of
-  // it, so make it several times as long as a failover.
-  // Range: 100 ms to 24 hours.
+  // The duration of the holder's lease. If the holder dies, a waiter gets the lock after 1 to 1.2
+  // times the ttl. Without a waiter, the master frees the lock within about twice the ttl. A holder
+  // keeps the lock through an outage of half the ttl, so make the ttl several times as long as a
+  // failover. Range: 100 ms to 24 hours.
   Duration ttl = absl::Seconds(10);
-  // The name that others see while this caller holds the lock. Empty: the node_id; for a client
-  // or a private store, "HOST/PID". Range: up to 256 bytes.
+  // The name that other callers see while this caller holds the lock. Defaults to the node_id, or
+  // to "HOST/PID" for a client or a private store. Range: up to 256 bytes.
   Owned<std::string> holder = {};
-  // kQuorum; or kQuorumDurable, so that tokens also grow over a power cut of all machines.
-  // The default is kQuorum together with the store's default_ack.
+  // Must be kQuorum or kQuorumDurable. With kQuorumDurable, tokens keep increasing even across a
+  // power cut of all machines. The default combines kQuorum with the store's default_ack.
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(5);  // of each write. Range: positive.
+  Duration timeout = absl::Seconds(5);  // The time-out of each write. Range: positive.
 };
 
+// Represents an acquired lock, and releases the lock when destroyed.
+//
 // Thread-safety: thread-compatible.
 // Lifetime: it may outlive its store. The lock is lost when the store closes, and at exit().
 // The child of a fork() neither holds nor releases its parent's locks.
@@ -57,28 +61,35 @@ class [[nodiscard]] LockGuard {
   // A guard that was moved from may only be destroyed or assigned to.
   LockGuard(LockGuard&&) noexcept = default;
   LockGuard& operator=(LockGuard&&) noexcept = default;
-  ~LockGuard() = default;  // calls Release()
+  ~LockGuard() = default;  // Calls Release().
 
-  // Once false, always false. It reads the clock, so it is right after a pause, too.
+  // Returns whether this guard still holds the lock. Once false, the result stays false. The method
+  // reads the clock, so it is also correct after the process was paused.
   bool held() const;
-  // Is stopped when the lock is lost or released. One thread runs the stop callbacks of
-  // all locks, so they must not block.
+  // Returns a token that is stopped when the lock is lost or released. One thread runs the stop
+  // callbacks of all locks, so the callbacks must not block.
   std::stop_token lost() const;
 
-  // The fencing token: greater than that of every earlier holder, across failovers.
+  // Returns the fencing token, which is greater than the token of every earlier holder, even across
+  // failovers.
   uint64_t token() const;
-  // A new batch that is applied only while nobody has released or acquired the lock since;
-  // otherwise it is kAborted: store.Write(guard->Fenced().Set("k", "v")). It waits for the
-  // Ack of the call, and for that of the lock: a master that is cut off would not know of the
-  // next holder.
+  // Returns a new batch that is applied only if the lock has not been released or acquired again
+  // since this guard acquired it. Otherwise the write returns kAborted.
+  //
+  //   store.Write(guard->Fenced().Set("k", "v"));
+  //
+  // The write waits for the lock's Ack as well as its own, because a master that is cut off would
+  // not know about the next holder.
   Batch Fenced() const;
-  // The key whose version is the token, for the same check in a transaction with a quorum Ack.
+  // Returns the key whose version equals the token. A transaction with a quorum Ack can compare the
+  // two to get the same check as Fenced().
   KeyName key() const;
 
-  // Gives the lock up, whatever it returns. It never releases another holder's lock. Once the
-  // `cancel` of Acquire is requested, it waits for the master only for a moment.
-  //   kAborted  the lock had been lost, or released, before
-  //   others    those of all writes; the next caller may have to wait for one ttl
+  // Releases the lock. The caller no longer holds the lock afterwards, even after an error. Never
+  // releases another holder's lock. If the `cancel` of Acquire has been requested, the call waits
+  // only briefly for the master.
+  //   kAborted  the lock had already been lost or released
+  //   others    the errors common to all writes; the next caller may have to wait for one ttl
   absl::Status Release();
 
  private:
@@ -97,17 +108,17 @@ class Lock {
   Lock(Store& store, std::string_view name, const LockOptions& options = {})
       : store_(&store), name_(name), options_(options) {}
 
-  // `wait`: for a living holder, and through outages; may be infinite. If the last holder seems
-  // dead, the call takes up to one ttl more to make sure. `cancel` ends the call at once.
-  // After any error the caller does not hold the lock.
-  //   kAborted    somebody else still held it, or was ahead in the line, when the wait ended
+  // Acquires the lock. `wait` is how long to wait for a live holder or for the end of an outage,
+  // and may be infinite. If the last holder seems dead, the call takes up to one more ttl to make
+  // sure. `cancel` ends the call at once. After any error the caller does not hold the lock.
+  //   kAborted    when the wait ended, another caller held the lock or was ahead in the wait queue
   //   kCancelled  `cancel` was requested, or the store was closed
-  //   others      those of all writes. If the outcome is unknown, the next
+  //   others      the errors common to all writes. If the outcome is unknown, the next
   //               caller may have to wait as for a dead holder
   absl::StatusOr<LockGuard> Acquire(Duration wait = {}, const std::stop_token& cancel = {}) const;
-  // Acquire without a wait: kAborted if somebody else holds it.
+  // Like Acquire, but without waiting. Returns kAborted if another caller holds the lock.
   absl::StatusOr<LockGuard> TryAcquire() const { return Acquire(); }
-  // Who holds it, and how many wait, as the master sees it.
+  // Returns the holder and the number of waiters, as the master sees them.
   absl::StatusOr<LockStatus> status() const;
   AsyncLock async() const;
 
@@ -119,14 +130,14 @@ class Lock {
   LockOptions options_;
 };
 
-// The calls of a lock for event loops.
+// Non-blocking versions of the calls of a Lock, for event loops (see async.h).
 class AsyncLock {
  public:
   explicit AsyncLock(Lock lock) : lock_(std::move(lock)) {}
 
   Deferred<LockGuard> Acquire(Duration wait = {}) const;
   Deferred<LockGuard> TryAcquire() const { return Acquire(); }
-  // The destructor of a guard would block.
+  // Releases the lock without blocking, which the destructor of a LockGuard cannot do.
   static Deferred<Receipt> Release(LockGuard guard);
 
  private:

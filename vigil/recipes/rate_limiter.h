@@ -1,17 +1,17 @@
-// RateLimiter: allows each key so many calls in a window of time, in a whole group.
+// RateLimiter: limits the number of calls per key in a fixed time window, across a whole group.
 //
 //   vigil::RateLimiter logins(store, "logins:", {.limit = 5, .window = absl::Minutes(1)});
 //   auto decision = logins.Take(user);
 //   if (decision.ok() && !decision->allowed) return TooMany(decision->retry_after);
 //
-// A key's window begins with its first call, and ends by the master's wall clock. So up to
-// twice the limit can pass around the end of a window. Limiters share their counters if they have
-// the same name and the same window. So a limit can change at any time, and limits with
-// different windows hold together.
+// A key's window begins with its first call, and ends by the master's wall clock. So up to twice
+// the limit can pass around the end of a window. Limiters share their counters if they have the
+// same name and the same window. The limit can therefore change at any time, and limiters with
+// different windows are enforced independently.
 //
-// Counters are neither evicted nor flushed (kProtectedDatabase): each takes memory until its
-// window ends. Those of all limiters may take about a quarter of Options::max_memory.
-// target.h says what all recipes share.
+// Counters are neither evicted nor flushed (kProtectedDatabase), so each takes memory until its
+// window ends. The counters of all limiters together may take about a quarter of
+// Options::max_memory. target.h describes what all recipes have in common.
 #ifndef VIGIL_RECIPES_RATE_LIMITER_H_
 #define VIGIL_RECIPES_RATE_LIMITER_H_
 
@@ -29,11 +29,11 @@
 namespace vigil {
 
 struct RateLimiterOptions {
-  int64_t limit = 1;                   // Range: positive.
+  int64_t limit = 1;  // The total cost allowed per key and window. Range: positive.
   Duration window = absl::Seconds(1);  // Range: positive.
-  // The default is kQuorum together with the store's default_ack.
-  // kMemory is quicker. But then a failover may forget the last calls, and a master that is cut off
-  // allows the limit once more.
+  // What each Take waits for. The default combines kQuorum with the store's default_ack. kMemory is
+  // faster, but a failover may then forget the last calls. During a partition, the old and the new
+  // master may also each allow the full limit.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
@@ -44,17 +44,19 @@ class RateLimiter {
  public:
   struct Decision {
     bool allowed = false;
-    int64_t remaining = 0;       // in this window
-    absl::Duration retry_after;  // until the window ends; zero only if allowed
+    int64_t remaining = 0;  // What is left of the limit in this window.
+    // If `allowed` is false, the time until the window ends, which is never zero. Otherwise zero.
+    absl::Duration retry_after;
   };
 
   RateLimiter(Store& store, std::string_view name, const RateLimiterOptions& options)
       : store_(&store), name_(name), options_(options) {}
 
-  // Takes `cost` from the limit of the key; if less remains, nothing. It is one write.
+  // Deducts `cost` from the key's remaining limit, in one write. If less than `cost` remains,
+  // nothing is deducted and `allowed` is false.
   //   kInvalidArgument    an option is out of range, or `cost` is not from 1 to the limit
-  //   kResourceExhausted  also: the key has no counter, and there is no room for one
-  //   others              those of all writes
+  //   kResourceExhausted  the key has no counter, and there is no room for a new counter
+  //   others              the errors common to all writes
   absl::StatusOr<Decision> Take(std::string_view key, int64_t cost = 1) const;
   AsyncRateLimiter async() const;
 
@@ -66,7 +68,7 @@ class RateLimiter {
   RateLimiterOptions options_;
 };
 
-// The call of a limiter for event loops.
+// A non-blocking version of RateLimiter, for event loops (see async.h).
 class AsyncRateLimiter {
  public:
   explicit AsyncRateLimiter(RateLimiter limiter) : limiter_(std::move(limiter)) {}

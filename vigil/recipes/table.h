@@ -1,16 +1,16 @@
-// Table: values of one C++ type, under the keys with one prefix.
+// Table: stores values of one C++ type under keys that share a prefix.
 //
 //   vigil::Table<Session> sessions(store, "s:", {.ttl = absl::Minutes(30), .sliding = true});
 //   sessions.Set(id, session);
 //   sessions.Modify(id, [](Session& s) { s.set_visits(s.visits() + 1); });
 //   absl::StatusOr<Session> found = sessions.Get(id);
 //
-// T is a Protocol Buffers message, a number or a std::string. For another type, give a codec (codec.h).
+// T is a Protocol Buffers message, a number or a std::string. Other types need a codec (codec.h).
+// target.h describes what all recipes have in common.
 //
-// target.h says what all recipes share.
-//
-// Errors: those of Store, and the codec's. kDataLoss: a stored value does not parse.
-// kInvalidArgument: a new value would not parse, so it is not stored.
+// Errors: calls return the errors of Store and of the codec, and:
+//   kDataLoss         a stored value does not parse
+//   kInvalidArgument  a new value would not parse, so it was not stored
 #ifndef VIGIL_RECIPES_TABLE_H_
 #define VIGIL_RECIPES_TABLE_H_
 
@@ -36,10 +36,11 @@ namespace vigil {
 struct TableOptions {
   // A value expires this long after its last Set or Modify. Range: positive.
   Duration ttl = absl::InfiniteDuration();
-  // Get begins the ttl anew, too, once a tenth of the ttl has passed. So a value lives for at least
-  // nine tenths of the ttl after a Get, and most reads write nothing. Get sends the renewal to the
-  // master and does not wait for the answer. So a node that is cut off still returns its value, but
-  // renews nothing. While 4,096 renewals of a store are in flight, Get leaves a key to its next Get.
+  // If true, Get also renews the ttl, once a tenth of the ttl has passed. So a value lives for at
+  // least nine tenths of the ttl after a Get, and most reads write nothing. Get sends the renewal
+  // to the master and does not wait for the answer. So a node that is cut off still returns its
+  // value, but renews nothing. While 4,096 renewals of a store are in flight, Get skips the
+  // renewal, and the key's next Get tries again.
   bool sliding = false;
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
@@ -47,14 +48,15 @@ struct TableOptions {
 };
 
 namespace internal {
-// Renews a key that was just read with the expiry `expires_at`, if a renewal is due.
+// Implements TableOptions::sliding for the key `name`, which was just read with the expiry
+// `expires_at`. Resets the key's ttl if the time left differs from options.ttl by a tenth or more.
 void RenewTtl(const StoreOrTransaction& target, std::string_view name, absl::Time expires_at,
               const TableOptions& options);
 }  // namespace internal
 
 template <typename T, typename Codec = DefaultCodec<T>>
 class Table {
-  static_assert(sizeof(Codec) > 0);  // so that its error comes first
+  static_assert(sizeof(Codec) > 0);  // Makes a missing codec the first compiler error.
 
  public:
   // The name of a key, which converts to a KeyName.
@@ -67,18 +69,18 @@ class Table {
   Table(StoreOrTransaction target, std::string_view prefix, const TableOptions& options = {})
       : target_(target), prefix_(prefix), options_(options) {}
 
-  // For a transaction or procedure, which must declare the key() of each value that it uses.
-  // Get, Set, Modify and Delete work there.
+  // Returns a view of this table within a transaction or procedure, which must declare the key() of
+  // each value that it uses. The view supports Get, Set, Modify and Delete.
   Table In(Transaction& transaction) const {
     Table table(transaction, prefix_, options_);
-    table.options_.timeout = TableOptions().timeout;  // that of the transaction counts
+    table.options_.timeout = TableOptions().timeout;  // The transaction's own time-out applies.
     return table;
   }
   Key key(std::string_view id) const { return {NameOf(id), options_.database}; }
 
-  // kNotFound: no such key.
+  // Returns the value of `key`, or kNotFound if there is no such key.
   absl::StatusOr<T> Get(std::string_view key) const { return Read(NameOf(key), options_.sliding); }
-  // As fresh as `freshness` asks for. It renews no ttl.
+  // Returns a value that is as fresh as `freshness` requires. Does not renew the ttl.
   absl::StatusOr<T> Get(std::string_view key, const Freshness& freshness) const {
     if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
     const std::string name = NameOf(key);
@@ -91,10 +93,10 @@ class Table {
     return Write(target_.commands(), NameOf(key), value);
   }
 
-  // Calls change(T&) and stores the result, atomically; returns the new value. If the key
-  // does not exist, it begins with `initial`; without that it is kNotFound. `change` may
-  // return an absl::Status; after an error nothing is stored. As the body of a transaction
-  // (transaction.h) it may run again, and must not call the store.
+  // Atomically calls change(T&) and stores the result. Returns the new value. If the key does not
+  // exist, the value starts as `initial`, or the call returns kNotFound if there is no `initial`.
+  // `change` may return an absl::Status, and nothing is stored after an error. `change` runs in a
+  // transaction (transaction.h), so it may run more than once and must not call the store.
   template <typename Function>
   absl::StatusOr<T> Modify(std::string_view key, Function change,
                            const std::optional<T>& initial = {}) const {
@@ -128,9 +130,10 @@ class Table {
         {.ack = options_.ack, .timeout = options_.timeout, .database = options_.database});
   }
 
-  // Visits the values in the order of their keys, which lack the prefix. It is Store::Keys
-  // and a read of each, so it is no snapshot, and renews no ttl. `visit` may use the table.
-  // Collections and values that do not parse are passed over, and reported at the end.
+  // Visits the values in key order, passing each key without the prefix. The method calls
+  // Store::Keys and then reads each key, so it does not see a snapshot. It renews no ttl. `visit`
+  // may use the table. Collections and values that do not parse are skipped, and reported as
+  // kDataLoss at the end.
   absl::Status ForEach(absl::FunctionRef<void(std::string_view key, const T&)> visit) const {
     if (absl::Status s = target_.RequireStore(); !s.ok()) return s;
     const auto names = target_.store->Keys(prefix_, {options_.database});
@@ -172,7 +175,8 @@ class Table {
     const auto use = [&](const auto& stored) -> absl::StatusOr<T> {
       absl::StatusOr<T> value = Decode(name, stored.data);
       if (!slides || !value.ok()) return value;
-      if (options_.ttl <= absl::ZeroDuration())  // that would delete the key
+      // Refuse a ttl that is not positive, because renewing with it would delete the key.
+      if (options_.ttl <= absl::ZeroDuration())
         return absl::InvalidArgumentError("ttl is 0 or less; allowed: more");
       internal::RenewTtl(target_, name, stored.expires_at, options_);
       return value;

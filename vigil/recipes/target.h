@@ -1,7 +1,9 @@
-// What all recipes have in common. Each is made as Recipe(store, name, options). That reads and
-// writes nothing, and cannot fail: if an option is out of range, the calls are kInvalidArgument.
-// Recipes are cheap to make and to copy, and thread-safe. Their store must outlive them.
-// A call is kUnimplemented, and changes nothing, if it finds data in a newer version's format.
+// What all recipes (locks, leader elections, queues, rate limiters and tables) have in common.
+//
+// Each recipe is constructed as Recipe(store, name, options). The constructor reads and writes
+// nothing, and cannot fail. If an option is out of range, later calls return kInvalidArgument.
+// Recipes are thread-safe, and cheap to construct and copy. Their store must outlive them. A call
+// that finds data in a newer version's format returns kUnimplemented and changes nothing.
 #ifndef VIGIL_RECIPES_TARGET_H_
 #define VIGIL_RECIPES_TARGET_H_
 
@@ -12,7 +14,7 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// For the recipes that also work in a transaction or procedure.
+// The target of a recipe that works both on a store and in a transaction or procedure.
 class StoreOrTransaction {
  public:
   StoreOrTransaction(Store& target) : store(&target) {}              // NOLINT
@@ -27,7 +29,7 @@ class StoreOrTransaction {
     return absl::FailedPreconditionError("this call of a recipe does not work in a transaction");
   }
 
-  Store* store = nullptr;  // one of the two is null
+  Store* store = nullptr;  // Exactly one of `store` and `transaction` is set.
   Transaction* transaction = nullptr;
 };
 

@@ -20,26 +20,30 @@ struct AofOptions {
   // Whether the last file may end within a command or a transaction, as after a crash. That
   // part is left out. (aof-load-truncated)
   bool allow_torn_tail = true;
-  // As in ImportOptions. Progress is that within the present file, and commands count no keys.
+  // These callbacks work as in ImportOptions. Progress refers to the current file, and replayed
+  // commands do not add to the count of keys.
   std::function<void(const RdbUnsupported&)> on_unsupported = {};
   OnRdbProgress on_progress = {};
 };
 
 struct AofReport {
   uint64_t commands = 0;
-  uint64_t torn_bytes = 0;  // left out at the end
+  uint64_t torn_bytes = 0;  // The size of the incomplete tail that was skipped.
 };
 
-// Fills an empty store, on its master. `path` is a manifest, whose name ends with
-// ".manifest", or a single file. The files are only read. Meanwhile the store refuses reads
-// and writes. After an error it is empty. After a crash or a failover it goes on refusing
-// them, until this is called again. OK means that a quorum has the data.
+// Loads append-only files into an empty store. `node` must be the master. `path` is a single file,
+// or a manifest whose name ends with ".manifest". The files are not modified.
+//
+// The store refuses reads and writes during the load. After an error the store is empty. After a
+// crash or a failover it keeps refusing reads and writes until LoadAof is called again. OK means
+// that a quorum has the data.
 //   kNotFound            a file cannot be opened
 //   kDataLoss            a file is damaged; the message has its name, and the offset
-//   kUnimplemented       Vigil lacks a command, or cannot tell its result; likewise
+//   kUnimplemented       Vigil lacks a command, or cannot determine its result; the message
+//                        has the file's name and the offset
 //   kInvalidArgument     the effects of one command do not fit into a record
 //   kFailedPrecondition  the store has keys or follows a Redis, or a key is unsupported
-//   others               those of a write
+//   others               the errors common to all writes
 absl::StatusOr<AofReport> LoadAof(Node& node, const std::string& path,
                                   const AofOptions& options = {});
 

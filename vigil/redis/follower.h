@@ -35,34 +35,36 @@ namespace vigil {
 
 // The directive of redis.conf that has the same meaning is given in parentheses.
 struct RedisFollowerOptions {
-  // The user needs the rights to PSYNC and REPLCONF. Empty: the default user; no
-  // password. (masteruser, masterauth)
+  // The credentials for Redis. The user must be allowed to run PSYNC and REPLCONF. An empty `user`
+  // means the default user, and an empty `password` means none. (masteruser, masterauth)
   std::string user = {};
   std::string password = {};
 
-  // Only the files and `optional` are used. Any certificate of the authority is accepted. (tls-replication)
+  // Only the file names and `optional` are used. Any certificate signed by the CA is accepted.
+  // (tls-replication)
   std::optional<TlsOptions> tls = {};
 
-  // The address under which Redis lists this replica. Empty: the host from which it
-  // connects. (replica-announce-ip, replica-announce-port)
+  // The address under which Redis lists this replica. If the host is empty, Redis uses the
+  // connection's source address. (replica-announce-ip, replica-announce-port)
   std::string announced_host = {};
   int announced_port = 0;
 
-  // Is told of syncs and errors, on the follower's thread. Empty: nobody is.
+  // If set, receives messages about syncs and errors, on the follower's thread.
   std::function<void(LogSeverity, std::string_view)> logger = {};
 };
 
 struct RedisFollowerStatus {
-  std::string source = {};  // "host:port"; empty: the store follows nobody
-  bool has_copy = false;    // a full sync has ended, so the store serves reads
-  uint64_t offset = 0;      // comparable with Redis' master_repl_offset
+  std::string source = {};  // The Redis, as "host:port". Empty if the store follows none.
+  bool has_copy = false;    // True once a full sync has ended, so that the store serves reads.
+  uint64_t offset = 0;      // The replication offset, comparable with Redis' master_repl_offset.
 
-  // The rest is known only on the master.
-  bool linked = false;  // Redis' writes are arriving
+  // The remaining fields are set only on the master.
+  bool linked = false;  // True while Redis' writes are arriving.
   absl::Duration unlinked_for = absl::ZeroDuration();
-  absl::Status error = {};  // why it is not linked
-  // Redis has sent something that Vigil cannot take, so the copy needs a full sync. That
-  // follows by itself, unless `error` is kUnimplemented: then remove the cause, and call Follow.
+  absl::Status error = {};  // Why the follower is not linked.
+  // True if Redis has sent something that Vigil cannot apply, so the copy needs a full sync. The
+  // sync starts automatically unless `error` is kUnimplemented. In that case, remove the cause and
+  // call Follow.
   bool stopped = false;
 };
 
@@ -89,7 +91,7 @@ class RedisFollower {
   //   others               those of a write with Ack::kQuorum
   [[nodiscard]] virtual absl::Status Promote() = 0;
 
-  // They hold from the next connection on.
+  // Replaces the options. The new options apply from the next connection on.
   virtual void SetOptions(const RedisFollowerOptions& options) = 0;
 
   virtual RedisFollowerStatus status() const = 0;

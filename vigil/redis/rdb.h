@@ -34,43 +34,44 @@ class Transaction;
 
 // What an import or an export has done so far.
 struct RdbProgress {
-  uint64_t bytes = 0;  // of the file
+  uint64_t bytes = 0;  // The bytes of the file processed so far.
   uint64_t keys = 0;
-  uint64_t expired_keys = 0;      // which an import leaves out
-  uint64_t unsupported_keys = 0;  // likewise
+  uint64_t expired_keys = 0;      // Keys that an import skips because they have expired.
+  uint64_t unsupported_keys = 0;  // Keys that an import skips because the store cannot hold them.
 };
 
-// Called after about each MiB. An error ends the work, and is its result.
+// Called after about each MiB. If the callback returns an error, the import or export stops and
+// returns that error.
 using OnRdbProgress = std::function<absl::Status(const RdbProgress&)>;
 
 // A part of a file that the store cannot take.
 struct RdbUnsupported {
   int database = 0;
-  // nullopt: a module's own state, which is always left out.
+  // nullopt for a module's auxiliary data, which are always skipped.
   std::optional<std::string> key = {};
   std::string reason = {};
 
-  // One printable line.
+  // Returns a description as one printable line.
   std::string ToString() const;
 };
 
 struct ImportOptions {
-  bool dry_run = false;  // only check the file, and count its keys
+  bool dry_run = false;  // If true, only checks the file and counts its keys.
   // Leave out the keys that the store cannot take, rather than import nothing.
   bool skip_unsupported = false;
   std::function<void(const RdbUnsupported&)> on_unsupported = {};
-  OnRdbProgress on_progress = {};  // for the check, and again for the import
-  // Of each write. The default is kQuorum together with the store's default_ack.
+  OnRdbProgress on_progress = {};  // Called during the check, and again during the import.
+  // The Ack of each write. The default combines kQuorum with the store's default_ack.
   Ack ack = Ack::kDefault;
-  Duration timeout = absl::Seconds(30);  // of each write
+  Duration timeout = absl::Seconds(30);  // The time-out of each write.
 };
 
-// Checks the whole file, and then writes its keys. They replace keys of the same names;
-// other keys stay. So it is with libraries of functions. Collections may have any size.
-// An import is not atomic: readers see the keys arrive, and a collection grow.
-// If a write fails, import the file again.
-// kResourceExhausted: the master has evicted keys meanwhile.
-// Errors of the check, with nothing written:
+// Checks the whole file, and then writes its keys and function libraries. They replace keys and
+// libraries of the same names, and everything else is kept. Collections may have any size. An
+// import is not atomic: readers see keys arrive and collections grow. If a write fails, import the
+// file again. Returns kResourceExhausted if the master has evicted keys during the import.
+//
+// If the check fails, nothing is written, and the error is one of:
 //   kNotFound            the file cannot be opened
 //   kDataLoss            it is truncated or damaged; the message has the offset
 //   kUnimplemented       it has a newer version or encoding
@@ -83,19 +84,20 @@ absl::StatusOr<RdbProgress> ImportRdb(Client& client, const std::string& path,
 
 // The oldest server that can load a file. The numbers are those of the format's versions.
 enum class RdbVersion {
-  kRedis62 = 9,   // loses the counters of streams: entries added, read and deleted
-  kRedis70 = 10,  // Valkey loads these two, too
-  kRedis74 = 12,  // has hash fields that expire; no Valkey loads it
-  kRedis88 = 14,  // needed only for rare streams: see docs/migrating.md
-  kValkey9 = 80,  // has hash fields that expire; no Redis loads it
+  kRedis62 = 9,   // Loses the streams' counters of entries added, read and deleted.
+  kRedis70 = 10,  // Valkey can also load this version and kRedis62.
+  kRedis74 = 12,  // Supports expiring hash fields. Valkey cannot load it.
+  kRedis88 = 14,  // Needed only for unusual streams. See docs/migrating.md.
+  kValkey9 = 80,  // Supports expiring hash fields. Redis cannot load it.
 };
 
 struct ExportOptions {
-  // nullopt: kRedis70, or a later Redis if a value needs it.
+  // The format to write. The default is kRedis70, or a later Redis version if a value needs it.
   std::optional<RdbVersion> version = {};
-  // Needed if the store is written meanwhile, or its keys expire. The node makes a backup in
-  // this new directory, which the caller's process loads into its memory, exports and
-  // removes. So both must reach the directory, and the node needs a data_dir.
+  // Set this to a new directory if the store is written, or keys expire, during the export. The
+  // node makes a backup in the directory. The caller's process loads the backup into memory,
+  // exports it and removes it. So the node and the caller both need access to the directory, and
+  // the node needs a data_dir.
   std::string via_backup = {};
   OnRdbProgress on_progress = {};
 };
@@ -112,8 +114,8 @@ absl::StatusOr<RdbProgress> ExportRdb(Client& client, const std::string& path,
 
 // --- One key. On a Store each call is one Update, and has the limits of a transaction.
 
-// The value without the key's expiry, in the oldest version that loses nothing (DUMP).
-// kNotFound: there is no such key.
+// Returns the serialized value without the key's expiry, in the oldest format version that loses
+// nothing (DUMP). Returns kNotFound if there is no such key.
 absl::StatusOr<std::string> DumpKey(Store& store, const KeyName& key);
 absl::StatusOr<std::string> DumpKey(Transaction& transaction, const KeyName& key);
 
@@ -123,10 +125,12 @@ struct RestoreKeyOptions {
   Ack ack = Ack::kDefault;
 };
 
-// Gives the key the value of such a payload (RESTORE). Errors, with nothing applied:
+// Sets the key to the value in a payload from DumpKey or DUMP (RESTORE). After these errors nothing
+// was applied:
 //   kAlreadyExists  the key exists, and is not to be replaced
 //   kDataLoss       the payload is damaged, or has an unsupported version or type
-// After any other error the body of the transaction must fail: a part may be written.
+// After any other error the value may be partly written, so the body of a transaction must then
+// fail.
 absl::StatusOr<Receipt> RestoreKey(Store& store, const KeyName& key, std::string_view payload,
                                    const RestoreKeyOptions& options = {});
 absl::Status RestoreKey(Transaction& transaction, const KeyName& key, std::string_view payload,

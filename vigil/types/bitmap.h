@@ -20,32 +20,33 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Both ends are included. Negative ones count from the end of the string.
+// A range within a bitmap. Both ends are inclusive, and negative values count from the end of the
+// string.
 struct BitRange {
   int64_t first = 0;
   std::optional<int64_t> last = {};
-  bool in_bits = false;  // otherwise the ends count bytes
+  bool in_bits = false;  // If true, `first` and `last` count bits. Otherwise they count bytes.
 };
 
 // An integer within a bitmap, highest bit first, and what to do with it.
 struct BitField {
   enum class Action {
     kGet = 0,
-    kSet = 1,        // to `value`; the result is the former number
-    kIncrement = 2,  // by `value`; the result is the new number
+    kSet = 1,        // Sets the field to `value`. The result is the previous number.
+    kIncrement = 2,  // Adds `value` to the field. The result is the new number.
   };
   enum class Overflow { kWrap = 0, kSaturate = 1, kFail = 2 };
 
   Action action = Action::kGet;
-  uint64_t offset = 0;  // in bits
-  int width = 8;        // 1 to 63 bits, or 64 if it is signed
+  uint64_t offset = 0;  // The offset of the field, in bits.
+  int width = 8;        // 1 to 63 bits, or up to 64 for a signed field.
   bool is_signed = false;
   int64_t value = 0;
   Overflow overflow = Overflow::kWrap;
 };
 
 struct BitFieldResults {
-  // One for each field. nullopt: Overflow::kFail has left it as it was.
+  // One result for each field. nullopt if the field was left unchanged because of Overflow::kFail.
   std::vector<std::optional<int64_t>> numbers;
   bool changed = false;
 };
@@ -56,25 +57,27 @@ class BitmapHandle : public Handle {
   BitmapHandle(Target& target, const KeyName& key) : Handle(target, key) {}
   using Keys = Items<std::string_view>;
 
-  // GETBIT.
+  // Returns the bit at `offset` (GETBIT).
   ReadOf<Target, bool> Get(uint64_t offset) const;
-  // Returns what the bit was (SETBIT).
+  // Sets the bit at `offset`, and returns its previous value (SETBIT).
   WriteOf<Target, bool> Set(uint64_t offset, bool bit, const AckOptions& options = {}) const;
-  // How many bits are 1 (BITCOUNT).
+  // Returns the number of 1 bits in the range (BITCOUNT).
   ReadOf<Target, uint64_t> Count(const BitRange& range = {}) const;
-  // The offset of the first such bit, from the front of the string (BITPOS). Without
-  // `range.last`, that may be the 0 behind the string. A missing key has a 0 at offset 0.
-  // kNotFound: there is no such bit.
+  // Returns the offset, from the start of the string, of the first bit in the range that equals
+  // `bit` (BITPOS). Without `range.last`, a search for 0 may return the first offset past the end.
+  // A missing key has a 0 at offset 0. Returns kNotFound if there is no such bit.
   ReadOf<Target, uint64_t> Find(bool bit, const BitRange& range = {}) const;
 
-  // BITFIELD_RO. kInvalidArgument: an action is not kGet.
+  // Returns the values of the fields (BITFIELD_RO). Returns kInvalidArgument if an action is not
+  // kGet.
   ReadOf<Target, std::vector<int64_t>> GetFields(Items<BitField> fields) const;
-  // Does the actions in order (BITFIELD).
+  // Executes the actions in order (BITFIELD).
   WriteOf<Target, BitFieldResults> UpdateFields(Items<BitField> fields,
                                                 const AckOptions& options = {}) const;
 
-  // These replace this key and its expiry (BITOP). They return its size in bytes, which is
-  // that of the longest source. If that is 0, the key is deleted.
+  // These replace this key, including its expiry, with a bitwise combination of the sources
+  // (BITOP). They return the new size in bytes, which is the size of the longest source. If the
+  // size is 0, the key is deleted.
   WriteOf<Target, uint64_t> StoreAnd(Keys sources, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreOr(Keys sources, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreXor(Keys sources, const AckOptions& options = {}) const;

@@ -1,5 +1,5 @@
-// Collections: how a Node, a Client, a Transaction and Node::async() make handles
-// (handle.h). To use one, include vigil/vigil.h, or the header of its type.
+// Collections: the methods by which a Node, a Client, a Transaction and Node::async() create
+// handles (handle.h). To use a handle, include vigil/vigil.h or the header of its type.
 #ifndef VIGIL_TYPES_COLLECTIONS_H_
 #define VIGIL_TYPES_COLLECTIONS_H_
 
@@ -45,12 +45,12 @@ class Collections {
   StreamHandle<Target> Stream(std::string_view key, const KeyOptions& options) {
     return Stream({key, options});
   }
-  // A sorted set of places.
+  // A geospatial index is stored as a sorted set.
   GeoHandle<Target> Geo(const KeyName& key) { return {self(), key}; }
   GeoHandle<Target> Geo(std::string_view key, const KeyOptions& options) {
     return Geo({key, options});
   }
-  // These two are strings.
+  // Bitmaps and HyperLogLogs are stored as strings.
   BitmapHandle<Target> Bitmap(const KeyName& key) { return {self(), key}; }
   BitmapHandle<Target> Bitmap(std::string_view key, const KeyOptions& options) {
     return Bitmap({key, options});
@@ -59,7 +59,7 @@ class Collections {
   HyperLogLogHandle<Target> HyperLogLog(std::string_view key, const KeyOptions& options) {
     return HyperLogLog({key, options});
   }
-  // To copy, move or sort a key of any type; and the rarer commands of strings.
+  // Returns a handle that copies, moves or sorts a key, and offers the less common string commands.
   KeyHandle<Target> Key(const KeyName& key) { return {self(), key}; }
   KeyHandle<Target> Key(std::string_view key, const KeyOptions& options) {
     return Key({key, options});

@@ -25,17 +25,18 @@
 namespace vigil {
 
 struct GroupSeekOptions {
-  // The group gets the entries above it: by default all. nullopt: only future ones.
+  // The group receives the entries with ids above this id, by default all entries. With nullopt it
+  // receives only future entries.
   std::optional<StreamId> after = StreamId{};
-  std::optional<int64_t> entries_read = {};  // for ConsumerGroupInfo
+  std::optional<int64_t> entries_read = {};  // Sets ConsumerGroupInfo::entries_read.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct GroupReadOptions {
-  uint64_t count = UINT64_MAX;           // at most so many of each stream; not 0
-  bool keep_pending = true;              // false: they are acknowledged at once
-  Duration wait = absl::ZeroDuration();  // as in PopOptions
+  uint64_t count = UINT64_MAX;           // The maximum number of entries per stream. Must not be 0.
+  bool keep_pending = true;              // If false, entries are acknowledged on delivery.
+  Duration wait = absl::ZeroDuration();  // See PopOptions::wait.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
@@ -48,35 +49,36 @@ struct ReadPendingOptions {
 };
 
 struct ClaimOptions {
-  bool ids_only = false;  // returns no fields, and counts as no delivery
-  // What to record. A time in the future, or before 1970, is now; nullopt is one more.
+  bool ids_only = false;  // If true, returns no fields and does not count as a delivery.
+  // The delivery time and delivery count to record for the claimed entries. A time in the future or
+  // before 1970 means now. If `deliveries` is nullopt, the count is incremented.
   absl::Time delivered_at = absl::InfiniteFuture();
   std::optional<uint64_t> deliveries = {};
-  bool force = false;               // also entries that are not pending
-  StreamId last_delivered_id = {};  // the group advances at least to it
+  bool force = false;               // If true, also claims entries that are not pending.
+  StreamId last_delivered_id = {};  // The group's last delivered id is raised to this id.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct ClaimIdleOptions {
   StreamId cursor = {};
-  uint64_t count = 100;   // it looks at up to ten times as many
-  bool ids_only = false;  // as in ClaimOptions
+  uint64_t count = 100;   // The most entries to claim. Up to ten times as many are examined.
+  bool ids_only = false;  // See ClaimOptions::ids_only.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct ClaimedEntries {
   std::vector<StreamEntry> entries = {};
-  std::vector<StreamId> removed = {};  // were pending, but had left the stream
-  StreamId cursor = {};                // for the next call; {} at the end
+  std::vector<StreamId> removed = {};  // Pending entries that no longer exist in the stream.
+  StreamId cursor = {};                // The cursor for the next call, or {} at the end.
 };
 
 struct PendingRange {
-  StreamId first = {};  // both are included
+  StreamId first = {};  // `first` and `last` are inclusive.
   StreamId last = StreamId::Max();
   uint64_t count = UINT64_MAX;
-  Duration min_idle = absl::ZeroDuration();  // since the last delivery
+  Duration min_idle = absl::ZeroDuration();  // The minimum time since the last delivery.
   Owned<std::optional<std::string>> consumer = {};
 };
 
@@ -87,48 +89,52 @@ class ConsumerGroupHandle : public Handle {
  public:
   ConsumerGroupHandle(const Handle& stream, std::string_view name) : Handle(stream), name_(name) {}
 
-  // Creates the stream, too. False: the group exists, and stays as it is (XGROUP CREATE).
+  // Creates the group, and the stream if it is missing (XGROUP CREATE). Returns false and changes
+  // nothing if the group already exists.
   WriteOf<Target, bool> Create(const GroupSeekOptions& options = {}) const;
-  // Returns the id after which the group now reads (XGROUP SETID).
+  // Sets the id after which the group reads, and returns that id (XGROUP SETID).
   WriteOf<Target, StreamId> Seek(const GroupSeekOptions& options) const;
-  // False: there is no such group (XGROUP DESTROY).
+  // Deletes the group (XGROUP DESTROY). Returns false if there is no such group.
   WriteOf<Target, bool> Destroy(const AckOptions& options = {}) const;
-  // False: it exists. Its first entry also creates a consumer (XGROUP CREATECONSUMER).
+  // Creates a consumer (XGROUP CREATECONSUMER). Returns false if it already exists. A consumer is
+  // also created implicitly by the first entry delivered to it.
   WriteOf<Target, bool> AddConsumer(std::string_view consumer,
                                     const AckOptions& options = {}) const;
-  // Returns how many pending entries it had; nobody gets these again. kNotFound: there is no
-  // such consumer (XGROUP DELCONSUMER).
+  // Deletes a consumer, and returns how many pending entries it had (XGROUP DELCONSUMER). Those
+  // entries are never delivered again. Returns kNotFound if there is no such consumer.
   WriteOf<Target, uint64_t> RemoveConsumer(std::string_view consumer,
                                            const AckOptions& options = {}) const;
 
-  // Delivers entries that are new to the group; none if the wait has ended (XREADGROUP with >).
+  // Delivers entries that are new to the group (XREADGROUP with >). Returns an empty list if no
+  // entry arrives within the wait.
   WriteOf<Target, Entries> Read(std::string_view consumer,
                                 const GroupReadOptions& options = {}) const;
-  // Likewise, and from the groups of this name in the streams `others`.
+  // Like Read, but also reads from the groups of the same name in the streams `others`.
   WriteOf<Target, std::vector<KeyedStreamEntry>> ReadWith(
       std::string_view consumer, Items<std::string_view> others,
       const GroupReadOptions& options = {}) const;
-  // Delivers the consumer's pending entries again, as after its restart. Those that have
-  // left the stream have no fields (XREADGROUP with an id).
+  // Delivers the consumer's pending entries again, for example after it has restarted (XREADGROUP
+  // with an id). Entries that were removed from the stream have no fields.
   WriteOf<Target, Entries> ReadPending(std::string_view consumer,
                                        const ReadPendingOptions& options = {}) const;
-  // Returns how many were pending; 0 if there is no such group (XACK).
+  // Acknowledges the entries, and returns how many were pending (XACK). Returns 0 if there is no
+  // such group.
   WriteOf<Target, uint64_t> Acknowledge(Items<StreamId> ids, const AckOptions& options = {}) const;
 
-  // Delivers to `consumer` those of the pending entries `ids` whose last delivery was at least
-  // `min_idle` ago. Those that have left the stream cease to be pending (XCLAIM).
+  // Transfers to `consumer` the pending entries among `ids` that were last delivered at least
+  // `min_idle` ago (XCLAIM). Entries that were removed from the stream stop being pending.
   WriteOf<Target, Entries> Claim(std::string_view consumer, Duration min_idle, Items<StreamId> ids,
                                  const ClaimOptions& options = {}) const;
-  // Likewise for any pending entries, by cursor (XAUTOCLAIM).
+  // Like Claim, but scans all pending entries with a cursor (XAUTOCLAIM).
   WriteOf<Target, ClaimedEntries> ClaimIdle(std::string_view consumer, Duration min_idle,
                                             const ClaimIdleOptions& options = {}) const;
 
   ReadOf<Target, bool> Exists() const;
-  // XINFO GROUPS, and XPENDING's summary.
+  // Returns the state of the group (XINFO GROUPS, and the summary of XPENDING).
   ReadOf<Target, ConsumerGroupInfo> Info() const;
-  // In the order of their names (XINFO CONSUMERS).
+  // Returns the consumers, ordered by name (XINFO CONSUMERS).
   ReadOf<Target, std::vector<ConsumerInfo>> Consumers() const;
-  // XPENDING.
+  // Returns the pending entries in the range (XPENDING).
   ReadOf<Target, std::vector<PendingStreamEntry>> Pending(const PendingRange& range = {}) const;
 
  private:

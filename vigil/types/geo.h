@@ -23,36 +23,40 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// In degrees.
+// A location on the earth, in degrees.
 struct GeoPoint {
   double longitude = 0;
   double latitude = 0;
 
-  // Any other point is kInvalidArgument.
+  // Returns whether the coordinates are in the supported range. Calls return kInvalidArgument for
+  // an invalid point.
   bool valid() const;
 };
 
 struct GeoBox {
-  double width = 0;  // from west to east
+  double width = 0;  // The extent from west to east.
   double height = 0;
 };
 
 enum class GeoOrder { kNearestFirst = 0, kFarthestFirst = 1, kUnsorted = 2 };
 
 struct GeoQuery {
-  // The middle of the area: set one of these two. The member must exist, if the key does.
+  // The center of the search area. Set either `center` or `member`. If the key exists, the member
+  // must exist, too.
   std::optional<GeoPoint> center = {};
   Owned<std::optional<std::string>> member = {};
-  // Its shape: set one of these two.
+  // The shape of the search area. Set either `radius` or `box`.
   std::optional<double> radius = {};
   std::optional<GeoBox> box = {};
-  // The unit of these lengths, and of the distances in the result: 1000 for kilometers.
+  // The unit of `radius`, `box` and the distances in the result, in meters. Use 1000 for
+  // kilometers.
   double unit_meters = 1;
 
   GeoOrder order = GeoOrder::kNearestFirst;
-  // Only the first so many, in that order.
+  // Only the first `count` places in `order` are returned.
   uint64_t count = UINT64_MAX;
-  // Faster in a crowded area: it stops at any `count` places, and sorts only those.
+  // If true, the search stops at the first `count` places that it finds, and sorts only those. This
+  // is faster in a crowded area.
   bool any = false;
 };
 
@@ -60,11 +64,11 @@ struct GeoMatch {
   std::string member;
   double distance = 0;
   GeoPoint position;
-  double score = 0;  // in the sorted set
+  double score = 0;  // The member's score in the underlying sorted set.
 };
 
 struct GeoAddOptions {
-  When when = When::kAlways;  // of each member
+  When when = When::kAlways;  // Evaluated for each member.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
@@ -75,7 +79,8 @@ struct GeoAddResult {
 };
 
 struct GeoStoreOptions {
-  // The scores are the distances. The result then is a sorted set, but not one of places.
+  // If true, stores the distances as the scores. The result is then a plain sorted set, not a
+  // geospatial index.
   bool distances = false;
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
@@ -92,17 +97,18 @@ class GeoHandle : public Handle {
   WriteOf<Target, GeoAddResult> AddMany(Items<std::pair<std::string_view, GeoPoint>> places,
                                         const GeoAddOptions& options = {}) const;
 
-  // nullopt for a member that does not exist (GEOPOS).
+  // Returns the location of each member, or nullopt for a member that does not exist (GEOPOS).
   ReadOf<Target, std::vector<std::optional<GeoPoint>>> Positions(
       Items<std::string_view> members) const;
-  // The same as standard geohashes of 11 characters (GEOHASH).
+  // Like Positions, but returns standard geohashes of 11 characters (GEOHASH).
   ReadOf<Target, std::vector<std::optional<std::string>>> Geohashes(
       Items<std::string_view> members) const;
-  // In meters. kNotFound: one of the members does not exist (GEODIST).
+  // Returns the distance between two members in meters (GEODIST), or kNotFound if either does not
+  // exist.
   ReadOf<Target, double> Distance(std::string_view from, std::string_view to) const;
 
-  // The places in an area. Its time grows with the number of places in and around the area
-  // (GEOSEARCH, GEORADIUS).
+  // Returns the places in an area (GEOSEARCH, GEORADIUS). The cost grows with the number of places
+  // in and around the area.
   ReadOf<Target, std::vector<GeoMatch>> Search(const GeoQuery& query) const;
   // Replaces this key, of any type, by the places that are found in `source`. Returns their
   // number (GEOSEARCHSTORE).

@@ -1,22 +1,24 @@
-// What the handles of all types have in common. A handle is only the name of a key on a
-// Node, a Client, a Transaction or Store::async(). To make one reads and creates nothing.
+// What the handles of all types have in common. A handle is only the name of a key on a Node, a
+// Client, a Transaction or Store::async(). Creating a handle neither reads nor creates the key.
 //
 //   auto cart = node->Hash("cart:42");  // or Hash("cart:42", {.database = 3})
 //   auto set = cart.Set("apple", "3", {.ack = vigil::Ack::kQuorum});
 //   auto sent = node->async().Hash("cart:42").Set("pear", "1").Then([](auto result) { ... });
 //
-// Each call is atomic. The other keys that it names are in the database of the handle. A key
-// that does not exist is an empty collection; store.h has the rule for a missing element.
-// The first element creates the key, and, except in a stream, the removal of the last deletes
-// it. Delete, Expire and Rename work on a collection as on any key.
+// Each call is atomic. Any other keys that a call names are in the handle's database. A key that
+// does not exist behaves as an empty collection. store.h explains how a missing element is
+// reported. Adding the first element creates the key. Removing the last element deletes the key,
+// except for a stream. Delete, Expire and Rename work on a collection as on any key.
 //
-// Reads are as Get of the same object: a node answers from its own memory. Writes are as
-// those of WriteCommands. Beyond their errors, with nothing applied:
+// Reads have the guarantees of Get on the object that created the handle, so a node answers from
+// its own memory. Writes have the guarantees of WriteCommands. Calls may also fail as follows, with
+// nothing applied:
 //   kInvalidArgument  Reason::kWrongType: the key has another type.
 //                     Reason::kTooLarge: the result is too large, or what one call changes
 //                     does not fit into a batch (WriteCommands::Write)
 //
-// Thread-safety: that of the object that made it. Lifetime: that object outlives it.
+// Thread-safety: the same as for the object that created the handle.
+// Lifetime: that object must outlive the handle.
 #ifndef VIGIL_TYPES_HANDLE_H_
 #define VIGIL_TYPES_HANDLE_H_
 
@@ -35,32 +37,36 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// As in WriteOptions. The database is that of the handle.
+// The options of a write through a handle. WriteOptions describes the fields. The write goes to the
+// handle's database.
 struct AckOptions {
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
-// A pop returns what it has taken even if it misses its Ack, is cancelled, or its node loses
-// the role. Its receipt then has a weaker Ack in `reached`, and a failover may bring the
-// element back. If no answer to a forwarded pop has come at `timeout`, or when its node closes,
-// the outcome is unknown and the element may be gone. A moved element stays in its destination,
-// and an entry of a stream stays pending (docs/guarantees.md).
+// The options of a call that removes and returns elements, such as List().PopFront.
+//
+// A pop returns the elements that it has removed even if it misses its Ack, is cancelled, or its
+// node stops being master. The receipt then has a weaker Ack in `reached`, and a failover may bring
+// the element back. If a forwarded pop has no answer at `timeout` or when its node closes, the
+// outcome is unknown and the element may be lost. A moved element stays in its destination, and a
+// stream entry stays pending (docs/guarantees.md).
 struct PopOptions {
-  // How long to wait for an element; may be infinite. It must be zero in a transaction.
-  // Those who wait on one node are served in order, but a new call may get in first. The
-  // wait outlasts a failover. Its end, or Cancel(), never interrupts a pop that has begun:
-  // `timeout` bounds that.
+  // How long to wait for an element. May be infinite, and must be zero in a transaction. Waiters on
+  // one node are served in order, but a new call may overtake them. The wait continues across a
+  // failover. Neither the end of the wait nor Cancel() interrupts a pop that has begun. Only
+  // `timeout` limits the pop itself.
   Duration wait = absl::ZeroDuration();
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct MemberScanOptions {
-  uint64_t cursor = 0;  // 0: from the beginning
-  // Members or fields must match it: * ? [a-z] and \ are as in Redis. At most as long as a key.
+  uint64_t cursor = 0;  // The cursor of the previous page, or 0 to start a scan.
+  // Only members or fields that match this glob pattern are returned. * ? [a-z] and \ work as in
+  // Redis. The pattern may be as long as a key.
   Owned<std::string> pattern = "*";
-  // How many elements to examine. The rest of their page, about 2 KiB, comes with them.
+  // About how many elements to examine. The scan rounds up to a whole storage page of about 2 KiB.
   uint64_t count = 10;
 };
 
@@ -78,18 +84,19 @@ struct MemberScanOptions {
 // twice. A cursor is valid on every node.
 template <typename T>
 struct MemberPage {
-  std::vector<T> items = {};  // may be empty before the end
-  uint64_t cursor = 0;        // for the next call; 0: the scan is complete
+  std::vector<T> items = {};  // May be empty even if the scan is not complete.
+  uint64_t cursor = 0;        // The cursor for the next call, or 0 if the scan is complete.
 };
 
 struct SampleOptions {
   uint64_t count = 1;
-  // False: distinct elements, so at most all. True: each is drawn from all, and more than a
-  // million are Reason::kTooLarge.
+  // If false, the sample has distinct elements, so it is never larger than the collection. If true,
+  // elements are drawn with replacement, and a count above a million fails with Reason::kTooLarge.
   bool repeat = false;
 };
 
-// What a read of a handle returns, and a write.
+// The result types of a handle's reads and writes: a Deferred for an Async target, and otherwise an
+// absl::StatusOr.
 template <typename Target, typename T>
 using ReadOf = std::conditional_t<std::is_same_v<Target, Async>, Deferred<T>, absl::StatusOr<T>>;
 template <typename Target, typename T>
@@ -98,7 +105,7 @@ using WriteOf = ReadOf<Target, WriteResult<T>>;
 // The base of the handles. Their `Target` is WriteCommands or Async.
 class Handle {
  public:
-  // Valid as long as this object is neither moved nor destroyed.
+  // Returns the handle's key. The result is valid until this object is moved or destroyed.
   KeyName key() const {
     const char* const bytes = size_ <= sizeof short_ ? short_ : long_.data();
     return {std::string_view(bytes, size_), {database_}};
@@ -113,9 +120,10 @@ class Handle {
 
   explicit Handle(const KeyName& key);
 
-  WriteCommands* blocking_ = nullptr;  // one of the two is null
+  WriteCommands* blocking_ = nullptr;  // Exactly one of `blocking_` and `async_` is set.
   Async* async_ = nullptr;
-  // A handle is often made for one call, so it allocates only for a long key.
+  // The key is stored in `short_` if it fits, and otherwise in `long_`. This usually saves an
+  // allocation, which matters because a handle is often made for a single call.
   char short_[64];
   std::string long_;
   size_t size_;

@@ -5,9 +5,9 @@
 //   cart.Increment("apples", 3);
 //   cart.Set("coupon", "SPRING", {.ttl = absl::Hours(1)});
 //
-// Up to about 2 KiB, a hash keeps its fields in the order in which they were added.
-// A field may expire, if its name is no longer than a key may be. Each node hides it by its
-// own clock. The master deletes it soon after, and the key with the last field.
+// A hash of up to about 2 KiB keeps its fields in insertion order. A field can have an expiry if
+// its name does not exceed the maximum key length. Each node hides an expired field by its own
+// clock. The master deletes the field soon after, and deletes the key with its last field.
 #ifndef VIGIL_TYPES_HASH_H_
 #define VIGIL_TYPES_HASH_H_
 
@@ -24,26 +24,27 @@
 namespace vigil {
 
 struct SetFieldOptions {
-  // The fields expire after this time; infinite: never. Zero or less is kInvalidArgument.
+  // The fields expire after this time, or never if it is infinite. Zero or less is
+  // kInvalidArgument.
   Duration ttl = absl::InfiniteDuration();
-  bool keep_ttl = false;        // in place of `ttl`: each keeps its present expiry
-  bool only_if_absent = false;  // a field that exists is left alone (HSETNX)
+  bool keep_ttl = false;  // If true, each field keeps its current expiry. Use in place of `ttl`.
+  bool only_if_absent = false;  // If true, existing fields are left unchanged (HSETNX).
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct ExpireFieldOptions {
-  ExpireIf when = ExpireIf::kAlways;  // decided for each field
+  ExpireIf when = ExpireIf::kAlways;  // Evaluated for each field.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
-// What became of a field whose expiry was to change.
+// The result of changing the expiry of one field.
 enum class FieldExpiry {
   kNoSuchField = -2,
-  kUnchanged = 0,  // `when` did not hold, or there was no expiry to remove
+  kUnchanged = 0,  // `when` did not hold, or there was no expiry to remove.
   kSet = 1,
-  kDeleted = 2,  // the time had passed
+  kDeleted = 2,  // The field was deleted, because the new expiry was in the past.
 };
 
 template <typename Target = WriteCommands>
@@ -51,61 +52,66 @@ class HashHandle : public Handle {
  public:
   HashHandle(Target& target, const KeyName& key) : Handle(target, key) {}
   using Names = Items<std::string_view>;
-  using Entry = std::pair<std::string, std::string>;  // field and value
+  using Entry = std::pair<std::string, std::string>;  // A field and its value.
 
-  // Returns whether the field is new, or how many are (HSET).
+  // These set fields (HSET). Set returns whether the field is new, and SetMany the number of new
+  // fields.
   WriteOf<Target, bool> Set(std::string_view field, std::string_view value,
                             const SetFieldOptions& options = {}) const;
   WriteOf<Target, uint64_t> SetMany(Items<std::pair<std::string_view, std::string_view>> fields,
                                     const SetFieldOptions& options = {}) const;
-  // Returns whether the field was there, or how many were (HDEL).
+  // These remove fields (HDEL). Remove returns whether the field existed, and RemoveMany how many
+  // existed.
   WriteOf<Target, bool> Remove(std::string_view field, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> RemoveMany(Names fields, const AckOptions& options = {}) const;
-  // Removes the fields, and returns their values; nullopt: there was no such field (HGETDEL).
+  // Removes the fields and returns their values, with nullopt for a missing field (HGETDEL).
   WriteOf<Target, std::vector<std::optional<std::string>>> PopMany(
       Names fields, const AckOptions& options = {}) const;
 
-  // These return the sum. A missing field counts as 0, and an expiry stays. The errors are
-  // those of WriteCommands::Increment and IncrementFloat (HINCRBY, HINCRBYFLOAT).
+  // These add `delta` to a field and return the sum (HINCRBY, HINCRBYFLOAT). A missing field counts
+  // as 0, and the field keeps its expiry. The errors are the same as for WriteCommands::Increment
+  // and IncrementFloat.
   WriteOf<Target, int64_t> Increment(std::string_view field, int64_t delta = 1,
                                      const AckOptions& options = {}) const;
   WriteOf<Target, double> IncrementFloat(std::string_view field, double delta,
                                          const AckOptions& options = {}) const;
-  // With numbers as text, which may have more digits than a double.
+  // Like IncrementFloat, but the numbers are text, so they may have more digits than a double.
   WriteOf<Target, std::string> IncrementDecimal(std::string_view field, std::string_view delta,
                                                 const AckOptions& options = {}) const;
 
-  // kNotFound, or in a list nullopt: there is no such field (HGET, HMGET, HSTRLEN).
+  // These return the value of a field or its size (HGET, HMGET, HSTRLEN). For a missing field, Get
+  // and ValueSize return kNotFound, and GetMany returns nullopt.
   ReadOf<Target, std::string> Get(std::string_view field) const;
   ReadOf<Target, std::vector<std::optional<std::string>>> GetMany(Names fields) const;
   ReadOf<Target, uint64_t> ValueSize(std::string_view field) const;
-  // HEXISTS
+  // Returns whether the field exists (HEXISTS).
   ReadOf<Target, bool> Contains(std::string_view field) const;
-  // The number of fields (HLEN).
+  // Returns the number of fields (HLEN).
   ReadOf<Target, uint64_t> Size() const;
 
-  // All at once, in the same order (HGETALL, HKEYS, HVALS). Scan a large hash instead.
+  // These return all entries, fields or values, each in the same order (HGETALL, HKEYS, HVALS). Use
+  // Scan for a large hash.
   ReadOf<Target, std::vector<Entry>> GetAll() const;
   ReadOf<Target, std::vector<std::string>> Fields() const;
   ReadOf<Target, std::vector<std::string>> Values() const;
-  // One step of a scan, with values or without; see MemberPage (HSCAN).
+  // These return one page of a scan, with or without the values (HSCAN). See MemberPage.
   ReadOf<Target, MemberPage<Entry>> Scan(const MemberScanOptions& options = {}) const;
   ReadOf<Target, MemberPage<std::string>> ScanFields(const MemberScanOptions& options = {}) const;
-  // Random fields, with values or without (HRANDFIELD).
+  // These return random fields, with or without their values (HRANDFIELD).
   ReadOf<Target, std::vector<Entry>> Sample(const SampleOptions& options = {}) const;
   ReadOf<Target, std::vector<std::string>> SampleFields(const SampleOptions& options = {}) const;
 
   // --- Expiry. There is one result for each field. Times are rounded up to milliseconds,
   // and infinite is never.
 
-  // HPEXPIRE, HPEXPIREAT, HPERSIST
+  // These set or remove the expiry of fields (HPEXPIRE, HPEXPIREAT, HPERSIST).
   WriteOf<Target, std::vector<FieldExpiry>> Expire(Names fields, Duration ttl,
                                                    const ExpireFieldOptions& options = {}) const;
   WriteOf<Target, std::vector<FieldExpiry>> ExpireAt(Names fields, absl::Time at,
                                                      const ExpireFieldOptions& options = {}) const;
   WriteOf<Target, std::vector<FieldExpiry>> Persist(Names fields,
                                                     const AckOptions& options = {}) const;
-  // nullopt: there is no such field (HPTTL, HPEXPIRETIME).
+  // These return the expiry of each field, or nullopt for a missing field (HPTTL, HPEXPIRETIME).
   ReadOf<Target, std::vector<std::optional<absl::Duration>>> TimeToLive(Names fields) const;
   ReadOf<Target, std::vector<std::optional<absl::Time>>> ExpiresAt(Names fields) const;
 };

@@ -4,9 +4,10 @@
 //   node->HyperLogLog("visitors:monday").Add(address);
 //   auto both_days = node->HyperLogLog("visitors:monday").Count({"visitors:tuesday"});
 //
-// The value is a string in Redis' layout, and gives the same counts there. Further errors:
-//   kInvalidArgument  a key is a string, but no HyperLogLog
-//   kOutOfRange       it is a damaged one
+// The value is a string in Redis' format, so Redis computes the same counts from it. Further
+// errors:
+//   kInvalidArgument  a key holds a string that is not a HyperLogLog
+//   kOutOfRange       a key holds a corrupt HyperLogLog
 #ifndef VIGIL_TYPES_HYPERLOGLOG_H_
 #define VIGIL_TYPES_HYPERLOGLOG_H_
 
@@ -24,12 +25,13 @@ class HyperLogLogHandle : public Handle {
   HyperLogLogHandle(Target& target, const KeyName& key) : Handle(target, key) {}
   using Strings = Items<std::string_view>;
 
-  // Returns whether the key was created or changed (PFADD).
+  // These add elements, and return whether the key was created or changed (PFADD).
   WriteOf<Target, bool> Add(std::string_view element, const AckOptions& options = {}) const;
   WriteOf<Target, bool> AddMany(Strings elements, const AckOptions& options = {}) const;
-  // The estimate for the union of this key and `other_keys` (PFCOUNT).
+  // Returns the estimated size of the union of this key and `other_keys` (PFCOUNT).
   ReadOf<Target, uint64_t> Count(Strings other_keys = {}) const;
-  // Makes this key that union, and returns its estimate (PFMERGE). The expiry stays.
+  // Merges `other_keys` into this key, and returns the new estimate (PFMERGE). The key keeps its
+  // expiry.
   WriteOf<Target, uint64_t> Merge(Strings other_keys, const AckOptions& options = {}) const;
 };
 

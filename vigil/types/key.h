@@ -1,5 +1,5 @@
-// KeyHandle: what works on keys of several types, and the rarer commands of strings. See
-// handle.h for what holds for all handles.
+// KeyHandle: operations that work on keys of several types, and the less common string commands.
+// handle.h describes what all handles have in common.
 //
 //   node->Key("cart:42").CopyTo("cart:42", {.database = 3});
 //   node->Key("users").Sort({.by = "user:*->age", .get = {"user:*->name"}, .count = 10});
@@ -22,18 +22,20 @@ struct CopyOptions {
   bool replace = false;  // overwrite the destination if it exists
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
-  // Of the destination; by default that of the handle.
+  // The database of the destination. Defaults to the handle's database.
   std::optional<int> database = {};
 };
 
-// In a *pattern*, the element takes the place of the first `*`. "age:*" is then the value
-// of a string, and "user:*->age" a field of a hash. A sort with such a pattern holds up all
-// other keys, and in a transaction it needs TransactOptions::all_keys.
+// A *pattern* looks up a value for each element, by substituting the element for the first `*`.
+// "age:*" refers to a string key, and "user:*->age" to a field of a hash. A sort with such a
+// pattern locks all keys, and in a transaction it needs TransactOptions::all_keys.
 struct SortOptions {
-  // Sort by this pattern, not by the elements. A missing value is 0, or the first text.
-  // Without a `*`, a list or a sorted set keeps its order, and a set is sorted as text.
+  // If set, sorts by the values of this pattern in place of the elements. A missing value counts as
+  // 0, or sorts first with `as_text`. If the pattern has no `*`, a list or a sorted set keeps its
+  // order, and a set is sorted as text.
   Owned<std::optional<std::string>> by = {};
-  // Return these patterns for each element, in place of it. "#" is the element.
+  // If not empty, the values of these patterns are returned in place of each element. "#" stands
+  // for the element itself.
   Owned<std::vector<std::string>> get = {};
   uint64_t offset = 0;  // how many of the sorted elements to skip
   uint64_t count = UINT64_MAX;
@@ -42,15 +44,15 @@ struct SortOptions {
 };
 
 struct CommonSubsequence {
-  // Bytes that follow each other in both strings.
+  // A run of bytes that is contiguous in both strings.
   struct Run {
     int64_t offset = 0;
     int64_t other_offset = 0;
     int64_t size = 0;
   };
 
-  std::vector<Run> runs;  // from the front
-  std::string bytes;      // of all runs
+  std::vector<Run> runs;  // Ordered by offset.
+  std::string bytes;      // The concatenation of all runs.
 };
 
 template <typename Target = WriteCommands>
@@ -58,39 +60,42 @@ class KeyHandle : public Handle {
  public:
   KeyHandle(Target& target, const KeyName& key) : Handle(target, key) {}
 
-  // Copies the value and its expiry (COPY).
-  // False: this key does not exist, or `to` does and is not replaced.
-  // kInvalidArgument: `to` is this key, or the value does not fit into a batch.
+  // Copies the value and its expiry to the key `to` (COPY). Returns false if this key does not
+  // exist, or if `to` exists and options.replace is false. Returns kInvalidArgument if `to` is this
+  // key, or if the value exceeds the size limit of a batch.
   WriteOf<Target, bool> CopyTo(std::string_view to, const CopyOptions& options = {}) const;
-  // Likewise, and deletes this key (MOVE). Within a database use Rename, which takes a
+  // Like CopyTo, but also deletes this key (MOVE). Within one database use Rename, which accepts a
   // collection of any size.
   WriteOf<Target, bool> MoveTo(std::string_view to, const CopyOptions& options = {}) const;
-  // Write `CopyTo("x", {.database = 3})`: {"x", 3} would be taken for three bytes.
+  // These are deleted because {"x", 3} would otherwise become a string_view of three bytes. Write
+  // `CopyTo("x", {.database = 3})`.
   void CopyTo(std::pair<std::string_view, int>, const CopyOptions& = {}) const = delete;
   void MoveTo(std::pair<std::string_view, int>, const CopyOptions& = {}) const = delete;
 
-  // --- For a list, a set or a sorted set.
+  // --- Operations on a list, a set or a sorted set.
 
-  // Its elements in order (SORT_RO). nullopt: a pattern of `get` names nothing.
-  // kInvalidArgument: what it shall compare as a number is none.
+  // Returns the sorted elements (SORT_RO), with nullopt where a `get` pattern finds no value.
+  // Returns kInvalidArgument if a numeric sort meets a value that is not a number.
   ReadOf<Target, std::vector<std::optional<std::string>>> Sort(const SortOptions& how = {}) const;
-  // Replaces the key `list` by these values, with "" for nullopt, and returns their number
-  // (SORT with STORE). If there are none, it deletes that key.
+  // Replaces the key `list` with the result of Sort, using "" for nullopt, and returns the number
+  // of values (SORT with STORE). If the result is empty, `list` is deleted.
   WriteOf<Target, uint64_t> SortInto(std::string_view list, const SortOptions& how = {},
                                      const AckOptions& options = {}) const;
 
-  // --- For a string. kNotFound: there is no such key.
+  // --- Operations on a string. The GetAnd methods return kNotFound if there is no such key.
 
-  // GETDEL. Unlike a pop it fails if its Ack is missed: a token is not given out twice.
+  // Returns the value and deletes the key (GETDEL). Unlike a pop, the call fails if it misses its
+  // Ack, so that a one-time token is never handed out twice.
   WriteOf<Target, std::string> GetAndDelete(const AckOptions& options = {}) const;
-  // With the effect of WriteCommands::Expire and ExpireAt (GETEX).
+  // These return the value, and set its expiry like WriteCommands::Expire and ExpireAt (GETEX).
   WriteOf<Target, std::string> GetAndExpire(Duration ttl, const AckOptions& options = {}) const;
   WriteOf<Target, std::string> GetAndExpireAt(absl::Time at, const AckOptions& options = {}) const;
   // As WriteCommands::IncrementFloat, with more digits than a double has (INCRBYFLOAT).
   WriteOf<Target, std::string> IncrementDecimal(std::string_view delta,
                                                 const AckOptions& options = {}) const;
-  // LCS. A missing key is an empty string. Time and memory grow with the product of the two
-  // sizes; from about 2^27 on that is Reason::kTooLarge.
+  // Returns the longest common subsequence of two strings (LCS). A missing key counts as an empty
+  // string. Time and memory grow with the product of the two sizes. A product above about 2^27
+  // fails with Reason::kTooLarge.
   ReadOf<Target, CommonSubsequence> LongestCommonSubsequence(std::string_view other_key) const;
 };
 

@@ -24,29 +24,29 @@ namespace vigil {
 enum class ListEnd { kFront = 0, kBack = 1 };
 
 struct ListPushOptions {
-  bool only_if_exists = false;  // LPUSHX, RPUSHX
+  bool only_if_exists = false;  // If true, a missing list is not created (LPUSHX, RPUSHX).
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct ListFindOptions {
   ListEnd from = ListEnd::kFront;
-  uint64_t skip = 0;             // this many matches are passed over
-  uint64_t count = UINT64_MAX;   // at most this many are returned
-  uint64_t within = UINT64_MAX;  // at most this many elements are compared
+  uint64_t skip = 0;             // The number of matches to skip.
+  uint64_t count = UINT64_MAX;   // The maximum number of matches to return.
+  uint64_t within = UINT64_MAX;  // The maximum number of elements to compare.
 };
 
 struct ListRemoveOptions {
   ListEnd from = ListEnd::kFront;
-  uint64_t count = UINT64_MAX;  // at most this many are removed
+  uint64_t count = UINT64_MAX;  // The maximum number of elements to remove.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
 
 struct PoppedValues {
-  std::vector<std::string> values;  // empty if all lists were
-  std::string key;                  // of the list that had them
-  uint64_t remaining = 0;           // in that list
+  std::vector<std::string> values;  // Empty if every list was empty.
+  std::string key;                  // The key of the list that the values came from.
+  uint64_t remaining = 0;           // The number of elements left in that list.
 };
 
 template <typename Target = WriteCommands>
@@ -56,61 +56,66 @@ class ListHandle : public Handle {
 
   // --- Reading
 
-  // LLEN.
+  // Returns the number of elements (LLEN).
   ReadOf<Target, uint64_t> Size() const;
-  // kNotFound: there is no such index (LINDEX).
+  // Returns the element at `index`, or kNotFound if there is none (LINDEX).
   ReadOf<Target, std::string> Get(int64_t index) const;
-  // Both ends are included, and may lie beyond the list (LRANGE).
+  // Returns the elements from `first` to `last` inclusive (LRANGE). The indexes may lie beyond the
+  // list.
   ReadOf<Target, std::vector<std::string>> Range(int64_t first = 0, int64_t last = -1) const;
-  // The indexes that have `value`, in the order in which they were found (LPOS).
+  // Returns the indexes of the elements that equal `value`, in search order (LPOS).
   ReadOf<Target, std::vector<int64_t>> Find(std::string_view value,
                                             const ListFindOptions& options = {}) const;
 
   // --- Adding. These return the size of the list.
 
-  // LPUSH, RPUSH.
+  // These add one value at the front or the back (LPUSH, RPUSH).
   WriteOf<Target, uint64_t> PushFront(std::string_view value,
                                       const ListPushOptions& options = {}) const;
   WriteOf<Target, uint64_t> PushBack(std::string_view value,
                                      const ListPushOptions& options = {}) const;
-  // One after the other, so the last value ends up outermost.
+  // Pushes the values one after the other, so the last value ends up nearest to `end`.
   WriteOf<Target, uint64_t> PushMany(ListEnd end, Items<std::string_view> values,
                                      const ListPushOptions& options = {}) const;
-  // Next to the first element that equals `pivot`; kNotFound: there is none (LINSERT).
+  // These insert `value` next to the first element that equals `pivot` (LINSERT). They return
+  // kNotFound if there is no such element.
   WriteOf<Target, uint64_t> InsertBefore(std::string_view pivot, std::string_view value,
                                          const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> InsertAfter(std::string_view pivot, std::string_view value,
                                         const AckOptions& options = {}) const;
-  // Replaces an element (LSET). kNotFound: there is no list. kOutOfRange: no such index.
+  // Replaces an element (LSET). Returns kNotFound if the list does not exist, and kOutOfRange if
+  // the index does not.
   WriteOf<Target, uint64_t> Set(int64_t index, std::string_view value,
                                 const AckOptions& options = {}) const;
 
-  // --- Popping. If the list is still empty after `options.wait`, a call for one value is
-  // kNotFound, and a call for several returns none.
+  // --- Popping. If the list is still empty after `options.wait`, a call for one value returns
+  // kNotFound, and a call for several values returns an empty result.
 
-  // LPOP, RPOP, BLPOP, BRPOP.
+  // These remove and return the first or the last value (LPOP, RPOP, BLPOP, BRPOP).
   WriteOf<Target, std::string> PopFront(const PopOptions& options = {}) const;
   WriteOf<Target, std::string> PopBack(const PopOptions& options = {}) const;
-  // Up to `count` values, the outermost first.
+  // Removes and returns up to `count` values, starting at `end`.
   WriteOf<Target, std::vector<std::string>> PopMany(ListEnd end, uint64_t count,
                                                     const PopOptions& options = {}) const;
-  // Likewise; if this list is empty, from the first of `others` that is not (LMPOP, BLMPOP).
+  // Like PopMany, but if this list is empty, pops from the first non-empty list in `others` (LMPOP,
+  // BLMPOP).
   WriteOf<Target, PoppedValues> PopAny(Items<std::string_view> others, ListEnd end, uint64_t count,
                                        const PopOptions& options = {}) const;
-  // Pops a value, pushes it to `destination`, which may be this list, and returns it (LMOVE,
-  // BLMOVE). So a job is not lost if its worker dies.
+  // Atomically pops a value, pushes it to `destination`, and returns it (LMOVE, BLMOVE).
+  // `destination` may be this list. Moving a job to a list of active jobs keeps the job from being
+  // lost if its worker dies.
   WriteOf<Target, std::string> MoveTo(std::string_view destination, ListEnd from, ListEnd to,
                                       const PopOptions& options = {}) const;
-  // To the back of `destination`.
+  // Moves the first value of this list to the back of `destination`.
   WriteOf<Target, std::string> MoveFrontTo(std::string_view destination,
                                            const PopOptions& options = {}) const;
 
   // --- Removing. These return how many elements were removed.
 
-  // Those that equal `value` (LREM).
+  // Removes the elements that equal `value` (LREM).
   WriteOf<Target, uint64_t> Remove(std::string_view value,
                                    const ListRemoveOptions& options = {}) const;
-  // All but Range(first, last) (LTRIM).
+  // Removes all elements outside Range(first, last) (LTRIM).
   WriteOf<Target, uint64_t> Trim(int64_t first, int64_t last, const AckOptions& options = {}) const;
 };
 

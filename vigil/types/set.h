@@ -23,38 +23,43 @@ class SetHandle : public Handle {
   SetHandle(Target& target, const KeyName& key) : Handle(target, key) {}
   using Names = Items<std::string_view>;
 
-  // Returns whether the member is new, or how many are (SADD).
+  // These add members (SADD). Add returns whether the member is new, and AddMany the number of new
+  // members.
   WriteOf<Target, bool> Add(std::string_view member, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> AddMany(Names members, const AckOptions& options = {}) const;
-  // Returns whether the member was there, or how many were (SREM).
+  // These remove members (SREM). Remove returns whether the member existed, and RemoveMany how many
+  // existed.
   WriteOf<Target, bool> Remove(std::string_view member, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> RemoveMany(Names members, const AckOptions& options = {}) const;
-  // False: it is no member of this set, and nothing has changed (SMOVE).
+  // Moves `member` to the set `destination` (SMOVE). Returns false and changes nothing if `member`
+  // is not in this set.
   WriteOf<Target, bool> MoveTo(std::string_view destination, std::string_view member,
                                const AckOptions& options = {}) const;
-  // Removes and returns a random member, or up to `count` (SPOP). The first is kNotFound if
-  // the set is empty.
+  // These remove and return one random member, or up to `count` members (SPOP). Pop returns
+  // kNotFound if the set is empty.
   WriteOf<Target, std::string> Pop(const AckOptions& options = {}) const;
   WriteOf<Target, std::vector<std::string>> PopMany(uint64_t count,
                                                     const AckOptions& options = {}) const;
 
-  // SISMEMBER, SMISMEMBER
+  // These return whether each member is in the set (SISMEMBER, SMISMEMBER).
   ReadOf<Target, bool> Contains(std::string_view member) const;
   ReadOf<Target, std::vector<bool>> ContainsMany(Names members) const;
-  // The number of members (SCARD).
+  // Returns the number of members (SCARD).
   ReadOf<Target, uint64_t> Size() const;
-  // All at once (SMEMBERS); sorted if they are at most 512 integers. Scan a large set instead.
+  // Returns all members (SMEMBERS). A set of at most 512 integers is returned sorted. Use Scan for
+  // a large set.
   ReadOf<Target, std::vector<std::string>> Members() const;
-  // One step of a scan; see MemberPage (SSCAN).
+  // Returns one page of a scan (SSCAN). See MemberPage.
   ReadOf<Target, MemberPage<std::string>> Scan(const MemberScanOptions& options = {}) const;
-  // Random members (SRANDMEMBER).
+  // Returns random members (SRANDMEMBER).
   ReadOf<Target, std::vector<std::string>> Sample(const SampleOptions& options = {}) const;
 
-  // Of this set and those under the keys `others` (SINTER, SUNION, SDIFF).
+  // These combine this set with the sets stored under the keys `others` (SINTER, SUNION, SDIFF).
   ReadOf<Target, std::vector<std::string>> Intersection(Names others) const;
   ReadOf<Target, std::vector<std::string>> Union(Names others) const;
   ReadOf<Target, std::vector<std::string>> Difference(Names others) const;
-  // It stops counting at `limit`, unless that is 0 (SINTERCARD).
+  // Returns the size of the intersection (SINTERCARD). If `limit` is not 0, counting stops at
+  // `limit`.
   ReadOf<Target, uint64_t> IntersectionSize(Names others, uint64_t limit = 0) const;
 
   // These replace this key, whatever its type and expiry, by a combination of one or more

@@ -37,33 +37,35 @@ struct Interval {
   using Bound =
       std::conditional_t<std::is_arithmetic_v<T>, std::optional<T>, Owned<std::optional<T>>>;
 
-  // nullopt: no bound.
+  // A bound that is nullopt leaves its side of the interval unlimited.
   Bound min = {};
   Bound max = {};
   bool exclude_min = false;
   bool exclude_max = false;
 };
 
-// A part of a sorted set; by default, all. Each field narrows what those above it have left.
+// Selects a part of a sorted set, by default the whole set. The fields are applied in order, and
+// each narrows the selection further.
 struct SortedRange {
   Interval<double> scores = {};
-  // For members that have the same score. Among others, the choice is unspecified.
+  // A lexicographic range of members. The result is unspecified unless the members have the same
+  // score.
   Interval<std::string> members = {};
-  // Ranks from 0, both included. Negative ones count from the end.
+  // An inclusive range of zero-based ranks. Negative ranks count from the end.
   int64_t first = 0;
   int64_t last = -1;
-  uint64_t count = UINT64_MAX;  // at most
-  // The highest score comes first, also for `first`, `last` and `count`.
+  uint64_t count = UINT64_MAX;  // The maximum number of members.
+  // If true, the highest score comes first. `first`, `last` and `count` then refer to that order.
   bool reverse = false;
 };
 
 enum class ScoreIf { kAlways = 0, kGreater = 1, kLess = 2 };
 
 struct ScoreOptions {
-  When when = When::kAlways;  // of each member
+  When when = When::kAlways;  // Evaluated for each member.
   // How a new score must compare to the present one, if the member has one.
   ScoreIf only_if = ScoreIf::kAlways;
-  // The scores are added to the present ones.
+  // If true, the given scores are added to the members' current scores.
   bool increment = false;
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
@@ -71,25 +73,26 @@ struct ScoreOptions {
 
 struct ScoreResult {
   uint64_t added = 0;
-  uint64_t updated = 0;  // members that had another score
-  // Of the last member. nullopt: a condition did not hold for it.
+  uint64_t updated = 0;  // The number of existing members whose score has changed.
+  // The new score of the last member in the call, or nullopt if a condition did not hold for that
+  // member.
   std::optional<double> score;
 };
 
 enum class ScoreEnd { kMin = 0, kMax = 1 };
 
 struct PoppedMembers {
-  std::vector<ScoredMember> members;  // empty if all sets were
-  std::string key;                    // of the set that had them
+  std::vector<ScoredMember> members;  // Empty if every set was empty.
+  std::string key;                    // The key of the set that the members came from.
 };
 
 enum class Aggregate { kSum = 0, kMin = 1, kMax = 2 };
 
 // How the scores of several sets are combined.
 struct Weighting {
-  // Empty, or for each set a factor for its scores.
+  // Either empty, or one factor for each set, by which that set's scores are multiplied.
   Owned<std::vector<double>> weights = {};
-  // Of the scores that a member has in several sets. What would be NaN is 0.
+  // How the scores of a member that is in several sets are combined. A result of NaN becomes 0.
   Aggregate aggregate = Aggregate::kSum;
 };
 
@@ -106,61 +109,71 @@ class SortedSetHandle : public Handle {
                                    const ScoreOptions& options = {}) const;
   WriteOf<Target, ScoreResult> AddMany(Items<std::pair<std::string_view, double>> members,
                                        const ScoreOptions& options = {}) const;
-  // Returns the new score. A new member begins at 0 (ZINCRBY).
+  // Adds `delta` to the member's score, and returns the new score (ZINCRBY). A new member starts at
+  // 0.
   WriteOf<Target, double> Increment(std::string_view member, double delta = 1,
                                     const AckOptions& options = {}) const;
-  // These return whether the member was there, or how many were (ZREM).
+  // These remove members (ZREM). Remove returns whether the member existed, and RemoveMany how many
+  // existed.
   WriteOf<Target, bool> Remove(std::string_view member, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> RemoveMany(Names members, const AckOptions& options = {}) const;
 
-  // ZCARD.
+  // Returns the number of members (ZCARD).
   ReadOf<Target, uint64_t> Size() const;
-  // kNotFound, or in a list nullopt: there is no such member (ZSCORE, ZMSCORE).
+  // These return scores (ZSCORE, ZMSCORE). For a missing member, Score returns kNotFound and Scores
+  // returns nullopt.
   ReadOf<Target, double> Score(std::string_view member) const;
   ReadOf<Target, std::vector<std::optional<double>>> Scores(Names members) const;
-  // How many members are nearer to that end; kNotFound: there is no such member (ZRANK, ZREVRANK).
+  // Returns the member's zero-based rank, counted from the end `from` (ZRANK, ZREVRANK). Returns
+  // kNotFound if there is no such member.
   ReadOf<Target, uint64_t> Rank(std::string_view member, ScoreEnd from = ScoreEnd::kMin) const;
-  // Random members (ZRANDMEMBER).
+  // Returns random members (ZRANDMEMBER).
   ReadOf<Target, std::vector<ScoredMember>> Sample(const SampleOptions& options = {}) const;
-  // In no order; see MemberPage (ZSCAN).
+  // Returns one page of a scan, in no particular order (ZSCAN). See MemberPage.
   ReadOf<Target, MemberPage<ScoredMember>> Scan(const MemberScanOptions& options = {}) const;
 
   // --- Ranges
 
-  // ZRANGE and its older forms.
+  // Returns the members in the range (ZRANGE and its older forms).
   ReadOf<Target, std::vector<ScoredMember>> Range(const SortedRange& range = {}) const;
-  // The size of the range, without reading it (ZCOUNT, ZLEXCOUNT).
+  // Returns the number of members in the range, without reading them (ZCOUNT, ZLEXCOUNT).
   ReadOf<Target, uint64_t> Count(const SortedRange& range) const;
-  // Returns how many were removed (ZREMRANGEBYRANK, -SCORE, -LEX). A large part of a set that
-  // is itself larger than a batch may be Reason::kTooLarge: remove it in steps, with `count`.
+  // Removes the members in the range, and returns their number (ZREMRANGEBYRANK, -SCORE, -LEX). If
+  // the set exceeds the size limit of a batch, removing a large part may fail with
+  // Reason::kTooLarge. Use `count` to remove the range in steps.
   WriteOf<Target, uint64_t> RemoveRange(const SortedRange& range,
                                         const AckOptions& options = {}) const;
 
-  // --- Popping. If the set is still empty after `options.wait`, a call for one member is
-  // kNotFound, and a call for several returns none.
+  // --- Popping. If the set is still empty after `options.wait`, a call for one member returns
+  // kNotFound, and a call for several members returns an empty result.
 
-  // ZPOPMIN, ZPOPMAX, BZPOPMIN, BZPOPMAX.
+  // These remove and return the member with the lowest or highest score (ZPOPMIN, ZPOPMAX,
+  // BZPOPMIN, BZPOPMAX).
   WriteOf<Target, ScoredMember> PopMin(const PopOptions& options = {}) const;
   WriteOf<Target, ScoredMember> PopMax(const PopOptions& options = {}) const;
-  // Up to `count` members, the outermost first.
+  // Removes and returns up to `count` members, starting at `end`.
   WriteOf<Target, std::vector<ScoredMember>> PopMany(ScoreEnd end, uint64_t count,
                                                      const PopOptions& options = {}) const;
-  // Likewise; if this set is empty, from the first of `others` that is not (ZMPOP, BZMPOP).
+  // Like PopMany, but if this set is empty, pops from the first non-empty set in `others` (ZMPOP,
+  // BZMPOP).
   WriteOf<Target, PoppedMembers> PopAny(Names others, ScoreEnd end, uint64_t count,
                                         const PopOptions& options = {}) const;
 
-  // --- Several keys, all in the database of this one. An unordered set has the scores 1.
+  // --- Operations on several keys, which are all in this handle's database. The members of an
+  // unordered set count as having the score 1.
 
-  // Of this set and `others`, in order (ZUNION, ZINTER, ZDIFF).
+  // These combine this set with `others`, and return the result ordered by score (ZUNION, ZINTER,
+  // ZDIFF).
   ReadOf<Target, std::vector<ScoredMember>> Union(Names others, const Weighting& how = {}) const;
   ReadOf<Target, std::vector<ScoredMember>> Intersection(Names others,
                                                          const Weighting& how = {}) const;
   ReadOf<Target, std::vector<ScoredMember>> Difference(Names others,
                                                        const Weighting& how = {}) const;
-  // It stops counting at `limit`, unless that is 0 (ZINTERCARD).
+  // Returns the size of the intersection (ZINTERCARD). If `limit` is not 0, counting stops at
+  // `limit`.
   ReadOf<Target, uint64_t> IntersectionSize(Names others, uint64_t limit = 0) const;
-  // These replace this key, of any type, and return its new size. It may be a source, too
-  // (ZUNIONSTORE, ZINTERSTORE, ZDIFFSTORE; ZRANGESTORE).
+  // These replace this key, whatever its type, with the result, and return its new size
+  // (ZUNIONSTORE, ZINTERSTORE, ZDIFFSTORE, ZRANGESTORE). This key may also be a source.
   WriteOf<Target, uint64_t> StoreUnion(Names sources, const Weighting& how = {},
                                        const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> StoreIntersection(Names sources, const Weighting& how = {},

@@ -22,18 +22,18 @@ namespace vigil {
 
 // Which of the oldest entries to remove, whether or not they were read.
 struct StreamTrim {
-  uint64_t max_size = UINT64_MAX;  // so many may stay
-  StreamId min_id = {};            // those below it go
-  // Up to 99 more may stay, so that most calls have nothing to remove.
+  uint64_t max_size = UINT64_MAX;  // The maximum number of entries to keep.
+  StreamId min_id = {};            // Entries with lower ids are removed.
+  // If true, up to 99 extra entries may be kept, so that most calls have nothing to remove.
   bool approximate = false;
-  uint64_t max_count = UINT64_MAX;  // one call removes no more
+  uint64_t max_count = UINT64_MAX;  // The maximum number of entries that one call removes.
 };
 
 struct StreamAddOptions {
-  std::optional<StreamId> id = {};      // nullopt: from the master's clock
-  bool next_sequence = false;           // of `id`, only the milliseconds count
-  bool create = true;                   // false: kNotFound if there is no such key
-  std::optional<StreamTrim> trim = {};  // after the entry was added
+  std::optional<StreamId> id = {};  // If nullopt, the id is taken from the master's clock.
+  bool next_sequence = false;  // If true, uses only `id.ms` and picks the next sequence number.
+  bool create = true;          // If false, a missing key gives kNotFound.
+  std::optional<StreamTrim> trim = {};  // Applied after the entry was added.
   Ack ack = Ack::kDefault;
   Duration timeout = absl::Seconds(5);
 };
@@ -44,18 +44,18 @@ struct StreamAdded {
 };
 
 struct StreamRange {
-  StreamId first = {};  // both are included
+  StreamId first = {};  // `first` and `last` are inclusive.
   StreamId last = StreamId::Max();
   uint64_t count = UINT64_MAX;
-  bool reverse = false;  // from `last` down to `first`
+  bool reverse = false;  // If true, entries are returned from `last` down to `first`.
 };
 
 struct StreamReadOptions {
-  uint64_t count = UINT64_MAX;           // at most so many of each stream
-  Duration wait = absl::ZeroDuration();  // as in PopOptions
+  uint64_t count = UINT64_MAX;           // The maximum number of entries per stream.
+  Duration wait = absl::ZeroDuration();  // See PopOptions::wait.
 };
 
-// For StreamInfo; nullopt: as it is.
+// New values for the StreamInfo fields of the same names. nullopt leaves a field unchanged.
 struct StreamLastIdOptions {
   std::optional<uint64_t> entries_added = {};
   std::optional<StreamId> max_deleted_id = {};
@@ -68,36 +68,40 @@ class StreamHandle : public Handle {
  public:
   StreamHandle(Target& target, const KeyName& key) : Handle(target, key) {}
 
-  // Appends an entry (XADD). kOutOfRange: its id would not be above the last one.
-  // kInvalidArgument: there are no fields.
+  // Appends an entry (XADD). Returns kOutOfRange if its id would not be above the stream's last id,
+  // and kInvalidArgument if there are no fields.
   WriteOf<Target, StreamAdded> Add(Items<std::pair<std::string_view, std::string_view>> fields,
                                    const StreamAddOptions& options = {}) const;
   // Both return how many entries they have removed (XTRIM, XDEL).
   WriteOf<Target, uint64_t> Trim(const StreamTrim& trim, const AckOptions& options = {}) const;
   WriteOf<Target, uint64_t> Remove(Items<StreamId> ids, const AckOptions& options = {}) const;
-  // New entries will be above `id`. Returns whether anything has changed (XSETID).
-  // kNotFound: there is no such key. kOutOfRange: the present entries contradict it.
+  // Sets the stream's last id, so that new entries get ids above `id` (XSETID). Returns whether
+  // anything has changed. Returns kNotFound if there is no such key, and kOutOfRange if the new
+  // values contradict the existing entries.
   WriteOf<Target, bool> SetLastId(StreamId id, const StreamLastIdOptions& options = {}) const;
 
-  // XRANGE, XREVRANGE.
+  // Returns the entries in the range (XRANGE, XREVRANGE).
   ReadOf<Target, std::vector<StreamEntry>> Range(const StreamRange& range = {}) const;
-  // The entries above `after`; none if the wait has ended (XREAD). To follow a stream, begin
-  // with {} or Info()->last_id, and go on with the last id that was returned.
+  // Returns the entries with ids above `after`, or an empty list if none arrives within the wait
+  // (XREAD). To follow a stream, begin with {} or Info()->last_id, and continue with the last id
+  // that was returned.
   ReadOf<Target, std::vector<StreamEntry>> Read(StreamId after,
                                                 const StreamReadOptions& options = {}) const;
-  // Likewise, and from `others`, each after its own id. It waits until any has an entry.
+  // Like Read, but also reads the streams in `others`, each after its own id. The wait ends when
+  // any of the streams has an entry.
   ReadOf<Target, std::vector<KeyedStreamEntry>> ReadWith(
       StreamId after, Items<std::pair<std::string_view, StreamId>> others,
       const StreamReadOptions& options = {}) const;
 
-  // XLEN.
+  // Returns the number of entries (XLEN).
   ReadOf<Target, uint64_t> Size() const;
-  // XINFO STREAM.
+  // Returns a summary of the stream (XINFO STREAM).
   ReadOf<Target, StreamInfo> Info() const;
-  // In the order of their names (XINFO GROUPS).
+  // Returns the consumer groups, ordered by name (XINFO GROUPS).
   ReadOf<Target, std::vector<ConsumerGroupInfo>> Groups() const;
 
-  // Only a name, too. It may outlive this handle.
+  // Returns a handle to a consumer group, without creating the group. The result may outlive this
+  // handle.
   ConsumerGroupHandle<Target> Group(std::string_view name) const;
 };
 

@@ -1,4 +1,4 @@
-// The ids and entries of streams (stream.h), and what a stream tells about itself.
+// The ids and entries of streams (stream.h), and the structs that describe a stream's state.
 #ifndef VIGIL_TYPES_STREAM_VALUES_H_
 #define VIGIL_TYPES_STREAM_VALUES_H_
 
@@ -15,19 +15,20 @@
 #pragma GCC visibility push(default)
 namespace vigil {
 
-// Ids grow within a stream. StreamId{} is below that of every entry.
+// The id of a stream entry. Ids increase within a stream, and StreamId{} is below the id of every
+// entry.
 struct StreamId {
   uint64_t ms = 0;  // Unix time, unless the writer has chosen the id
   uint64_t sequence = 0;
 
   static constexpr StreamId Max() { return {UINT64_MAX, UINT64_MAX}; }
-  // Both wrap around.
+  // Return the adjacent ids. Both wrap around at the ends of the range of ids.
   StreamId Next() const { return {ms + (sequence == UINT64_MAX), sequence + 1}; }
   StreamId Previous() const { return {ms - (sequence == 0), sequence - 1}; }
 
-  // "1700000000000-0"
+  // Returns a text such as "1700000000000-0".
   std::string ToString() const;
-  // nullopt: ToString never returns `text`.
+  // Parses the result of ToString(). Returns nullopt for any other text.
   static std::optional<StreamId> Parse(std::string_view text);
 
   friend auto operator<=>(const StreamId&, const StreamId&) = default;
@@ -38,30 +39,31 @@ struct StreamEntry {
   // Names and values, as they were added. A name may occur twice.
   std::vector<std::pair<std::string, std::string>> fields = {};
 
-  // The first value of that name.
+  // Returns the value of the first field called `name`, or nullopt if there is none.
   std::optional<std::string_view> Find(std::string_view name) const;
 };
 
-// An entry, after the key of its stream.
+// The key of a stream, and an entry of that stream.
 using KeyedStreamEntry = std::pair<std::string, StreamEntry>;
 
 struct StreamInfo {
   bool exists = false;
   uint64_t size = 0;
-  uint64_t entries_added = 0;  // ever
+  uint64_t entries_added = 0;  // The number of entries ever added, including removed entries.
   uint64_t groups = 0;
   StreamId first_id = {};
-  StreamId last_id = {};         // that entry may have been removed
-  StreamId max_deleted_id = {};  // by Remove, not by trimming
+  StreamId last_id = {};         // The last id assigned. Its entry may have been removed.
+  StreamId max_deleted_id = {};  // The highest id deleted by Remove. Trimming does not count.
 };
 
 struct ConsumerGroupInfo {
   std::string name = {};
   uint64_t consumers = 0;
   uint64_t pending = 0;
-  // How many of all entries ever added it has passed; may be unknown after a Remove or a Seek.
+  // How many of all entries ever added the group has read past. May be unknown (nullopt) after a
+  // Remove or a Seek.
   std::optional<int64_t> entries_read = {};
-  uint64_t lag = 0;  // the entries that are still to be delivered
+  uint64_t lag = 0;  // The number of entries that are still to be delivered.
   StreamId last_delivered_id = {};
   StreamId first_pending_id = {};
   StreamId last_pending_id = {};
@@ -70,16 +72,17 @@ struct ConsumerGroupInfo {
 struct ConsumerInfo {
   std::string name = {};
   uint64_t pending = 0;
-  // Its last delivery, or within a second its last ReadPending. A Read or a claim that finds
-  // nothing writes nothing, and does not count.
+  // The time of the last delivery to the consumer, or of its last ReadPending (to within a second).
+  // A Read or a claim that finds nothing does not write, so it does not update this time.
   absl::Time seen_at = {};
-  std::optional<absl::Time> active_at = {};  // its last Read or claim that got an entry
+  // The time of the consumer's last Read or claim that returned an entry.
+  std::optional<absl::Time> active_at = {};
 };
 
 struct PendingStreamEntry {
   StreamId id = {};
   std::string consumer = {};
-  absl::Time delivered_at = {};  // the last time
+  absl::Time delivered_at = {};  // The time of the last delivery.
   uint64_t deliveries = 0;
 };
 
