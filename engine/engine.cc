@@ -49,7 +49,7 @@ void SumShards(DataSet& data, int databases, EngineStatus& status) {
   std::erase_if(status.keyspaces, [](const KeyspaceStatus& sum) { return sum.keys == 0; });
 }
 
-// Completes `memory` with what the shards take, and with the total.
+// Fills in the fields of `memory` that describe the shards, and computes the total.
 void AddShardMemory(const ShardBytes& bytes, size_t idle_page_bytes, MemoryStatus& memory) {
   memory.entries_bytes = bytes.cells;
   memory.table_bytes = bytes.table + bytes.directory;
@@ -64,15 +64,16 @@ void AddShardMemory(const ShardBytes& bytes, size_t idle_page_bytes, MemoryStatu
 
 }  // namespace
 
-// The parts of an engine. Each uses only those above it.
+// The components of an engine. Each component uses only the components declared before it.
 struct Engine::Parts {
   const EngineOptions options;
   const Clock& clock;
   const Logger logger;
-  const std::unique_ptr<Storage> storage;  // null: memory only
+  const std::unique_ptr<Storage> storage;  // Null if the data are in memory only.
   const std::unique_ptr<TaskRegistry> tasks;
   const std::unique_ptr<PagePool> pool;
-  const std::shared_ptr<Reclaimer> reclaimer;  // shared with the cells
+  // Shared, because large values may outlive the engine.
+  const std::shared_ptr<Reclaimer> reclaimer;
   const std::shared_ptr<KeyWaiters> waiters;
   MetaTable meta;
   DataSet data;
@@ -225,8 +226,8 @@ void Engine::StopThreads() {
     parts_->storage->shortage()->EndWaits();
   parts_->housekeeper.Stop();
   parts_->resyncer.CancelLoad();
-  // 2. From now on whoever releases a large value last also frees it: readers
-  // may keep their pins longer than the engine lives.
+  // 2. From now on, the thread that drops the last reference to a large value frees it. Readers may
+  //    keep values pinned after the engine is destroyed.
   parts_->reclaimer->Close();
   // 3. Make the log durable.
   parts_->persistence.Stop();
@@ -241,7 +242,7 @@ void Engine::EndWrites() { parts_->log.EndWaits(); }
 
 void Engine::FailForLackOfMemory() { parts_->data.Tear(); }
 
-// --- The write gate
+// --- The write gate, which admits writes only while it is open
 
 uint64_t Engine::OpenGate(const std::vector<Marker>& markers) {
   std::vector<RecordView> records;
@@ -376,7 +377,7 @@ absl::Status Engine::Backup(const std::string& dir, const MetaMap& labels, const
   }
   if (absl::Status s = parts_->persistence.PersistUnlessFull(limit); !s.ok()) return s;
   MetaMap all_labels = labels;
-  // While the keys are on disk only, the storage knows about how many there are.
+  // While the data set is unloaded, take the approximate key count from the stored snapshot.
   const uint64_t keys = loading() ? parts_->storage->snapshot().sums.entries : status().keys;
   all_labels[std::string(kKeysLabel)] = absl::StrCat(keys);
   return parts_->storage->Backup(dir, all_labels, *parts_->tasks, limit);
@@ -414,8 +415,7 @@ std::set<std::string> Engine::RecipeNames(std::string_view prefix, size_t count)
 EngineStatus Engine::status() const {
   EngineStatus status;
   SumShards(parts_->data, limits().databases, status);
-  // Read the lowest index first, so that they are in order although writers go
-  // on.
+  // Read the lowest index first, so that the indexes stay ordered despite concurrent writes.
   const StoredSnapshot snapshot = memory_only() ? StoredSnapshot{} : parts_->storage->snapshot();
   status.checkpoint_index = snapshot.begin_index;
   status.durable_index = durable_index();
@@ -441,7 +441,7 @@ EngineStatus Engine::status() const {
   status.idle_page_bytes =
       parts_->pool->idle_bytes() + parts_->pool->ready_bytes() + freeing.free_bytes;
   status.memory = {.limit_bytes = limit,
-                   // With a limit: the very number that writers compare with it.
+                   // If there is a limit, report the same number that writers check against it.
                    .used_bytes = limit != 0 ? parts_->data.used_bytes() : status.bytes.used(),
                    .log_bytes = parts_->log.bytes(),
                    .storage_bytes = disk.memory_bytes,

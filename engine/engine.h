@@ -1,25 +1,25 @@
-// Engine: the data set of one node: keys in memory, the log, and the storage.
+// Engine holds the data set of one node: the keys in memory, the log, and the storage.
 //
 // It is a facade. Each group of methods names the class that does the work, and that
 // class's header has the contracts.
 //
-// The engine knows indexes but no epochs. Replication decides whether this node
-// may write, and opens or closes the write gate. The gate of a new engine is
-// closed.
+// The engine knows log indexes but not epochs. Replication decides whether this node may write, and
+// opens or closes the *write gate* accordingly. Writes are refused while the gate is closed. The
+// gate of a new engine is closed.
 //
 // Time: keys expire by the wall clock; waits use the monotonic clock.
-// Thread-safety: reads and writes from any thread. The replica's side (Apply,
-// staging) and the gate have one caller at a time: the replicator's thread.
+// Thread-safety: any thread may read and write. The replica's methods (Apply, staging) and the
+// gate's methods have one caller at a time, which is the replicator's thread.
 // Lifetime: the engine outlives everything that holds a pointer to it. Its
 // destructor syncs the log and stops the threads.
-// Memory: a full sync builds a second data set beside the present one. With a storage, it
-// frees the present one as soon as the two together exceed max_memory.
-// Errors: once the storage has failed, `persisted` and `durable` never move
-// again, but reads go on. Writes return kInternal with the cause, or go on in
-// memory (EngineOptions::on_storage_failure). A full disk is no failure: writes
-// wait, and resume (storage/shortage.h). If an allocation fails, a write returns an error
-// (write_path.h). Other methods throw std::bad_alloc; after one of the replica's side or of the
-// gate has, call FailForLackOfMemory().
+// Memory: a full sync builds a second data set beside the current one. An engine with a storage
+// frees the current data set as soon as the two together exceed max_memory.
+// Errors: once the storage has failed, the persisted and durable indexes never advance again, but
+// reads still work. Writes return kInternal with the cause, or continue in memory
+// (EngineOptions::on_storage_failure). A full disk is not a failure: writes wait, and resume later
+// (storage/shortage.h). If an allocation fails, a write returns an error (write_path.h), and other
+// methods throw std::bad_alloc. If a replica method or a gate method throws, the caller must call
+// FailForLackOfMemory().
 #ifndef VIGIL_ENGINE_ENGINE_H_
 #define VIGIL_ENGINE_ENGINE_H_
 
@@ -60,12 +60,12 @@ namespace vigil::engine {
 
 class KeyWaiters;
 
-// The sizes, watermarks and counters of an engine. Writers go on meanwhile, so a
-// sum over the shards has each of them from another moment.
-// The node adds what the engine does not know: in `memory` the policy, the
-// warning and forwarded writes, and in `back_pressure` what its group causes.
+// The sizes, watermarks and counters of an engine. Writes continue while the status is collected,
+// so each shard is measured at a different moment. The node fills in what the engine does not know:
+// the policy, the warning and the forwarded writes in `memory`, and the part of `back_pressure`
+// that the group causes.
 struct EngineStatus : StoreStatus {
-  // What `memory` was computed from.
+  // The sums over all shards from which `memory` was computed.
   ShardBytes bytes;
   size_t idle_page_bytes = 0;  // free pages, kept for reuse
   uint64_t cache_entries = 0;
@@ -73,43 +73,45 @@ struct EngineStatus : StoreStatus {
 
 class Engine {
  public:
-  // Loads the state from `storage` and replays its log. `storage` may be null:
-  // then the data set is in memory only. `clock` outlives the engine.
-  // `on_progress` is called during long operations: this load, and later ones.
-  // If `limit` is reached, the load ends with its error.
-  // kDataLoss: the storage is damaged; nothing was changed on disk.
+  // Loads the snapshot from `storage` and replays its log. If `storage` is null, the data set is in
+  // memory only. `clock` must outlive the engine. `on_progress` is called during this load and
+  // during later long operations. If `limit` is reached, returns the limit's error. Returns
+  // kDataLoss, and changes nothing on disk, if the storage is damaged.
   static absl::StatusOr<std::unique_ptr<Engine>> Open(const EngineOptions& options,
                                                       std::unique_ptr<Storage> storage,
                                                       const Clock& clock, const Logger& logger,
                                                       TaskRegistry::Listener on_progress = nullptr,
                                                       const Limit& limit = {});
   ~Engine();
-  // Syncs the log and ends all threads, the storage's too, but frees nothing:
-  // reads go on. For a process that exits.
+  // Syncs the log and stops all threads, including the storage's. Frees nothing, so reads still
+  // work. Meant for a process that is exiting.
   void Halt();
-  // Takes max_memory, eviction, fsync and slow_log_* from `options`; the others stay. One
-  // caller at a time.
+  // Applies max_memory, eviction, fsync and slow_log_* from `options`, and ignores the other
+  // options. Only one thread at a time may call it.
   void SetOptions(const EngineOptions& options);
-  // As MemoryLimit::Relax.
+  // Raises the memory limit to at least `max_memory` (0 means no limit), and disables eviction if
+  // `evicts` is false. See MemoryLimit::Relax.
   void RelaxMemoryLimit(size_t max_memory, bool evicts);
-  // Whether it has a memory limit, at which it would evict keys as a master.
+  // Returns true if the engine has a memory limit, and as a master would evict keys at that limit.
   bool evicts() const;
-  size_t max_memory() const;  // the limit in force; 0: none
-  // The policy of the newest options.
+  size_t max_memory() const;  // Returns the current limit, or 0 if there is none.
+  // Returns the eviction policy of the most recently set options.
   Eviction eviction() const;
-  // The limits in force; at first those of the options. The reference keeps its values.
+  // Returns the current write limits, which initially come from the options. A later SetLimits()
+  // does not change the returned object.
   const WriteLimits& limits() const { return writes_.limits().get(); }
-  // Most calls name database 0, which always exists.
+  // Database 0 is checked first, because most calls use it and it always exists.
   bool HasDatabase(int64_t database) const {
     return database == 0 || IsDatabase(database, limits().databases);
   }
   absl::Status CheckDatabase(int64_t database) const {
     return engine::CheckDatabase(database, limits().databases);
   }
-  // What is stored stays. One caller at a time.
+  // Changes the limits for future writes. Stored data are kept. Only one thread at a time may call
+  // it.
   void SetLimits(int databases, size_t max_key_bytes, size_t max_value_bytes,
                  FormatGate formats = {});
-  // The fewest databases that have all keys, whatever the limits are.
+  // Returns the highest number of a non-empty database plus one, regardless of the current limits.
   int DatabasesInUse() const;
 
   // --- Reads by key (transaction/read_path.h).
@@ -164,22 +166,22 @@ class Engine {
     return writes_.Transact(scope, body, deadline, dedup);
   }
   absl::StatusOr<uint64_t> AppendEmpty(MonoTime deadline) { return writes_.AppendEmpty(deadline); }
-  // The transactions that hold locks. It takes none itself.
+  // Returns the registry of transactions that hold shard locks. This call takes no lock.
   RunningBodies& running_bodies() const;
-  // Those who wait for keys to change. They may leave after the engine has ended.
+  // Returns the registry of callers that wait for keys to change. It is shared, because a waiter
+  // may unregister after the engine is destroyed.
   const std::shared_ptr<KeyWaiters>& waiters() const;
 
-  // From now on new writes, and those that wait for the disk, return
-  // kCancelled; nothing was applied. For a shutdown while other threads may
-  // still be writing.
+  // Makes new writes, and writes that are waiting for the disk, return kCancelled without being
+  // applied. Meant for a shutdown while other threads may still be writing.
   void EndWrites();
 
-  // Drops the keys, and fails as Log::FailForLackOfMemory says.
+  // Drops all keys from memory, and refuses writes for good (see Log::FailForLackOfMemory).
   void FailForLackOfMemory();
 
   // --- The write gate.
-  // Appends `markers`, in order, as the next records, and then lets writers in.
-  // Returns the last index of the log.
+  // A marker is a record that changes no key, such as the start of an epoch. OpenGate() appends
+  // `markers` in order, then admits writers, and returns the last index of the log.
   struct Marker {
     RecordType type;
     std::string value;
@@ -191,35 +193,37 @@ class Engine {
   // When this returns, no writer can append a record any more. Returns the last
   // index of the log.
   uint64_t CloseGate();
-  // The generation of the gate: it grows whenever the gate opens. Never 0.
+  // Returns the gate's generation, which increases whenever the gate opens. It is never 0.
   uint64_t gate() const;
 
   // --- The replica's side (applier.h, resyncer.h).
   absl::Status Apply(std::string_view records);
   absl::Status BeginStaging(uint64_t begin_index, uint64_t keys_estimate = 0,
-                            uint64_t hash_seed = 0);  // a full sync
+                            uint64_t hash_seed = 0);
   absl::Status SetDamagedAside();
   absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common, size_t bytes_max);
   absl::Status StageEntries(std::string records, uint64_t floor = 0);
   absl::Status StageLog(std::string_view records);
   absl::Status CommitStaging(const MetaMap& meta);
   void DropStaging();
-  // A full sync has unloaded the data set (resyncer.h), and has not ended; or the sync
-  // was dropped, and the data are still being loaded. Reads then find nothing, and this
-  // node must not write or apply records.
+  // Returns true while a full sync has unloaded the data set (resyncer.h), or while the data are
+  // being reloaded after an abandoned sync. Reads then find nothing, and this node must not write
+  // or apply records.
   bool loading() const;
-  // These two are references, so that each read can ask without a call.
-  const std::atomic<int>& absent() const;  // not 0: loading()
+  // These two methods return references, so that each read can check them without a function call.
+  const std::atomic<int>& absent() const;  // Nonzero while loading() is true.
   const std::atomic<ExternalReplicaPhase>& external_replica_phase() const;
 
   // --- Digests (housekeeping/digester.h).
   void AskDigest(DigestRequest request);
   std::optional<TakenDigest> TakeDigest();
-  // Appends it for all nodes to take, unless the gate is closed.
+  // Appends the result of a digest comparison to the log, from which the replicas receive it. Does
+  // nothing if the gate is closed.
   void AppendVerdict(std::string_view verdict);
   std::optional<std::string> TakeVerdict();
   Digest::Bucket DigestNow() const;
-  // Without background threads: begins what was asked, or takes it. On the caller's thread.
+  // Starts a requested digest, or completes a started one, on the caller's thread. Meant for an
+  // engine without background threads.
   void RunDigests();
 
   // --- Snapshots, for the full sync of a replica.
@@ -227,27 +231,27 @@ class Engine {
   // share the chunks that they encode.
   std::unique_ptr<SnapshotIterator> NewSnapshotIterator(
       const std::optional<SnapshotResume>& resume = std::nullopt) const;
-  uint64_t shared_snapshot_chunks() const;  // since the start
+  uint64_t shared_snapshot_chunks() const;  // Counts the reused chunks since the start.
 
   // --- The log (log/log.h, log/watermarks.h).
   uint64_t visible_index() const;
   uint64_t last_index() const;
   uint64_t persisted_index() const;
   uint64_t durable_index() const;
-  // The bytes of all records that writers have appended since the start. If it
-  // is read before last_index(), it counts no record above that index.
+  // Returns the size of all records that writers have appended since the start. A value that is
+  // read before last_index() includes no record above that index.
   uint64_t appended_bytes() const;
-  void PersistNow();  // does not wait
+  void PersistNow();  // Wakes the log writer, but does not wait for it.
   void ArmFollower();
   void WakeFollower();
   void WakeOnPersisted(uint64_t index);
   std::optional<LogSlice> ReadRecentLog(uint64_t from, size_t bytes_max) const;
-  // Signals that watermarks or health have changed.
+  // Each of these signals is notified when one of the values named beside it changes.
   Signal& appended() const;   // last_index
   Signal& persisted() const;  // persisted_index, durable_index, health
-  Signal& progress() const;   // for the follower only
+  Signal& progress() const;   // For one waiting thread; see Log::progress().
   Signal& durable() const;    // durable_index, health
-  // For many threads that each wait for an index to be durable.
+  // Lets many threads each wait for their own index to become durable.
   SyncWaiters& sync_waiters() const;
 
   // --- The storage (persistence.h).
@@ -256,16 +260,15 @@ class Engine {
   void RequestSync(uint64_t index);
   absl::Status Checkpoint();
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) const;
-  // The oldest index above `after` and below `end` that ReadLog finds; else `end`.
+  // Returns the lowest index in (after, end) that ReadLog can read, or `end` if there is none.
   uint64_t FirstReadable(uint64_t after, uint64_t end) const;
-  // Copies the persisted data to the new directory `dir`, while reads and
-  // writes go on. Adds the approximate number of keys to `labels` (kKeysLabel).
-  // Takes no longer than `limit`, unless the disk does not answer. Errors: as
-  // Storage::Backup, and kFailedPrecondition without a storage.
+  // Copies the persisted data to the new directory `dir`, while reads and writes continue. Adds the
+  // approximate number of keys to `labels` (kKeysLabel). Stops at `limit`, unless the disk hangs.
+  // Returns the errors of Storage::Backup, or kFailedPrecondition if there is no storage.
   absl::Status Backup(const std::string& dir, const MetaMap& labels, const Limit& limit = {});
-  // Named values, synced by every write; only in memory without a storage.
+  // Stores a named value and syncs it. Without a storage, the value is kept only in memory.
   absl::Status WriteMeta(std::string_view name, std::string_view value);
-  std::string ReadMeta(std::string_view name) const;  // empty: never written
+  std::string ReadMeta(std::string_view name) const;  // Empty if `name` was never written.
 
   // --- Status.
   EngineStatus status() const;
@@ -273,33 +276,34 @@ class Engine {
   std::vector<TaskStatus> tasks() const;  // long operations that are running
   // The largest keys that the housekeeper found in its last complete scan.
   std::vector<BigKey> big_keys() const;
-  // The first `count` names of the queues or locks whose keys begin with `prefix`, without that.
+  // Returns the first `count` names of the queues or locks whose keys begin with `prefix`. The
+  // names do not include the prefix.
   std::set<std::string> RecipeNames(std::string_view prefix, size_t count) const;
   // The current mapping of the application's database numbers (databases.h).
   std::string database_map() const;
-  // The index of the record that made this mapping; 0: nothing was swapped.
+  // Returns the index of the record that last swapped databases, or 0 if there was no swap.
   uint64_t last_swap_index() const;
   // Returns the index of the first flush that was applied since the previous call, or 0. Flushes
   // that a start or a full sync has loaded do not count.
   uint64_t TakeUnreportedFlush();
-  // Not OK: the storage failed, and writes are refused.
+  // Returns an error if the storage has failed and writes are refused.
   absl::Status health() const;
-  // Not OK: the storage failed, and nothing becomes durable any more. Writes
+  // Returns an error if the storage has failed, so that nothing becomes durable any more. Writes
   // may still be accepted (OnStorageFailure::kContinueInMemory).
   absl::Status storage_health() const;
-  // After a failure the engine sets the storage's failure mark (storage.h) as soon as the disk
-  // takes it. Until then, the next opening would not learn of the failure.
+  // Returns true if the storage has failed, but the flag that records this on disk (the failure
+  // mark) is not written yet. The engine keeps trying to write it, so that the next Open learns of
+  // the failure.
   bool owes_failure_mark() const;
-  void TryFailureMark();  // once more, on the caller's thread
-  // Right after Open: whether the storage has failed while an earlier engine used it.
+  void TryFailureMark();  // Tries once more to write the mark, on the caller's thread.
+  // Returns true if the storage failed while an earlier engine used it. Call it right after Open.
   bool HasFailureMark() const;
   absl::Status ClearFailureMark();
-  // Not OK: the storage lacks space or descriptors for the time being.
+  // Returns an error while the storage temporarily lacks space or descriptors.
   absl::Status shortage() const;
   bool memory_only() const;
 
-  // One round of housekeeping, on the caller's thread. Returns how many keys
-  // have expired.
+  // Runs one round of housekeeping on the caller's thread. Returns the number of expired keys.
   size_t DeleteExpired();
 
  private:
@@ -312,7 +316,7 @@ class Engine {
   const ReadPath reads_;
   const CacheReader caches_;
   const Scanner scanner_;
-  WritePath& writes_;  // in parts_, where the housekeeper uses it, too
+  WritePath& writes_;  // Owned by parts_, because the housekeeper uses it, too.
 };
 
 }  // namespace vigil::engine

@@ -24,32 +24,33 @@ struct EngineOptions {
   int databases = 16;
   size_t max_key_bytes = 64 << 10;
   size_t max_value_bytes = 16 << 20;
-  // Append, SetRange and Expire of a longer value log only the change. Up to here a
-  // value is cheap to log whole, and subscribers get it whole.
+  // For a value longer than this, Append, SetRange and Expire log only the change. A shorter value
+  // is cheap to log in full, and subscribers then receive the full value.
   size_t patch_above_bytes = 2 << 10;
-  // A larger page of a collection is split. With its key it is then still a cell in a
-  // slab. The same on all nodes of a group; at least 64.
+  // A page of a collection is split when it exceeds this size. With the default, a page and its key
+  // still fit into a slab slot. Must be at least 64, and the same on all nodes of a group.
   size_t page_bytes_max = 2016;
-  // Without a storage, which has its own; 0: a random one, as keys of strangers need.
+  // The seed for hashing keys. Ignored if there is a storage, which keeps its own seed. Zero picks
+  // a random seed, which is needed if untrusted clients choose the keys.
   uint64_t hash_seed = 0;
   // Limit for the memory of all keys, overhead included; 0: no limit.
   size_t max_memory = 0;
   Eviction eviction = Eviction::kNoEviction;
   OnStorageFailure on_storage_failure = OnStorageFailure::kRefuseWrites;
-  // False: the engine has no threads. Their work is done only when the caller
-  // calls Persist(), Sync(), Checkpoint() or DeleteExpired(). For simulations.
+  // If false, the engine starts no threads. Background work then happens only in calls of
+  // Persist(), Sync(), Checkpoint() and DeleteExpired(). Simulations use this mode.
   bool background = true;
-  // The slow log keeps the newest operations that took this long. Zero logs all,
-  // infinity none.
+  // The slow log keeps the newest operations that took at least this long. Zero logs every
+  // operation, and an infinite duration disables the slow log.
   absl::Duration slow_log_threshold = absl::Milliseconds(10);
   size_t slow_log_length = 128;
   // Size of the log in memory. Writers wait while this much of it is
   // not on disk yet.
   size_t log_memory_bytes = 64 << 20;
-  // Whether it is dropped when most of the data set is gone (log_shrinker.h).
+  // If true, the log in memory is dropped when most of the data set is gone (log_shrinker.h).
   bool log_shrinks = false;
-  // If not null, the records that leave the log in memory are appended to it. For
-  // simulations, whose checks need every record. REQUIRES: !background.
+  // If not null, receives the records that are trimmed from the log in memory. Simulations use it,
+  // because their checks need every record. REQUIRES: !background.
   std::vector<LogSlice>* trimmed_log = nullptr;
   // Size of the log on disk, which is kept for replicas that were disconnected
   // (snapshot/disk_budget.h).

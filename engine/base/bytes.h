@@ -1,4 +1,4 @@
-// A buffer for bytes that are usually few, and varints.
+// Byte buffers that keep short contents inline, and functions that encode and decode varints.
 #ifndef VIGIL_ENGINE_BASE_BYTES_H_
 #define VIGIL_ENGINE_BASE_BYTES_H_
 
@@ -13,25 +13,27 @@
 
 namespace vigil::internal {
 
-// Returns the end of the copy. The two must not overlap.
+// Copies `bytes` to `out`, and returns the end of the copy. The two ranges must not overlap.
 inline char* CopyBytes(std::string_view bytes, char* out) {
   if (!bytes.empty()) std::memcpy(out, bytes.data(), bytes.size());
   return out + bytes.size();
 }
 
-// A SmallBuffer of any size. The methods are those of std::string, except that their
-// arguments must not point into this buffer. Thread-safety: thread-compatible.
+// The base class of SmallBuffer, which does not depend on the inline size. The methods behave as in
+// std::string, except that their arguments must not point into this buffer.
+// Thread-safety: thread-compatible.
 class ByteBuffer {
  public:
   ByteBuffer(const ByteBuffer&) = delete;
 
   size_t size() const { return static_cast<size_t>(end_ - begin_); }
   bool empty() const { return end_ == begin_; }
-  // So many bytes can be added before the others move.
+  // Returns the capacity that is left before a reallocation.
   size_t room() const { return static_cast<size_t>(limit_ - end_); }
   std::string_view view() const { return {begin_, size()}; }
 
-  // To append in place: returns the end, with room for so many bytes behind it.
+  // Makes room for `bytes` more bytes, and returns the end of the contents. The caller writes there
+  // and then calls EndAt().
   [[gnu::always_inline]] char* Reserve(size_t bytes) {
     if (bytes > room()) Grow(bytes);
     return end_;
@@ -62,7 +64,7 @@ class ByteBuffer {
       : begin_(storage), end_(storage), limit_(storage + bytes) {}
   ~ByteBuffer() = default;
 
-  // Leaves `other` fit only to be destroyed.
+  // Moves the contents of `other` into this buffer. Afterwards `other` may only be destroyed.
   void Take(ByteBuffer& other) {
     if (other.heap_ == nullptr) return assign(other.view());
     heap_ = std::move(other.heap_);
@@ -73,7 +75,7 @@ class ByteBuffer {
 
  private:
   [[gnu::noinline, gnu::cold]] void Grow(size_t more) {
-    // A long string is often followed by a few numbers.
+    // Leave spare capacity, because a few numbers are often appended after a long string.
     constexpr size_t kSpareBytes = 64;
     const size_t capacity = std::max(2 * size(), size() + more) + kSpareBytes;
     std::unique_ptr<char[]> larger(new char[capacity]);
@@ -89,7 +91,7 @@ class ByteBuffer {
   std::unique_ptr<char[]> heap_;
 };
 
-// Allocates only for more than kBytes, as llvm::SmallString.
+// A ByteBuffer that stores up to kBytes inline and allocates beyond that, like llvm::SmallString.
 template <size_t kBytes>
 class SmallBuffer : public ByteBuffer {
  public:
@@ -106,10 +108,10 @@ class SmallBuffer : public ByteBuffer {
   char storage_[kBytes];
 };
 
-// A varint has 7 bits in a byte, the lowest first, as in protobuf.
+// A varint stores 7 bits in each byte, least significant bits first, as in protobuf.
 inline constexpr size_t kVarintBytesMax = 10;
 
-// Returns the end of what it has written.
+// Writes `value` to `out` as a varint. Returns the end of the written bytes.
 inline char* StoreVarint(uint64_t value, char* out) {
   for (; value >= 0x80; value >>= 7) *out++ = static_cast<char>(value | 0x80);
   *out++ = static_cast<char>(value);
@@ -123,7 +125,7 @@ inline void AppendVarint(uint64_t value, std::string& out) {
   out.append(bytes, static_cast<size_t>(StoreVarint(value, bytes) - bytes));
 }
 
-// The varint `prefix`, and then `bytes`.
+// Appends `prefix` as a varint, followed by `bytes`.
 inline void AppendPrefixed(uint64_t prefix, std::string_view bytes, ByteBuffer& out) {
   char* const end = out.Reserve(kVarintBytesMax + bytes.size());
   out.EndAt(CopyBytes(bytes, StoreVarint(prefix, end)));
@@ -133,8 +135,9 @@ inline void AppendPrefixed(uint64_t prefix, std::string_view bytes, std::string&
   out.append(bytes);
 }
 
-// The varint at the front of `in`, and its size; 0: it has no end, or more than 64 bits.
-// REQUIRES: it has more than one byte.
+// Returns the value and the encoded size of the varint at the front of `in`. The size is 0 if the
+// varint is truncated or has more than 64 bits.
+// REQUIRES: the first byte of `in` has its continuation bit set.
 [[gnu::noinline]] inline std::pair<uint64_t, size_t> LoadLongVarint(std::string_view in) {
   uint64_t value = static_cast<uint8_t>(in[0]);
 #pragma GCC unroll 9
@@ -142,13 +145,13 @@ inline void AppendPrefixed(uint64_t prefix, std::string_view bytes, std::string&
     if (i == in.size()) break;
     const uint64_t byte = static_cast<uint8_t>(in[i]);
     if (i == kVarintBytesMax - 1 && byte > 1) break;
-    value += (byte - 1) << (7 * i);  // the 1 takes the flag of the byte before back
+    value += (byte - 1) << (7 * i);  // Subtracting 1 clears the previous byte's continuation bit.
     if (byte < 0x80) return {value, i + 1};
   }
   return {};
 }
 
-// Removes a varint from the front of `in`; false if there is none.
+// Decodes and removes the varint at the front of `in`. Returns false if there is no valid varint.
 [[gnu::always_inline]] inline bool TakeVarint(std::string_view& in, uint64_t& value) {
   if (in.empty()) return false;
   if (static_cast<uint8_t>(in[0]) < 0x80) {
@@ -162,7 +165,7 @@ inline void AppendPrefixed(uint64_t prefix, std::string_view bytes, std::string&
   return bytes != 0;
 }
 
-// Makes negative numbers short varints, too, not ten bytes.
+// Zigzag encoding gives a small negative number a short varint instead of one of ten bytes.
 inline uint64_t ZigZag(int64_t value) {
   return (static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63);
 }

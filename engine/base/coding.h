@@ -1,4 +1,4 @@
-// Coding: integers as bytes, the same on every machine.
+// Functions that encode integers as bytes, in the same way on every machine.
 //
 //   varint         7 bits a byte, the lowest first, as in protobuf
 //   little-endian  fixed width: records, and RocksDB's write-ahead log
@@ -31,7 +31,8 @@ using internal::TakeVarint;
 using internal::TupleReader;
 using internal::TupleWriter;
 
-// The machine is little-endian: tuple.h has made sure of it.
+// Writes the low kBytes bytes of `value` to `out`. A plain copy suffices, because tuple.h asserts
+// that the machine is little-endian.
 template <size_t kBytes>
 void StoreLittleEndian(uint64_t value, char* out) {
   std::memcpy(out, &value, kBytes);
@@ -58,7 +59,7 @@ inline void AppendFixed64(uint64_t value, std::string& out) {
   out.append(bytes, sizeof bytes);
 }
 
-// a == b. Many keys have 8 to 16 bytes, which are compared without a call.
+// Returns a == b. Strings of 8 to 16 bytes, a common key size, are compared without calling memcmp.
 inline bool BytesEqual(std::string_view a, std::string_view b) {
   const size_t size = a.size();
   if (size != b.size()) return false;

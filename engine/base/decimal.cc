@@ -14,10 +14,10 @@
 namespace vigil {
 namespace {
 
-// Redis' limit. The largest long double has 4,933 digits.
+// The maximum length of a number's text, as in Redis. The largest long double has 4,933 digits.
 constexpr size_t kDecimalBytesMax = 5 * 1024 - 1;
 
-// The application's locale may have a decimal comma.
+// Returns the "C" locale. The application's own locale may use a decimal comma.
 locale_t CLocale() {
   static const locale_t kLocale = newlocale(LC_ALL_MASK, "C", nullptr);
   return kLocale;
@@ -34,7 +34,8 @@ std::optional<long double> ParseDecimal(std::string_view text) {
   char* end = nullptr;
   errno = 0;
   const long double number = strtold_l(terminated.c_str(), &end, CLocale());
-  // A subnormal number sets ERANGE, too.
+  // Reject a number that overflowed, or underflowed to zero. ERANGE alone is not an error, because
+  // strtold also sets it for a subnormal number.
   const bool lost = errno == ERANGE && (number == 0 || std::isinf(number));
   if (end != terminated.c_str() + text.size() || lost || std::isnan(number)) return std::nullopt;
   return number;

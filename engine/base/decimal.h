@@ -1,11 +1,10 @@
-// The text of the numbers that IncrementFloat adds, as Redis' INCRBYFLOAT reads
-// and writes it.
+// Parses and formats the numbers of IncrementFloat in the same way as Redis' INCRBYFLOAT.
 //
-// They are added as long double, and rounded to 17 decimals. That hides the
-// error of the binary form in everyday sums: 0.1 + 0.2 is 0.3. As in Redis, the
-// last digits of other sums depend on the processor's long double.
+// The numbers are added as long double, and rounded to 17 decimals. The rounding hides the binary
+// representation error in everyday sums: 0.1 + 0.2 is 0.3. As in Redis, the last digits of other
+// sums depend on the processor's long double.
 //
-// Pure, whatever the locale of the process is.
+// The functions are pure, and do not depend on the locale of the process.
 #ifndef VIGIL_ENGINE_BASE_DECIMAL_H_
 #define VIGIL_ENGINE_BASE_DECIMAL_H_
 
@@ -15,18 +14,19 @@
 
 namespace vigil {
 
-// Accepts what strtold does ("+1.5", "5e3", "0x10", "inf"), but no space before
-// or text after it, no NaN, and nothing beyond the range of the type.
+// Parses the same syntax as strtold ("+1.5", "5e3", "0x10", "inf"). Returns nullopt for leading
+// spaces, trailing text, NaN, and numbers outside the range of long double.
 std::optional<long double> ParseDecimal(std::string_view text);
 
-// Without an exponent, trailing zeros or "-0". REQUIRES: it is finite.
+// Formats `number` without an exponent or trailing zeros. Negative zero becomes "0".
+// REQUIRES: `number` is finite.
 std::string FormatDecimal(long double number);
 
-// The number that the programmer wrote, and that a client would send to Redis:
-// 0.1 for the double nearest to 0.1. nullopt for NaN.
+// Converts `number` through its shortest decimal form, which is what the programmer wrote and what
+// a client would send to Redis. The double nearest to 0.1 becomes 0.1. Returns nullopt for NaN.
 std::optional<long double> ToDecimal(double number);
 
-// The double nearest to the result of FormatDecimal, or an infinity.
+// Converts a result of FormatDecimal to the nearest double. Returns an infinity on overflow.
 double ToDouble(const std::string& decimal);
 
 }  // namespace vigil

@@ -25,13 +25,14 @@ size_t DescriptorReserve() { return std::clamp<size_t>(DescriptorLimit() / 8, 16
 
 size_t FreeDescriptors(size_t wanted) {
   size_t found = 0;
-  // From the top: the lowest numbers are given out first.
+  // Search from the highest number down, because the kernel assigns the lowest numbers first.
   for (size_t end = DescriptorLimit(); end > 0 && found < wanted;) {
-    pollfd batch[256];  // one system call tells of them all
+    pollfd batch[256];  // One call of poll() checks the whole batch.
     const size_t size = std::min(end, std::size(batch));
     for (size_t i = 0; i < size; ++i) batch[i] = {static_cast<int>(--end), 0, 0};
     while (poll(batch, size, 0) < 0) {
-      if (errno != EINTR) return wanted;  // not known, so nobody is refused
+      // If the count is unknown, report enough descriptors, so that the caller refuses nothing.
+      if (errno != EINTR) return wanted;
     }
     for (size_t i = 0; i < size; ++i) found += batch[i].revents == POLLNVAL;
   }

@@ -1,5 +1,5 @@
-// Descriptor: a file descriptor that closes itself; and how many more the
-// process may open.
+// Descriptor owns a file descriptor, and closes it on destruction. The functions below report how
+// many more descriptors the process may open.
 #ifndef VIGIL_ENGINE_BASE_DESCRIPTOR_H_
 #define VIGIL_ENGINE_BASE_DESCRIPTOR_H_
 
@@ -10,7 +10,7 @@ namespace vigil {
 
 class Descriptor {
  public:
-  // A negative number is none.
+  // A negative `number` creates an object that owns no descriptor.
   explicit Descriptor(int number) : number_(number) {}
   Descriptor(Descriptor&& other) noexcept : number_(other.Release()) {}
   Descriptor& operator=(Descriptor&& other) noexcept {
@@ -26,18 +26,18 @@ class Descriptor {
   int number_;
 };
 
-// The process' limit as it is now (ulimit -n).
+// Returns the process' current limit on open descriptors (ulimit -n).
 size_t DescriptorLimit();
 
-// How many of those the node's ports leave free, for its files (RocksDB opens up to
-// 64) and peers, and for the application.
+// Returns how many descriptors the node's listening ports must leave unused. The reserve is for the
+// node's files (RocksDB opens up to 64), for its peers, and for the application.
 size_t DescriptorReserve();
 
-// How many of those are not in use, up to `wanted`. It opens none, which would
-// take them from the application.
+// Returns the number of unused descriptors, counting no further than `wanted`. The function opens
+// no descriptor, so it never takes one away from the application.
 size_t FreeDescriptors(size_t wanted);
 
-// Whether this errno says that descriptors or the kernel's memory have run out.
+// Returns true if the errno value `error` means that descriptors or kernel memory have run out.
 bool LacksDescriptors(int error);
 
 }  // namespace vigil

@@ -15,7 +15,7 @@ namespace vigil {
 namespace {
 
 std::string FolderOf(std::filesystem::path path) {
-  if (!path.has_filename()) path = path.parent_path();  // "a/b/" is "a/b"
+  if (!path.has_filename()) path = path.parent_path();  // Treat "a/b/" as "a/b".
   return path.has_parent_path() ? path.parent_path().string() : ".";
 }
 
@@ -62,7 +62,7 @@ absl::Status DurableFile::Finish() {
 absl::Status SyncDirectory(const std::string& dir) {
   const Descriptor fd(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (fd.get() < 0) return FileError(dir, "cannot be opened", errno);
-  // Some file systems cannot sync directories, and return EINVAL.
+  // Treat EINVAL as success, because it means that the file system cannot sync directories.
   if (fsync(fd.get()) == 0 || errno == EINVAL) return absl::OkStatus();
   return FileError(dir, "cannot be synced", errno);
 }

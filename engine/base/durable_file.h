@@ -15,12 +15,13 @@ namespace vigil {
 
 class DurableFile {
  public:
-  // Replaces a file of this name. Creates its directory, but not the parents.
+  // Replaces any existing file at `path`. Creates the file's directory, but not its ancestors.
   explicit DurableFile(const std::string& path);
 
-  // Finish() returns the first error.
+  // Appends `bytes` to the file. The first error is saved, and Finish() returns it.
   void Append(std::string_view bytes);
-  // kInternal: the file is missing or incomplete; the message says why.
+  // Syncs the file and its name. Returns kInternal with the cause if the file is missing or
+  // incomplete.
   absl::Status Finish();
 
  private:
@@ -31,13 +32,16 @@ class DurableFile {
   absl::Status status_;
 };
 
-// Puts the names in `dir` on disk. Errors of all four are kInternal.
+// The four functions below report every error as kInternal.
+//
+// Syncs the directory entries of `dir`.
 absl::Status SyncDirectory(const std::string& dir);
-// Puts the name of a new file or directory on disk, by syncing its parent.
+// Makes the name of a new file or directory durable, by syncing its parent directory.
 absl::Status SyncNameOf(const std::string& path);
-// Gives a synced file or directory another name, in place of any that has it.
+// Durably renames a synced file or directory to `path`, replacing whatever is at `path`.
 absl::Status RenameDurably(const std::string& from, const std::string& path);
-// After a crash the file has its old contents or `bytes`; after OK, `bytes`.
+// Replaces the contents of a file atomically. After a crash the file has either its old contents or
+// `bytes`. Once the function has returned OK, the new contents are durable.
 absl::Status ReplaceFile(const std::string& path, std::string_view bytes);
 
 }  // namespace vigil

@@ -1,8 +1,7 @@
-// ExceptionBarrier: catches what a callback of the application throws on a thread
-// of the library, where it would end the process. The exception is logged and
-// counted.
+// ExceptionBarrier catches exceptions that the application's callbacks throw on the library's
+// threads, where an uncaught exception would end the process. Each exception is logged and counted.
 //
-// Thread-safety: thread-safe. Lifetime: a handle; copies share the count.
+// Thread-safety: thread-safe. Lifetime: copies of a barrier share one exception counter.
 #ifndef VIGIL_ENGINE_BASE_EXCEPTION_BARRIER_H_
 #define VIGIL_ENGINE_BASE_EXCEPTION_BARRIER_H_
 
@@ -20,14 +19,14 @@ namespace vigil {
 
 class ExceptionBarrier {
  public:
-  // A barrier with the same count, which logs to `logger`.
+  // Returns a barrier that shares this barrier's counter, but logs to `logger`.
   ExceptionBarrier LoggingTo(Logger logger) const {
     ExceptionBarrier copy = *this;
     copy.logger_ = std::move(logger);
     return copy;
   }
 
-  // Calls call(), and returns false if it threw. `name` is for the log.
+  // Calls call(), and returns false if it threw. `name` identifies the callback in the log.
   template <typename Call>
   bool Run(const char* name, const Call& call) const {
     try {
@@ -41,7 +40,7 @@ class ExceptionBarrier {
     return false;
   }
 
-  // Returns a function that calls `call` behind this barrier.
+  // Returns a function that calls `call` through Run().
   template <typename... Args>
   std::function<void(Args...)> Around(const char* name, std::function<void(Args...)> call) const {
     return [barrier = *this, name, call = std::move(call)](Args... args) {

@@ -1,5 +1,5 @@
-// InputFile: a file that is open for reading. Not std::ifstream, whose
-// descriptor the programs that the application starts would inherit.
+// InputFile is a file that is open for reading. It replaces std::ifstream, which does not set
+// O_CLOEXEC and so would leak its descriptor to programs that the application starts.
 #ifndef VIGIL_ENGINE_BASE_INPUT_FILE_H_
 #define VIGIL_ENGINE_BASE_INPUT_FILE_H_
 
@@ -15,12 +15,12 @@ struct CloseInputFile {
 };
 using InputFile = std::unique_ptr<std::FILE, CloseInputFile>;
 
-// Null: it cannot be opened.
+// Returns null if the file cannot be opened.
 inline InputFile OpenInputFile(const std::string& path) {
-  return InputFile(std::fopen(path.c_str(), "rbe"));  // e: O_CLOEXEC
+  return InputFile(std::fopen(path.c_str(), "rbe"));  // The mode "e" sets O_CLOEXEC.
 }
 
-// nullopt: it cannot be opened or read.
+// Returns the contents of the file, or nullopt if the file cannot be opened or read.
 inline std::optional<std::string> ReadWholeFile(const std::string& path) {
   const InputFile file = OpenInputFile(path);
   if (file == nullptr) return std::nullopt;

@@ -33,13 +33,13 @@ Descriptor NewSocket(int family) {
   return Descriptor(socket(family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
 }
 
-// REQUIRES: `name` is of IPv4 or IPv6.
+// REQUIRES: `name` is an IPv4 or IPv6 address.
 in_port_t& PortIn(sockaddr* name) {
   return name->sa_family == AF_INET6 ? reinterpret_cast<sockaddr_in6*>(name)->sin6_port
                                      : reinterpret_cast<sockaddr_in*>(name)->sin_port;
 }
 
-// OK if nothing is at the path, or a socket on which no process listens.
+// Returns OK if the path is unused, is an empty file, or is a socket on which no process listens.
 absl::Status CheckReplaceable(const sockaddr_un& name) {
   const std::string path = name.sun_path;
   const std::string folder = path.substr(0, path.rfind('/') + 1);
@@ -50,15 +50,15 @@ absl::Status CheckReplaceable(const sockaddr_un& name) {
   struct stat found {};
   if (lstat(path.c_str(), &found) != 0)
     return errno == ENOENT ? absl::OkStatus() : SocketError(errno);
-  // As mkstemp leaves it.
+  // An empty file may be replaced, because mkstemp creates such a file to reserve a name.
   if (S_ISREG(found.st_mode) && found.st_size == 0) return absl::OkStatus();
   if (!S_ISSOCK(found.st_mode))
     return absl::UnavailableError("the path exists and is not a socket");
   const Descriptor probe = NewSocket(AF_UNIX);
   if (probe.get() < 0) return SocketError(errno);
-  if (connect(probe.get(), reinterpret_cast<const sockaddr*>(&name),
-              sizeof(name)) == 0 ||
-      errno == EAGAIN)  // its queue is full
+  // EAGAIN means that a process is listening, but its backlog is full.
+  if (connect(probe.get(), reinterpret_cast<const sockaddr*>(&name), sizeof(name)) == 0 ||
+      errno == EAGAIN)
     return absl::UnavailableError("another process listens on it");
   return errno == ECONNREFUSED ? absl::OkStatus() : SocketError(errno);
 }
@@ -77,10 +77,10 @@ absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(const char* host, const std:
   }
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, freeaddrinfo);
   std::vector<Descriptor> sockets;
-  std::set<std::string> tried;  // a host may have the same address twice
+  std::set<std::string> tried;  // Used to skip duplicate addresses.
   int error = 0;
-  // Not all of a host's addresses need to exist here. But where another process
-  // has the port, it would get some of the calls.
+  // Listen on each address, and skip the addresses that fail. The exception is EADDRINUSE, which
+  // fails the whole call, because the port's other owner would get some of the connections.
   for (const addrinfo* each = found; each != nullptr && error != EADDRINUSE; each = each->ai_next) {
     const char* const name = reinterpret_cast<const char*>(each->ai_addr);
     if (!tried.emplace(name, each->ai_addrlen).second) continue;
@@ -92,7 +92,7 @@ absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(const char* host, const std:
       error = errno;
       continue;
     }
-    const int on = 1;  // a process that restarts gets its port back
+    const int on = 1;  // SO_REUSEADDR lets a restarted process bind its port again at once.
     setsockopt(made.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     configure(made.get());
     if (bind(made.get(), each->ai_addr, each->ai_addrlen) == 0 &&
@@ -115,7 +115,7 @@ absl::StatusOr<Descriptor> ListenOnUnixSocket(const std::string& path,
   if (absl::Status s = CheckReplaceable(name); !s.ok()) return s;
   unlink(path.c_str());
   Descriptor made = NewSocket(AF_UNIX);
-  // Nobody can connect before listen(), so the mode holds from the first client on.
+  // Set the permissions before listen(), so that they apply even to the first client.
   if (made.get() < 0 || bind(made.get(), reinterpret_cast<sockaddr*>(&name), sizeof(name)) != 0 ||
       (permissions && chmod(path.c_str(), *permissions) != 0) || listen(made.get(), SOMAXCONN) != 0)
     return SocketError(errno);

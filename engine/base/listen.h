@@ -1,7 +1,7 @@
-// Opens listening sockets, for the node's port and the Redis port. They do not
-// block, and are closed at an exec.
+// Opens listening sockets for the node's port and the Redis port. The sockets are non-blocking and
+// close-on-exec.
 //
-// Errors: the message says only why; the caller knows what the port is for.
+// Errors: a message gives only the cause. The caller adds what the port is for.
 //   kNotFound           this machine has no such address
 //   kResourceExhausted  the process lacks descriptors
 //   kUnavailable        anything else, such as a port that is taken
@@ -20,19 +20,21 @@
 
 namespace vigil {
 
-// One socket for each address of `host` (null: loopback) that is of `family`
-// (AF_UNSPEC: any) and this machine's. All get the same port; "0" is any free
-// one. `configure` sets the options of each before it is bound.
+// Returns one listening socket for each address of `host` in `family`. An address that cannot be
+// bound is skipped, but the call fails if none is left, or if the port is taken on any of them. A
+// null `host` means loopback, and AF_UNSPEC means any family. All sockets get the same port, and
+// the port "0" picks a free one. `configure` is called to set each socket's options before binding.
 absl::StatusOr<std::vector<Descriptor>> ListenOnTcp(const char* host, const std::string& port,
                                                     int family,
                                                     absl::FunctionRef<void(int socket)> configure);
 
-// Replaces a socket that a killed process has left at `path`, and nothing else.
-// The caller removes the file. kInvalidArgument: the path is too long.
+// Listens at `path`. Replaces a socket that a killed process has left there, or an empty file, but
+// no other file. The caller must remove the socket file later. Returns kInvalidArgument if the path
+// is too long.
 absl::StatusOr<Descriptor> ListenOnUnixSocket(const std::string& path,
                                               std::optional<mode_t> permissions = {});
 
-// REQUIRES: `socket` is of TCP.
+// Returns the local port of `socket`. REQUIRES: `socket` is a TCP socket.
 int BoundPort(int socket);
 
 }  // namespace vigil

@@ -11,8 +11,8 @@
 
 namespace vigil {
 
-// Called from any thread of the node, one line at a time without its newline.
-// Must be thread-safe and must not call the node. Empty: nothing is logged.
+// Any thread of the node may call the logger. Each call passes one line without its newline. The
+// logger must be thread-safe and must not call the node. An empty Logger disables logging.
 using Logger = std::function<void(LogSeverity, std::string_view)>;
 
 inline void LogMessage(const Logger& logger, LogSeverity level, std::string_view line) {

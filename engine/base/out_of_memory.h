@@ -1,4 +1,5 @@
-// What becomes of a failed allocation. It must not end the process, which is the application's.
+// Functions that handle std::bad_alloc. A failed allocation in the library must not end the
+// application's process.
 #ifndef VIGIL_ENGINE_BASE_OUT_OF_MEMORY_H_
 #define VIGIL_ENGINE_BASE_OUT_OF_MEMORY_H_
 
@@ -8,7 +9,8 @@
 
 namespace vigil {
 
-// Only the first call allocates. Engine::Open makes it.
+// Returns the status for a failed allocation. Only the first call allocates, and Engine::Open makes
+// that call in advance.
 inline const absl::Status& OutOfMemoryError() {
   static const absl::Status* const kOutOfMemory = new absl::Status(
       absl::ResourceExhaustedError("the data do not fit into the memory that this process may "
@@ -16,7 +18,7 @@ inline const absl::Status& OutOfMemoryError() {
   return *kOutOfMemory;
 }
 
-// Runs work(), and returns false if an allocation has failed in it.
+// Runs work(). Returns true if it completed, and false if it threw std::bad_alloc.
 template <typename Work>
 bool HadMemory(Work work) {
   try {
@@ -27,11 +29,11 @@ bool HadMemory(Work work) {
   }
 }
 
-// Returns work(), or kResourceExhausted. After that, whatever `work` was
-// building may only be destroyed.
+// Returns the status of work(), or kResourceExhausted if work() threw std::bad_alloc. In that case,
+// whatever `work` was building may only be destroyed.
 template <typename Work>
 absl::Status CatchOutOfMemory(Work work) {
-  // Made first: afterwards there may be no memory for it.
+  // Create the error first, because there may be no memory for it afterwards.
   const absl::Status& out_of_memory = OutOfMemoryError();
   try {
     return work();

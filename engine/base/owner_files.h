@@ -1,5 +1,6 @@
-// Who owns a data_dir: the files by which other processes find the one that has opened a data_dir through the C API
-// (vigil/c/README.md). They hold no data, and the storage leaves them alone.
+// The ownership of a data_dir. Other processes use the files named here to find the process that
+// has opened the data_dir through the C API (vigil/c/README.md). The files hold no data, and the
+// storage ignores them.
 #ifndef VIGIL_ENGINE_BASE_OWNER_FILES_H_
 #define VIGIL_ENGINE_BASE_OWNER_FILES_H_
 
@@ -17,12 +18,12 @@ inline constexpr char kOwnerSocketFile[] = "redis.sock";
 inline constexpr char kJournalFolder[] = "invalidations";
 inline constexpr char kHostLogFile[] = "host-log.txt";
 
-// kPermissionDenied: the data in `dir` are another user's, who could not use the files that this
-// process would add.
+// Returns kPermissionDenied if the data in `dir` belong to another user who is not root. That user
+// could not use the files that this process would add.
 absl::Status CheckSameUser(const std::string& dir);
 
-// Whether `path` still names the open file: it may have been removed or
-// renamed, and another one made.
+// Returns true if `path` still names the file that is open as `fd`. The file may have been removed
+// or renamed, and another file may have been created at `path`.
 inline bool IsAt(int fd, const std::string& path) {
   struct stat mine = {};
   struct stat there = {};

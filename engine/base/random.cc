@@ -6,7 +6,8 @@ namespace vigil {
 
 uint64_t RandomFromSystem() {
   uint64_t value = 0;
-  // To make a std::random_device takes a virtual machine a hundred times as long.
+  // Prefer getentropy(). On a virtual machine, constructing a std::random_device is 100 times
+  // slower.
   if (getentropy(&value, sizeof value) == 0 && value != 0) return value;
   std::random_device device;
   while (value == 0) {

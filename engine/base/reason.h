@@ -1,4 +1,4 @@
-// The Reason of an error (vigil/reason.h), as a payload of its status.
+// Stores the Reason of an error (vigil/reason.h) as a payload of its absl::Status.
 #ifndef VIGIL_ENGINE_BASE_REASON_H_
 #define VIGIL_ENGINE_BASE_REASON_H_
 
@@ -14,7 +14,7 @@ namespace vigil::engine {
 
 inline constexpr Reason kLastReason = Reason::kWrongSecret;
 
-// The payload is a name, because Status::ToString() prints it.
+// The payload holds the reason's name rather than its number, because Status::ToString() prints it.
 inline constexpr char kReasonPayload[] = "vigil/reason";
 inline constexpr const char* kReasonNames[] = {
     "",          "not-master",    "read-only",     "no-replicas",    "no-quorum",
@@ -38,7 +38,8 @@ inline absl::Status WithReason(Reason reason, absl::Status status) {
                     absl::InvalidArgumentError("the key holds a value of another type"));
 }
 
-// Of a number from the wire or the disk. A newer version's reason is none.
+// Converts a number that was received or stored. A reason that only a newer version knows becomes
+// kNone.
 inline Reason ToReason(uint64_t number) {
   return number <= static_cast<uint64_t>(kLastReason) ? static_cast<Reason>(number) : Reason::kNone;
 }
@@ -51,9 +52,9 @@ inline Reason ReasonIn(const absl::Status& status) {
   return Reason::kNone;
 }
 
-// An error about a data_dir that is damaged, whose message tells the operator what to do: to
-// restore a backup, or to take the group's data. Applications have no use
-// for that distinction, so it is no Reason, and it does not leave the node.
+// This payload marks an error about a damaged data_dir whose message already advises the operator
+// to restore a backup or to copy the group's data. Applications do not need this distinction, so it
+// is not a Reason, and it never leaves the node.
 inline constexpr char kAdvicePayload[] = "vigil/advice";
 
 inline absl::Status WithAdvice(absl::Status status) {
@@ -69,8 +70,9 @@ inline bool HasAdvice(const absl::Status& status) {
   return status.GetPayload(kAdvicePayload).has_value();
 }
 
-// Marks the error of a write that may have been applied, where neither the code nor a receipt
-// says so (MayHaveBeenApplied). The caller's own node or client sets the mark; it is not sent.
+// This payload marks the error of a write that may have been applied, when neither the status code
+// nor a receipt says so (see MayHaveBeenApplied). The caller's own node or client sets the payload.
+// It is never sent over the network.
 inline constexpr char kOutcomePayload[] = "vigil/outcome";
 
 inline absl::Status WithUnknownOutcome(absl::Status status) {

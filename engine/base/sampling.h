@@ -1,9 +1,9 @@
-// Sampling: decides whether the current call is measured in detail. On average
-// one of kSamplingPeriod calls is, at random distances: at regular ones, a
-// caller that alternates between two keys might have only one of them sampled.
+// Decides whether the current call is measured in detail. On average, one of kSamplingPeriod calls
+// is sampled. The intervals are random, because with fixed intervals a caller that alternates
+// between two keys might have only one key sampled.
 //
-// Time: a decrement for each call, and a new random distance for each sample.
-// Deterministic for each thread: the seed is fixed.
+// Each call costs a decrement, and each sample draws a new interval. The seed is fixed, so each
+// thread's sequence is deterministic.
 #ifndef VIGIL_ENGINE_BASE_SAMPLING_H_
 #define VIGIL_ENGINE_BASE_SAMPLING_H_
 
@@ -11,8 +11,8 @@
 
 namespace vigil {
 
-// A sampled read takes about 150 ns longer (it reads the clock twice and
-// updates the table of hot keys): about 1 ns per read on average.
+// One call in this many is sampled. A sampled read takes about 150 ns longer, because it reads the
+// clock twice and updates the table of hot keys. That averages to about 1 ns per read.
 inline constexpr uint32_t kSamplingPeriod = 128;
 
 namespace internal {
@@ -26,11 +26,11 @@ inline constinit thread_local SamplingState sampling;
 inline bool SampleThisCall() {
   internal::SamplingState& state = internal::sampling;
   if (--state.left != 0) return false;
-  // Marsaglia's xorshift64 (2003): enough for distances.
+  // Marsaglia's xorshift64 (2003) is random enough for sampling intervals.
   state.random ^= state.random << 13;
   state.random ^= state.random >> 7;
   state.random ^= state.random << 17;
-  // Uniform in [1, 2 * period - 1], so the mean is the period.
+  // The interval is uniform in [1, 2 * period - 1], so its mean is the period.
   state.left = 1 + static_cast<uint32_t>((state.random >> 32) % (2 * kSamplingPeriod - 1));
   return true;
 }

@@ -1,5 +1,6 @@
-// SeededHash: the hash of a table whose keys outsiders can choose. std::hash has no secret, so they
-// could make all keys collide. The order of such a table differs between processes.
+// SeededHash is a hash function for tables whose keys an attacker can choose. std::hash has no
+// secret seed, so the attacker could make all keys collide. The iteration order of a table that
+// uses SeededHash differs between processes.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_BASE_SEEDED_HASH_H_

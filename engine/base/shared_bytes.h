@@ -1,5 +1,5 @@
-// SharedBytes: bytes that do not change. They are its own, or they lie in memory that it shares
-// with another owner. So a large record is not copied on its way from the log.
+// SharedBytes is an immutable string. It either owns its bytes or shares them with another owner.
+// Sharing lets a large record be read from the log without a copy.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_BASE_SHARED_BYTES_H_
@@ -29,7 +29,7 @@ class SharedBytes {
   size_t size() const { return view().size(); }
   bool empty() const { return view().empty(); }
 
-  // Copies only bytes that are shared.
+  // Returns the bytes as a string. Owned bytes are moved, and shared bytes are copied.
   std::string ToString() && { return shared_ ? std::string(view()) : std::move(own_); }
 
   friend bool operator==(const SharedBytes& a, const SharedBytes& b) {

@@ -1,8 +1,8 @@
-// SmallVector: a vector that allocates only for more than kInline elements, as LLVM's. Each
-// access of an absl::InlinedVector first asks where the elements are, and on the write path
-// that costs a sixth of all instructions.
+// SmallVector stores up to kInline elements inline and allocates beyond that, like LLVM's
+// SmallVector. It replaces absl::InlinedVector, which checks on each access whether the elements
+// are inline. On the write path, those checks cost a sixth of all instructions.
 //
-// The methods are those of std::vector, except that an argument must not be an element.
+// The methods behave as in std::vector, except that an argument must not refer to an element.
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_BASE_SMALL_VECTOR_H_
 #define VIGIL_ENGINE_BASE_SMALL_VECTOR_H_

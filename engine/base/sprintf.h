@@ -1,5 +1,5 @@
-// Sprintf: absl::StrFormat, which appends to its result in a destructor, and so ends the process if that
-// allocation fails. This throws std::bad_alloc.
+// Sprintf formats like absl::StrFormat, but throws std::bad_alloc if memory runs out.
+// absl::StrFormat would end the process instead, because it appends to its result in a destructor.
 #ifndef VIGIL_ENGINE_BASE_SPRINTF_H_
 #define VIGIL_ENGINE_BASE_SPRINTF_H_
 

@@ -1,5 +1,5 @@
-// What ThreadSanitizer must be told, so that it checks the order of locks. In other
-// builds this compiles to nothing.
+// Annotations that let ThreadSanitizer check the lock order. In other builds they compile to
+// nothing.
 #ifndef VIGIL_ENGINE_BASE_THREAD_SANITIZER_H_
 #define VIGIL_ENGINE_BASE_THREAD_SANITIZER_H_
 
@@ -14,14 +14,15 @@ namespace vigil {
 #ifdef ABSL_HAVE_THREAD_SANITIZER
 inline constexpr bool kThreadSanitizer = true;
 
-// Before a pthread mutex is locked. Its interceptor learns the order, but the tests silence
-// all reports of interceptors (tests/CMakeLists.txt).
+// Call this before locking a pthread mutex. ThreadSanitizer's interceptor also checks the lock
+// order, but the tests suppress all reports from interceptors (tests/CMakeLists.txt).
 inline void CheckLockOrder(void* lock) {
   __tsan_mutex_pre_lock(lock, 0);
   __tsan_mutex_post_lock(lock, __tsan_mutex_try_lock_failed, 0);
 }
 
-// For a lock that is made of atomics: after it was taken, and before it is released.
+// A lock that is built from atomics calls AnnotateLocked() after acquiring, and AnnotateUnlocking()
+// before releasing.
 inline void AnnotateLocked(void* lock) {
   __tsan_mutex_pre_lock(lock, 0);
   __tsan_mutex_post_lock(lock, 0, 0);

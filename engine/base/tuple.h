@@ -1,24 +1,24 @@
-// Tuples: the arguments and results of commands, as bytes. Writer and
-// reader agree on the order and the types; the bytes do not tell them.
+// A tuple is the byte encoding of a command's arguments or result. The bytes do not describe their
+// types, so the writer and the reader must agree on the order and the types of the values.
 //
 //   integer, bool, enum   a zigzag varint
-//   time, duration        likewise: milliseconds, rounded up; infinite is an end of int64_t
+//   time, duration        integer milliseconds, rounded up; infinite is INT64_MAX or INT64_MIN
 //   double                8 bytes, little-endian
 //   string                its size, its bytes
 //   optional              false; or true, and the value
 //   list                  true before each item, false at the end
 //   pair, struct          its members
 //
-// A struct takes part by naming its members:
+// A struct becomes encodable by listing its members:
 //
 //   static auto Members(auto& self) { return std::tie(self.member, self.score); }
 //
-// The API must not show an encoding. So for one of its structs that is a function beside it:
+// The public API must not expose an encoding, so a public struct uses a free function instead:
 //
 //   auto TupleMembers(MaybeConst<GeoBox> auto& s) { return std::tie(s.width, s.height); }
 //
-// Reading never fails: beyond the end everything is zero or empty, and the members of a
-// struct keep their values. So any bytes from the network are some arguments.
+// Reading never fails. Past the end of the input, values read as zero or empty, and the members of
+// a struct keep their values. So any bytes from the network decode to some arguments.
 //
 // There is one way to add a field to a tuple or to a struct, wherever that struct is used:
 //
@@ -26,9 +26,9 @@
 //
 // An added field is written only if it is not zero or empty, so all old values keep their bytes.
 // It is written as kAddedMark, its number, and its value as a string. A reader skips the added
-// fields that it does not know, and read_all() then returns false. Whoever executes or rewrites
-// a tuple must ask read_all(), and refuse the tuple otherwise. Whoever only reports a result
-// need not ask.
+// fields that it does not know, and read_all() then returns false. Code that executes or rewrites a
+// tuple must refuse the tuple unless read_all() is true. Code that only reports a result need not
+// check.
 #ifndef VIGIL_ENGINE_BASE_TUPLE_H_
 #define VIGIL_ENGINE_BASE_TUPLE_H_
 
@@ -62,7 +62,8 @@ auto TupleMembers(T& value) -> decltype(T::Members(value)) {
   return T::Members(value);
 }
 
-// Ten bytes that begin no other value: they are too long for a varint, and a NaN as a double.
+// The prefix of an added field. No other value starts with these ten bytes, because they are too
+// long for a varint, and are a NaN as a double.
 inline constexpr std::string_view kAddedMark = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff";
 
 // A field that was added after version 0.4. No two added fields of the library have the same
@@ -79,14 +80,14 @@ Added(uint64_t, T&) -> Added<T>;
 template <typename Out = ByteBuffer>
 class TupleWriter {
  public:
-  // Appends to `out`, until that is longer than `bytes_max`.
+  // The writer appends to `out`, and stops once `out` is longer than `bytes_max`.
   explicit TupleWriter(Out& out, size_t bytes_max = SIZE_MAX) : out_(out), bytes_max_(bytes_max) {}
 
   template <typename... Values>
   void Add(const Values&... values) {
     if (bytes_max_ == SIZE_MAX || !full()) (Append(values), ...);
   }
-  // One item of a list, and the end of the list.
+  // Item() appends one item of a list. End() terminates the list.
   template <typename... Values>
   void Item(const Values&... values) {
     Add(true, values...);
@@ -95,7 +96,8 @@ class TupleWriter {
 
   size_t size() const { return out_.size(); }
   size_t bytes_max() const { return bytes_max_; }
-  // Nothing more is written, and the tuple must be discarded.
+  // Returns true if the size limit was exceeded. The writer then ignores further values, and the
+  // caller must discard the tuple.
   bool full() const { return out_.size() > bytes_max_; }
 
  private:
@@ -142,7 +144,8 @@ class TupleWriter {
   const size_t bytes_max_;
 };
 
-// A copy reads the same again. Lifetime: the bytes outlive it and its views.
+// Decodes a tuple. A copy of a reader continues independently from the same offset.
+// Lifetime: the input must outlive the reader and the views that the reader returns.
 class TupleReader {
  public:
   explicit TupleReader(std::string_view bytes) : rest_(bytes) {}
@@ -150,7 +153,7 @@ class TupleReader {
   int64_t Integer() { return UnZigZag(Varint()); }
   uint64_t Unsigned() { return static_cast<uint64_t>(Integer()); }
   bool Bool() { return Varint() != 0; }
-  // Whether a list has another item, or an optional its value.
+  // Reads the flag that says whether a list has another item, or whether an optional has a value.
   bool More() { return Bool(); }
   double Real() {
     if (rest_.starts_with(kAddedMark)) [[unlikely]] {
@@ -205,7 +208,7 @@ class TupleReader {
     field.value = in.Read<T>();
     skipped_ |= !in.read_all();
   }
-  // Returns the tuple of the added field `number`, which is empty if the field is not here.
+  // Returns the encoded value of the added field `number`, or an empty view if the field is absent.
   std::string_view AddedField(uint64_t number) {
     std::string_view rest = rest_;
     for (bool is_first = true;; is_first = false) {
@@ -219,7 +222,7 @@ class TupleReader {
   }
 
   bool done() const { return rest_.empty(); }
-  // Whether the reader is done, and has skipped nothing on its way.
+  // Returns true if the reader has consumed all input without skipping anything.
   bool read_all() const { return done() && !skipped_; }
   std::string_view rest() const { return rest_; }
 
@@ -248,13 +251,14 @@ class TupleReader {
     in = rest.substr(size);
     return std::pair(number, rest.substr(0, size));
   }
-  // The next two are static, so that a reader can stay in registers.
+  // The next two functions are static, so that the compiler can keep a reader in registers.
   [[gnu::noinline, gnu::cold]] static size_t BytesOfAddedFields(std::string_view in) {
     const size_t size = in.size();
     while (TakeAddedField(in)) continue;
     return size - in.size();
   }
-  // Returns the varint, and where it ends. Without one, returns 0 and the end of `in`.
+  // Skips added fields, and returns the following varint and the offset of its end. Returns {0,
+  // in.size()} if no valid varint follows.
   [[gnu::noinline, gnu::cold]] static std::pair<uint64_t, size_t> VarintBehindAddedFields(
       std::string_view in) {
     std::string_view rest = in.substr(BytesOfAddedFields(in));
@@ -264,7 +268,7 @@ class TupleReader {
   }
 
   std::string_view rest_;
-  bool skipped_ = false;  // an added field, or bytes that are no varint
+  bool skipped_ = false;  // True if an added field or a malformed varint was skipped.
 };
 
 }  // namespace vigil::internal

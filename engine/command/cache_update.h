@@ -1,4 +1,4 @@
-// What the engine and the Redis port both know of the entries of caches.
+// Definitions about cache entries that the engine and the Redis port share.
 #ifndef VIGIL_ENGINE_COMMAND_CACHE_UPDATE_H_
 #define VIGIL_ENGINE_COMMAND_CACHE_UPDATE_H_
 
@@ -7,10 +7,11 @@
 
 namespace vigil::engine {
 
-// What the rule "cache.update" does. The numbers travel between nodes.
+// The operation that a "cache.update" command performs. The numbers are sent between nodes.
 enum class CacheUpdateKind : int64_t { kAdd = 0, kIncrement = 1, kTouch = 2, kDelete = 3 };
 
-// Listeners are told this key when a tag or a whole cache is invalidated. No entry has it.
+// The key that is reported to listeners for key changes (KeyWaiters::Listener) when a tag or a
+// whole cache is invalidated. No real entry has this key.
 inline constexpr std::string_view kAnyCacheEntry("\0", 1);
 
 }  // namespace vigil::engine

@@ -1,5 +1,6 @@
-// Command: any write, or a read of a handle. It is one value from the
-// call to the rule that decides it (engine/types/rule.h), on this node or on the master.
+// A Command describes a write, or a read through a handle such as Hash(). The command travels
+// unchanged from the API call to its rule, which is the function that executes the operation
+// (engine/types/rule.h). The rule runs on this node or on the master.
 //
 //   Set, Hash().Get, ... ─▶ Command ─▶ [forwarded as it is] ─▶ rule ─▶ Outcome ─▶ SetResult, ...
 //
@@ -23,7 +24,7 @@
 
 namespace vigil {
 
-// The structs of the API that rules read or write, as tuples.
+// The tuple encodings of the public structs that rules read or write.
 auto TupleMembers(MaybeConst<Value> auto& s) { return std::tie(s.data, s.version, s.expires_at); }
 auto TupleMembers(MaybeConst<OperationResult> auto& s) {
   return std::tie(s.applied, s.size, s.integer, s.expires_at, s.real);
@@ -39,7 +40,7 @@ auto TupleMembers(MaybeConst<LockStatus> auto& s) {
 
 namespace vigil::internal {
 
-// Makes an Ack from its two numbers, as they are sent.
+// Constructs an Ack from the level and the replica count that are sent over the wire.
 struct AckAccess {
   static Ack Make(Ack::Level level, int replicas) {
     Ack ack(level);
@@ -49,7 +50,7 @@ struct AckAccess {
 };
 inline Ack AckOf(Ack::Level level, int replicas) { return AckAccess::Make(level, replicas); }
 
-// Whether `ack` asks for a number of replicas in addition to another level.
+// Returns true if `ack` asks for a number of replicas in addition to another level.
 inline bool IsCombined(Ack ack) {
   return ack.replicas() != 0 && ack.level() != Ack::kReplicas && ack.level() != Ack::kMemory;
 }
@@ -62,13 +63,14 @@ inline Ack AckForBoth(Ack a, Ack b) {
   if (level == Ack::kReplicas) {
     level = b.level();
   } else if (b.level() != Ack::kReplicas && b.level() != level) {
-    level = Ack::kQuorumDurable;  // two of kDisk, kQuorum and kQuorumDurable
+    // Only kQuorumDurable covers two different levels out of kDisk, kQuorum and kQuorumDurable.
+    level = Ack::kQuorumDurable;
   }
   return AckOf(level, std::max(a.replicas(), b.replicas()));
 }
 
-// Returns the Ack that a call waits for. A call that names an Ack gets that Ack. Any other call
-// gets both the default of its store and the `minimum` of its recipe.
+// Returns the Ack that a call waits for. This is `ack`, unless `ack` is kDefault. The result is
+// then the weakest Ack that satisfies both `default_ack` and `minimum`.
 //
 // This is the only place that replaces Ack::kDefault. The entry points of the API call it, so
 // the layers behind them never see that level.
@@ -76,10 +78,11 @@ inline Ack Resolve(Ack ack, Ack default_ack, Ack minimum = Ack::kMemory) {
   return ack.level() == Ack::kDefault ? AckForBoth(default_ack, minimum) : ack;
 }
 
-// The minimum of the recipes: with less, a failover could lose a job or grant a lock twice.
+// The weakest default Ack for recipes (locks, queues and so on). With a weaker Ack, a failover
+// could lose a job or grant a lock twice.
 inline constexpr Ack kRecipeAck = Ack::kQuorum;
 
-// A rule, by the FNV-1a hash of its name. So no list of numbers has to be kept.
+// Identifies a rule by the FNV-1a hash of its name, so that no list of rule numbers is needed.
 struct RuleId {
   constexpr RuleId() = default;
   consteval RuleId(const char* name) : number(Of(name).number) {}  // NOLINT
@@ -94,31 +97,34 @@ struct RuleId {
   uint32_t number = 0;
 };
 
-// For absl::StatusOr. Older versions of Abseil have a tag of their own, which newer ones deprecate.
+// The in-place tag for absl::StatusOr. Older versions of Abseil have their own tag, which newer
+// versions deprecate.
 #if defined(ABSL_LTS_RELEASE_VERSION) && ABSL_LTS_RELEASE_VERSION < 20250512
 inline constexpr auto kInPlace = absl::in_place;
 #else
 inline constexpr auto kInPlace = std::in_place;
 #endif
 
-// The `value` of a batch is its commands, one after the other. A check only has a condition.
+// kBatchRule executes several commands, which are concatenated in Command::value. kCheckRule only
+// tests a condition on a key, and writes nothing.
 inline constexpr RuleId kBatchRule = "batch", kCheckRule = "key.check";
 
-// How the keys of the recipes begin. A name follows.
+// The prefixes of the recipes' keys. The name of the queue, lock or rate limiter follows the
+// prefix.
 inline constexpr char kQueuePrefix[] = "queue:jobs:", kLockPrefix[] = "lock:beat:",
                       kOwnerPrefix[] = "lock:owner:", kRatePrefix[] = "rate:";
 
-// Lifetime: it does not own its bytes.
+// Lifetime: a Command does not own the bytes that its views point to.
 struct Command {
-  // The numbers are sent over the wire. Only the first two name a rule; the arguments of
-  // the others are described in vigil/internal/write/writer.h.
+  // The numbers are sent over the wire. Only kWrite and kRead name a rule. The arguments of the
+  // other kinds are described in vigil/internal/write/writer.h.
   enum class Kind : uint8_t {
     kWrite = 0,
-    kRead = 1,  // on any node; it is not forwarded
+    kRead = 1,  // A read runs on any node, and is never forwarded.
     kCall = 2,
     kWait = 3,
     kTouch = 4,
-    // These three are of the leases of version 0.4's GetOrLoad.
+    // The next three kinds implement the leases that GetOrLoad used in version 0.4.
     kLease = 5,
     kFill = 6,
     kRevokePrefix = 7,
@@ -129,18 +135,19 @@ struct Command {
   Kind kind = Kind::kWrite;
   RuleId rule = {};
   KeyName key = std::string_view();
-  std::string_view more_keys = {};  // a tuple of names, each with its database
-  std::string_view arguments = {};  // a tuple
-  std::string_view value = {};      // one more argument, which is not copied
-  uint64_t seed = 0;                // unless 0: of the rule's random numbers
+  std::string_view more_keys = {};  // A tuple of further keys, each as name and database.
+  std::string_view arguments = {};  // The rule's arguments, encoded as a tuple.
+  std::string_view value = {};      // One more argument, kept out of the tuple to avoid a copy.
+  uint64_t seed = 0;                // The seed for the rule's random numbers, or 0 to draw a seed.
   Ack ack = Ack::kMemory;
-  // Of a kWait: the write. Of others, unless it is empty: the end of the log from which
-  // their versions were read. They are applied only if the master's log has that record.
+  // For kWait, the position of the write to wait for. For other kinds, either empty or the end of
+  // the log at which the caller read the versions that the command compares. The command is then
+  // applied only if the master's log contains that record.
   LogPosition receipt = {};
 
-  // These two are not sent.
+  // `timeout` and `wait` are not sent over the wire.
   absl::Duration timeout = {};
-  absl::Duration wait = {};  // how long to try again while the result is empty
+  absl::Duration wait = {};  // How long to keep retrying while the result is empty.
 
   static auto Members(auto& self) {
     return std::tie(self.kind, self.rule.number, self.key.name, self.key.database, self.more_keys,
@@ -154,12 +161,12 @@ struct Command {
   }
 };
 
-// A Command with the bytes of its tuples. It still does not own `key` and `value`.
+// A Command that owns the bytes of `arguments` and `more_keys`. It does not own `key` and `value`.
 class Request {
  public:
   template <typename... Arguments>
   explicit Request(const Command& command, const Arguments&... arguments)
-      // Member by member, so that g++ builds it here and not in a temporary.
+      // Copying member by member makes g++ build the command in place instead of in a temporary.
       : command_{command.kind,      command.rule,    command.key,  command.more_keys,
                  command.arguments, command.value,   command.seed, command.ack,
                  command.receipt,   command.timeout, command.wait} {
@@ -172,7 +179,7 @@ class Request {
     arguments_bytes_ = bytes_.size();
   }
   void AddKey(const KeyName& key) { TupleWriter<>(bytes_).Add(key.name, key.database); }
-  // Valid until this request is changed or moved.
+  // The returned command is valid until this request is changed or moved.
   Command& command() {
     command_.arguments = command_.more_keys = bytes_.view();
     command_.arguments.remove_suffix(bytes_.size() - arguments_bytes_);
@@ -190,17 +197,17 @@ class Request {
 struct Outcome {
   SmallBuffer<128> tuple;
   Receipt receipt;
-  // It has taken something away that must reach the caller.
+  // True if the command removed data, such as a list element, that must reach the caller.
   bool popped = false;
 
-  // Converts it to the result of a call.
+  // Decodes this outcome into the result type of an API call.
   template <typename Result>
   Result As() const {
     Result result{};
     ReadInto(result);
     return result;
   }
-  // Likewise, without moving it.
+  // Like As(), but decodes directly into a StatusOr, which saves a move.
   template <typename Result>
   absl::StatusOr<Result> AsStatusOr() const {
     absl::StatusOr<Result> result(kInPlace);
@@ -209,7 +216,7 @@ struct Outcome {
   }
 
  private:
-  // requests.h has the exceptions.
+  // requests.h specializes this function for result types that are decoded differently.
   template <typename Result>
   void ReadInto(Result& result) const {
     if constexpr (requires { result.receipt; }) {

@@ -1,5 +1,6 @@
-// The commands of the calls that WriteCommands, Async and Batch have in
-// common, and their results. The rules are in engine/types/string.cc and key.cc.
+// Builds the commands for the calls that WriteCommands, Async and Batch have in common, and decodes
+// their results. The functions that execute the commands are called rules, and are in
+// engine/types/string.cc and key.cc.
 #ifndef VIGIL_ENGINE_COMMAND_REQUESTS_H_
 #define VIGIL_ENGINE_COMMAND_REQUESTS_H_
 
@@ -26,7 +27,7 @@ Command CommandOf(RuleId rule, const Options& options, std::string_view key = {}
           .timeout = options.timeout};
 }
 
-// The *expiry* of a rule: each is left out if it is infinite.
+// The expiry argument of a rule: a time to live and an absolute time. Each is nullopt if infinite.
 using ExpiryArgument = std::pair<std::optional<absl::Duration>, std::optional<absl::Time>>;
 inline ExpiryArgument Expiry(absl::Duration ttl, absl::Time at = absl::InfiniteFuture()) {
   return std::pair(ttl == absl::InfiniteDuration() ? std::nullopt : std::optional(ttl),
@@ -35,7 +36,7 @@ inline ExpiryArgument Expiry(absl::Duration ttl, absl::Time at = absl::InfiniteF
 
 inline Request SetRequest(std::string_view key, std::string_view value, const SetOptions& options) {
   Request request(CommandOf("string.set", options, key, value));
-  // Otherwise all arguments are zero, and need not be written.
+  // Omit the arguments if all options have their defaults, because missing arguments read as zero.
   if (options.when != When::kAlways || options.if_version || options.return_previous ||
       options.keep_ttl || options.ttl != absl::InfiniteDuration() ||
       options.expires_at != absl::InfiniteFuture()) [[unlikely]] {
@@ -103,7 +104,8 @@ inline Request WaitRequest(const LogPosition& receipt, Ack ack, absl::Duration t
   return Request(
       {.kind = Command::Kind::kWait, .ack = ack, .receipt = receipt, .timeout = timeout});
 }
-// `read_at`: see CallAt in vigil/internal/hooks.h.
+// Builds a call of the stored procedure `name`. If `argument` contains key versions, `read_at` is
+// the log position at which they were read (see CallAt in vigil/internal/hooks.h).
 inline Request CallRequest(std::string_view name, absl::Span<const KeyName> keys,
                            std::string_view argument, const CallOptions& options,
                            const LogPosition& read_at = {}) {
@@ -117,7 +119,8 @@ inline Request CallRequest(std::string_view name, absl::Span<const KeyName> keys
   return request;
 }
 
-// The rules that a Batch can have all return the front of an OperationResult.
+// These specializations decode an Outcome into the result types of the API. Several of them go
+// through OperationResult, because the commands that a Batch can contain return its leading fields.
 template <>
 inline void Outcome::ReadInto(SetResult& result) const {
   TupleReader in(tuple.view());

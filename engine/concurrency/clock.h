@@ -1,4 +1,4 @@
-// Points in time as values, and Clock, the only way to read the time.
+// Types for points in time, and Clock, which is the only way to read the time.
 //
 // Monotonic and wall-clock time are different types, so a time-out can never be
 // computed from a clock that jumps. Pure classes (cores) take times as
@@ -21,7 +21,7 @@ struct MonoTime {
   static constexpr MonoTime InfiniteFuture() { return {INT64_MAX}; }
 
   friend constexpr auto operator<=>(const MonoTime&, const MonoTime&) = default;
-  // Saturates: a deadline of "now + forever" is never in the past.
+  // The sum saturates, so a deadline of "now + forever" never overflows into the past.
   friend MonoTime operator+(MonoTime t, absl::Duration d) {
     const int64_t add = absl::ToInt64Nanoseconds(d);
     int64_t sum = 0;
@@ -42,7 +42,7 @@ struct WallTime {
   friend constexpr auto operator<=>(const WallTime&, const WallTime&) = default;
 };
 
-// An expiry as the API shows it. Zero means never.
+// Converts a stored expiry to the API's form. Zero means never, and becomes InfiniteFuture().
 inline absl::Time ToTime(WallTime expires_at) {
   return expires_at == WallTime{} ? absl::InfiniteFuture() : absl::FromUnixMillis(expires_at.ms);
 }
@@ -62,12 +62,13 @@ class SystemClock final : public Clock {
   WallTime Wall() const override;
 };
 
-// The monotonic clock, for code that keeps its deadlines as absl::Time. It begins at the wall
-// clock's time, and ignores that clock's steps. So it is good for durations only.
+// Returns the monotonic time as an absl::Time, for code that keeps its deadlines in that type. The
+// value starts at the wall-clock time but ignores later steps of the wall clock, so use it only to
+// measure durations.
 absl::Time SteadyNow();
 
-// The end of a time-out. Most calls never wait, so the clock is read only when one is about
-// to, and the time-out counts from then. Thread-compatible.
+// The moment at which a time-out expires. Most calls never wait, so the clock is not read until the
+// first call of at(), and the time-out counts from then. Thread-compatible.
 class Deadline {
  public:
   constexpr Deadline(MonoTime at = {}) : at_(at) {}  // NOLINT: a moment is a deadline.
@@ -79,7 +80,7 @@ class Deadline {
   }
 
  private:
-  mutable const Clock* clock_ = nullptr;  // null: at_ is known
+  mutable const Clock* clock_ = nullptr;  // Null once at_ has been computed.
   mutable MonoTime at_;
   absl::Duration timeout_;
 };

@@ -40,7 +40,8 @@ void Executor::Post(std::function<void()> task) {
     tasks_.push_back(std::move(task));
     if (!begun_) return;
   }
-  // Not under the lock: the thread needs it at once, and may get this core.
+  // Wake the worker after unlocking. The worker needs the lock at once, and may preempt this
+  // thread.
   worker->Wake();
 }
 
@@ -59,7 +60,7 @@ void Executor::Begin() {
 }
 
 void Executor::Stop() {
-  // Destroyed under no lock: they may hold the application's objects.
+  // The dropped tasks are destroyed outside the lock, because they may own application objects.
   std::deque<std::function<void()>> dropped;
   std::multimap<MonoTime, std::function<void()>> dropped_later;
   std::vector<std::shared_ptr<Worker>> workers;

@@ -1,12 +1,12 @@
-// Executor: a queue of tasks, and the threads that run them. The threads begin when they
-// are needed, and end when they are idle (worker.h). With one thread, the tasks run in
-// order: so a node calls the application back, and a callback that takes its time delays
-// only other callbacks. With several, a task that waits holds up no other.
+// Executor is a queue of tasks with the threads that run them. Threads start on demand and exit
+// when idle (worker.h). With one thread, tasks run in order. A node runs the application's
+// callbacks this way, so a slow callback delays only other callbacks. With several threads, a
+// blocked task does not delay other tasks.
 //
-// Until Stop() no task is dropped, so whoever posts tasks must bound how many wait.
+// No task is dropped before Stop(), so callers must limit the number of queued tasks.
 //
-// Thread-safety: thread-safe. Tasks run, and are destroyed, under no lock.
-// Invariant: for n waiting tasks, the first n idle workers have been woken.
+// Thread-safety: thread-safe. No lock is held while a task runs or is destroyed.
+// Invariant: if n tasks are queued, the first n idle workers have been woken.
 #ifndef VIGIL_ENGINE_CONCURRENCY_EXECUTOR_H_
 #define VIGIL_ENGINE_CONCURRENCY_EXECUTOR_H_
 
@@ -27,11 +27,11 @@
 namespace vigil {
 
 struct ExecutorOptions {
-  const char* thread = "vigil-callback";  // the name of its threads
+  const char* thread = "vigil-callback";  // The name of the executor's threads.
   size_t threads_max = 1;
   // Whether TryPost() accepts a task that has to wait for a thread.
   bool queues = true;
-  // Otherwise no task runs before Begin().
+  // If false, no task runs until Begin() is called.
   bool begun = true;
   ExceptionBarrier exceptions = {};
 };
@@ -41,22 +41,23 @@ class Executor {
   explicit Executor(ExecutorOptions options = {});
   ~Executor() { Stop(); }
 
-  // An error means that `task` will not run. kResourceExhausted: there is no
-  // thread for it. kCancelled: Stop() was called.
+  // Queues `task`. After an error the task will not run. Returns kResourceExhausted if no thread is
+  // available, and kCancelled if Stop() was called.
   absl::Status TryPost(std::function<void()> task);
   // Waits for the running tasks, and destroys the others without running them.
   // Idempotent.
   void Stop();
   size_t waiting() const;
-  // A task must not throw: it calls the application behind this.
+  // Returns the barrier that catches and logs exceptions. A task must not throw, so it must call
+  // application code through this barrier.
   const ExceptionBarrier& exceptions() const { return options_.exceptions; }
 
-  // The rest is for an executor with one thread. While the system refuses that
-  // thread, tasks wait for a Retry().
+  // The remaining methods are for an executor with one thread. If that thread cannot be started,
+  // tasks stay queued until Retry() succeeds.
   void Post(std::function<void()> task);
   void PostAfter(absl::Duration delay, std::function<void()> task);
   void Begin();
-  // As those of Worker.
+  // These methods forward to the executor's only Worker (see worker.h).
   absl::Status Hold() { return first_->Hold(); }
   void Release() { first_->Release(); }
   bool Retry() { return first_->Retry(); }
@@ -64,7 +65,7 @@ class Executor {
 
  private:
   void AddWorker() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // The step of workers_[number].
+  // Runs tasks until the queue is empty. This is the step function of workers_[number].
   MonoTime Run(size_t number);
   void TakeDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
@@ -75,9 +76,10 @@ class Executor {
   bool begun_ ABSL_GUARDED_BY(mu_) = options_.begun;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<std::shared_ptr<Worker>> workers_ ABSL_GUARDED_BY(mu_);
-  // Those that are in no task, the warmest first.
+  // The indexes of the workers that are not running a task, most recently active first.
   std::vector<size_t> idle_ ABSL_GUARDED_BY(mu_);
-  // Shared with Post(): its task may end this object before it has returned.
+  // The same worker as workers_[0]. Post() copies this pointer, because the posted task may destroy
+  // the executor before Post() returns.
   std::shared_ptr<Worker> first_;
 };
 

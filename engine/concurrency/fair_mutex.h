@@ -1,12 +1,12 @@
-// FairMutex: a mutex that a busy thread cannot keep from the others.
+// FairMutex is a mutex that does not let a busy thread starve other threads.
 //
-// A thread that unlocks a Mutex can lock it again before a sleeper has woken up, and
-// may do so a thousand times in a row. Here it may overtake for half a millisecond,
-// and then queues behind the sleeper. That is eventual fairness, as in Go's sync.Mutex;
-// strict turns would cost a switch of threads for each of them.
+// A thread that unlocks a plain Mutex can lock it again before a sleeping waiter has woken up, and
+// may do so a thousand times in a row. With FairMutex, the thread may overtake the waiter for half
+// a millisecond, and must then queue behind it. This is eventual fairness, as in Go's sync.Mutex.
+// Strict FIFO order would cost a context switch for each acquisition.
 //
-// The lock itself is Drepper's ("Futexes are tricky", 2011). Inlined, it takes a tenth of the
-// instructions of a std::mutex.
+// The locking algorithm is from Drepper, "Futexes are tricky" (2011). When inlined, it takes a
+// tenth of the instructions of a std::mutex.
 #ifndef VIGIL_ENGINE_CONCURRENCY_FAIR_MUTEX_H_
 #define VIGIL_ENGINE_CONCURRENCY_FAIR_MUTEX_H_
 
@@ -27,7 +27,8 @@ class ABSL_LOCKABLE FairMutex {
   void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
     if (!TryLock()) LockSlowly();
   }
-  // For the order of locks it counts as Lock(), which its callers go on to if it fails.
+  // ThreadSanitizer's lock-order check treats TryLock() like Lock(), because callers fall back to
+  // Lock() when TryLock() fails.
   bool TryLock() ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true) {
     const bool taken = !Starving() && TakeIfFree();
     if (kThreadSanitizer && taken) AnnotateLocked(this);
@@ -38,7 +39,8 @@ class ABSL_LOCKABLE FairMutex {
     if (word_.exchange(kFree, std::memory_order_release) == kAwaited) FutexWake(word_);
   }
 
-  // Whether a thread is waiting for the mutex; and whether for too long.
+  // Contended() returns true if a thread is waiting for the mutex. Starving() returns true if a
+  // waiter has slept for longer than kPatience.
   bool Contended() const { return waiting_ > 0; }
   bool Starving() const {
     const Time since = asleep_since_.load(std::memory_order_relaxed);

@@ -20,11 +20,11 @@ std::optional<FileIdentity> IdentityOf(int descriptor) {
   return FileIdentity{found.st_dev, found.st_ino};
 }
 
-// The descriptors that a child closes. The lock is held during a fork, so that
-// the child gets the table whole.
+// The table of descriptors that a forked child closes. The lock is held during fork(), so that the
+// child gets a consistent table.
 class ClosedOnFork {
  public:
-  // Never destroyed: threads may run while the process exits.
+  // The table is never destroyed, because threads may still run while the process exits.
   static ClosedOnFork& Get() {
     static ClosedOnFork* const table = new ClosedOnFork;
     return *table;
@@ -66,7 +66,7 @@ ForkDetector::ForkDetector() {
   constructed_in_ = generation_.load(std::memory_order_relaxed);
 }
 
-// A shared libvigil exports this and CloseOnFork for the Redis port.
+// The shared libvigil exports this function and CloseOnFork, because the Redis port calls them.
 [[gnu::visibility("default")]] absl::Status OpenedBeforeFork() {
   return absl::FailedPreconditionError(
       "this node was opened before fork(), and works in the parent process only; nothing was "

@@ -1,4 +1,4 @@
-// What a forked child must not use, destroy or keep.
+// Tools that keep a forked child from using, destroying or holding on to its parent's resources.
 //
 // fork() copies the memory and the descriptors, but only the thread that calls
 // it. A lock that another thread held stays locked in the child for ever, and a
@@ -16,7 +16,7 @@
 
 namespace vigil {
 
-// Tells whether it was constructed in another process, and copied by a fork.
+// Detects whether this object was constructed in a parent process and copied by fork().
 class ForkDetector {
  public:
   ForkDetector();
@@ -24,7 +24,7 @@ class ForkDetector {
   bool forked() const { return generation_.load(std::memory_order_relaxed) != constructed_in_; }
 
  private:
-  // One more in each child than in its parent.
+  // Counts forks: a child's value is its parent's value plus one.
   static inline constinit std::atomic<uint32_t> generation_{0};
   uint32_t constructed_in_;
 };
@@ -49,7 +49,7 @@ class ProcessLocal {
   };
 };
 
-// The kFailedPrecondition with which a node answers in a forked child.
+// Returns the kFailedPrecondition error that a node reports when it is used in a forked child.
 absl::Status OpenedBeforeFork();
 
 // Makes every forked child close its copy of `descriptor`, as O_CLOEXEC does at
@@ -57,8 +57,8 @@ absl::Status OpenedBeforeFork();
 // after its parent has died. Another file that gets the number later is left
 // alone.
 void CloseOnFork(int descriptor);
-// Undoes that. Needed before a file is closed that can be opened again; not for
-// a socket.
+// Undoes CloseOnFork(). Call it before closing a file that may be opened again. A socket does not
+// need this call.
 void CancelCloseOnFork(int descriptor);
 
 }  // namespace vigil

@@ -28,7 +28,7 @@ bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value, MonoTime deadl
   const timespec until{.tv_sec = deadline.ns / 1'000'000'000,
                        .tv_nsec = deadline.ns % 1'000'000'000};
   const bool forever = deadline == MonoTime::InfiniteFuture();
-  // The form of FUTEX_WAIT whose deadline is absolute and monotonic.
+  // Unlike FUTEX_WAIT, FUTEX_WAIT_BITSET takes an absolute deadline on the monotonic clock.
   const long slept =
       syscall(SYS_futex, LowHalf(word), FUTEX_WAIT_BITSET | FUTEX_PRIVATE_FLAG,
               static_cast<uint32_t>(value), forever ? nullptr : &until, nullptr, bits);

@@ -1,9 +1,8 @@
-// Futex: sleep until a word in memory changes (Linux, futex(2)).
+// Lets a thread sleep until a word in memory changes (Linux, futex(2)).
 //
-// The kernel compares only 32 bits, here the low half of the word. So a thread
-// sleeps on if exactly 2^32 changes happen between its check and its sleep.
-// Even at one change per nanosecond, it would have to be off the processor for
-// four seconds.
+// The kernel compares only the low 32 bits of the word. So a thread misses its wake-up if exactly
+// 2^32 changes happen between its check and its sleep. Even at one change per nanosecond, the
+// thread would have to be descheduled for four seconds.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_CONCURRENCY_FUTEX_H_
@@ -16,13 +15,12 @@
 
 namespace vigil {
 
-// Threads may wait for different things: each sleeps with a set of bits, and a wake-up
-// names the bits that it is for. REQUIRES: neither set is empty.
+// Threads may wait for different events on one word. Each thread sleeps with a bit mask, and a
+// wake-up affects only threads whose mask overlaps its own. REQUIRES: neither mask is zero.
 inline constexpr uint32_t kAllFutexBits = ~uint32_t{0};
 
-// Sleeps if `word` equals `value`. Returns false when `deadline` (SystemClock)
-// has passed. Otherwise returns true, perhaps for no reason: test the condition
-// again.
+// Sleeps if `word` equals `value`. Returns false if `deadline` (on SystemClock) has passed, and
+// true otherwise. Wake-ups may be spurious, so the caller must test its condition again.
 bool FutexWait(const std::atomic<uint64_t>& word, uint64_t value, MonoTime deadline,
                uint32_t bits = kAllFutexBits);
 

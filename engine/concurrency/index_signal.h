@@ -1,14 +1,12 @@
-// IndexSignal: a Signal (signal.h) for an index that grows, where each thread
-// waits for an index of its own. A notification wakes only the threads that it
-// concerns: if 64 writers wait for a commit, it wakes the ten whose records are
-// committed.
+// IndexSignal is like Signal (signal.h), but each thread waits for a growing index to reach a value
+// of its own. A notification wakes only the threads whose values were reached. If 64 writers wait
+// for a commit and ten of their records are committed, only those ten writers wake up.
 //
 //   for (uint64_t seen = s.Seen(); !done(); seen = s.Seen()) {
 //     if (!s.WaitPast(seen, deadline, index)) return TimedOut();
 //   }
 //
-// Threads whose indexes differ by a multiple of 31 are woken together,
-// sometimes in vain.
+// Threads whose indexes differ by a multiple of 31 are woken together, so wake-ups may be spurious.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_CONCURRENCY_INDEX_SIGNAL_H_
@@ -26,9 +24,9 @@ class IndexSignal {
  public:
   uint64_t Seen() const { return sequence_.load(std::memory_order_seq_cst); }
 
-  // Wakes all threads: something other than the index has changed.
+  // Wakes all threads. Call it when something other than the index has changed.
   void Notify() { Wake(kAllFutexBits); }
-  // The index has grown from `from` to `to`.
+  // Wakes the threads that wait for an index in (from, to].
   void Notify(uint64_t from, uint64_t to) {
     if (to - from >= kNumberBits) return Wake(kAllFutexBits);
     uint32_t bits = kAnyBit;
@@ -36,12 +34,12 @@ class IndexSignal {
     Wake(bits);
   }
 
-  // Like Signal::WaitPast, but only notifications that concern `index` wake the
-  // thread. It may also return true for others: test the condition again.
+  // Like Signal::WaitPast, but only notifications that cover `index` wake the thread. The call may
+  // also return true after other notifications, so the caller must test its condition again.
   bool WaitPast(uint64_t seen, MonoTime deadline, uint64_t index) {
     return Wait(seen, deadline, BitOf(index));
   }
-  // Likewise, but every notification wakes the thread.
+  // Like the overload above, but every notification wakes the thread.
   bool WaitPast(uint64_t seen, MonoTime deadline) { return Wait(seen, deadline, kAnyBit); }
 
  private:
@@ -49,7 +47,8 @@ class IndexSignal {
   static constexpr uint32_t kAnyBit = uint32_t{1} << kNumberBits;
   static uint32_t BitOf(uint64_t index) { return uint32_t{1} << (index % kNumberBits); }
 
-  // Wake sees the waiter, or the waiter sees the new sequence, as in Signal.
+  // Wakes the threads whose bit is in `bits`, but skips the system call if no thread waits. No
+  // wake-up is lost: either Wake() sees the waiter, or the waiter sees the new sequence number.
   void Wake(uint32_t bits) {
     sequence_.fetch_add(1, std::memory_order_seq_cst);
     if (waiters_.load(std::memory_order_seq_cst) == 0) return;

@@ -1,11 +1,9 @@
-// Limit: how long an operation may take: until a deadline, or until a stop is
-// requested.
+// A Limit ends a long operation at a deadline, or when a stop is requested.
 //
-// The operation checks its limit between its steps. A step that is blocked in
-// the kernel, because a disk does not answer, cannot be interrupted: the limit
-// is seen only when the disk answers.
+// The operation checks its limit between steps. A step that is blocked in the kernel on an
+// unresponsive disk cannot be interrupted, so the limit takes effect only when the disk responds.
 //
-// Time: the machine's monotonic clock. Thread-safety: copies are values.
+// Time: the machine's monotonic clock. Thread-safety: each thread may use its own copy.
 #ifndef VIGIL_ENGINE_CONCURRENCY_LIMIT_H_
 #define VIGIL_ENGINE_CONCURRENCY_LIMIT_H_
 
@@ -26,7 +24,8 @@ struct Limit {
     return {.deadline = SystemClock().Mono() + timeout, .stop = std::move(stop)};
   }
 
-  // kCancelled: a stop was requested. kDeadlineExceeded: the deadline passed.
+  // Returns kCancelled if a stop was requested, kDeadlineExceeded if the deadline has passed, and
+  // OK otherwise.
   absl::Status Check() const {
     if (stop.stop_requested()) return absl::CancelledError("the operation was cancelled");
     if (SystemClock().Mono() >= deadline)

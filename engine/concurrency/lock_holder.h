@@ -1,4 +1,4 @@
-// LockHolder: a transaction that was seen to hold locks. A plain value.
+// LockHolder describes a transaction that was observed to hold locks.
 #ifndef VIGIL_ENGINE_CONCURRENCY_LOCK_HOLDER_H_
 #define VIGIL_ENGINE_CONCURRENCY_LOCK_HOLDER_H_
 
@@ -9,8 +9,10 @@
 namespace vigil {
 
 struct LockHolder {
-  uint64_t id = 0;            // of one run of its body; never used again
-  absl::Duration busy_after;  // how long that run may take
+  uint64_t id = 0;  // Identifies one run of the transaction's body. Never reused.
+  // How long the run may hold its locks before the node counts as busy. A node that stays busy
+  // counts as down (replication/watchdog.h).
+  absl::Duration busy_after;
 };
 
 }  // namespace vigil

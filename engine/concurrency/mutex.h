@@ -1,7 +1,7 @@
-// Mutex, MutexLock and CondVar: std's, with Abseil's thread-safety annotations.
+// Mutex, MutexLock and CondVar wrap the standard types with Abseil's thread-safety annotations.
 //
-// Not absl::Mutex: Debian's Abseil is not instrumented, so ThreadSanitizer would
-// see no lock at all and report every guarded access as a race.
+// We avoid absl::Mutex because Debian's Abseil is not instrumented. ThreadSanitizer would see no
+// lock at all, and would report every guarded access as a race.
 #ifndef VIGIL_ENGINE_CONCURRENCY_MUTEX_H_
 #define VIGIL_ENGINE_CONCURRENCY_MUTEX_H_
 
@@ -16,13 +16,14 @@
 
 namespace vigil {
 
-// Calls try_lock() for a short while. Most locks here are held for one lookup, some
-// for a few microseconds: less than it costs to sleep and be woken.
+// Calls try_lock() repeatedly for a short time, and returns true if it succeeded. Most locks here
+// are held for one lookup, or at most a few microseconds, so spinning is cheaper than sleeping.
 template <typename TryLock>
 bool SpinToLock(TryLock try_lock) {
-  // By the clock: a pause takes 3 cycles on one processor, 140 on another.
+  // The spin is limited by time, because a pause instruction takes 3 to 140 cycles depending on the
+  // processor.
   constexpr std::chrono::microseconds kSpin{50};
-  constexpr int kPausesMax = 512;  // between two tries
+  constexpr int kPausesMax = 512;  // The maximum number of pauses between two attempts.
   const auto end = std::chrono::steady_clock::now() + kSpin;
   for (int pauses = 1; std::chrono::steady_clock::now() < end;
        pauses = std::min(2 * pauses, kPausesMax)) {
@@ -47,7 +48,8 @@ class ABSL_LOCKABLE Mutex {
   void Lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() {
     if constexpr (kThreadSanitizer) {
       CheckLockOrder(&mu_);
-      return mu_.lock();  // it learns no order from try_lock()
+      // Do not spin, because ThreadSanitizer learns no lock order from try_lock().
+      return mu_.lock();
     }
     if (!mu_.try_lock() && !SpinToLock([this] { return mu_.try_lock(); })) mu_.lock();
   }
@@ -81,7 +83,7 @@ class CondVar {
     lock.release();
   }
 
-  // Returns false when `deadline`, of SystemClock, has passed.
+  // Returns false if `deadline` (on SystemClock) has passed.
   bool WaitUntil(Mutex& mu, MonoTime deadline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
     if (deadline == MonoTime::InfiniteFuture()) {
       Wait(mu);

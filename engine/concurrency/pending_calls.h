@@ -1,7 +1,7 @@
-// PendingCalls: the calls that wait for an answer, by number. Their result, a time-out and
-// the end of their owner race for each; the first of these answers it.
+// PendingCalls tracks numbered calls that are waiting for an answer. A call is answered by
+// whichever comes first: its result, its time-out, or Close().
 //
-// Thread-safety: thread-safe. `done` is called, and destroyed, under no lock.
+// Thread-safety: thread-safe. No lock is held while a `done` callback runs or is destroyed.
 // Invariant: each call is answered exactly once, by Close() at the latest.
 #ifndef VIGIL_ENGINE_CONCURRENCY_PENDING_CALLS_H_
 #define VIGIL_ENGINE_CONCURRENCY_PENDING_CALLS_H_
@@ -27,8 +27,8 @@ class PendingCalls {
 
   explicit PendingCalls(size_t calls_max = SIZE_MAX) : calls_max_(calls_max) {}
 
-  // Returns the number of the call. Returns 0 if it has answered the call with an
-  // error: too many are waiting, or Close() was called.
+  // Registers a call, and returns its number. If too many calls are waiting or Close() was called,
+  // passes an error to `done` and returns 0.
   uint64_t Add(Done done, MonoTime deadline = MonoTime::InfiniteFuture()) {
     absl::Status refusal;
     {
@@ -54,7 +54,8 @@ class PendingCalls {
     if (call) call.mapped().done(std::move(result));
   }
 
-  // Answers `why` to the calls that are due by `now`. Returns whether others still wait.
+  // Fails each call whose deadline is at or before `now` with the error `why`. Returns true if
+  // other calls are still waiting.
   bool Expire(MonoTime now, const absl::Status& why) {
     std::vector<uint64_t> due;
     bool others = false;
@@ -69,7 +70,7 @@ class PendingCalls {
     return others;
   }
 
-  // Answers `why` to all calls, also to later ones. Idempotent.
+  // Fails all pending and future calls with the error `why`. Idempotent.
   void Close(const absl::Status& why) {
     {
       const MutexLock lock(mu_);

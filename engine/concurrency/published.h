@@ -1,9 +1,9 @@
-// Published<T>: a value that is read very often, and changes a few times in the life of a process.
+// Published<T> holds a value that is read very often, and changes only a few times per process.
 //
-// Read-copy-update without reclamation: a reader pays one load, and keeps a consistent value for as
-// long as it likes. So each distinct value stays in memory.
+// It uses read-copy-update without reclamation. A read costs one load, and the reader may keep the
+// value for as long as it likes. In exchange, every distinct value stays in memory.
 //
-// Thread-safety: get() from any thread; Set() has one caller at a time.
+// Thread-safety: any thread may call get(). Only one thread at a time may call Set().
 #ifndef VIGIL_ENGINE_CONCURRENCY_PUBLISHED_H_
 #define VIGIL_ENGINE_CONCURRENCY_PUBLISHED_H_
 

@@ -12,7 +12,7 @@ constexpr absl::Duration kPauseWithoutMemory = absl::Milliseconds(10);
 }  // namespace
 
 Scheduler::~Scheduler() {
-  std::vector<Thread> threads;  // joined under no lock
+  std::vector<Thread> threads;  // Declared first, so the threads are joined after unlocking.
   MutexLock lock(mu_);
   stopped_ = true;
   threads.swap(threads_);
@@ -22,7 +22,8 @@ Scheduler::~Scheduler() {
 absl::Status Scheduler::Add(Job& job) {
   MutexLock lock(mu_);
   if (threads_.size() < threads_max_ && threads_.size() <= jobs_.size()) {
-    threads_.reserve(threads_max_);  // a failure later would join under the lock
+    // Reserve first. If push_back() threw, the new thread would be joined under the lock.
+    threads_.reserve(threads_max_);
     auto thread = Thread::Start(name_, [this] { Run(); });
     if (!thread.ok() && threads_.empty()) return thread.status();
     if (thread.ok()) threads_.push_back(*std::move(thread));
@@ -73,7 +74,7 @@ Scheduler::Job* Scheduler::AwaitJob() {
     job->due_ = kIdle;
     job->runner_ = std::this_thread::get_id();
     if (job->slow_) ++slow_steps_;
-    changed_.NotifyOne();  // another thread must watch the clock now
+    changed_.NotifyOne();  // Wake another thread to take over the wait for the next job.
     return job;
   }
   return nullptr;

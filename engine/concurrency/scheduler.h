@@ -1,12 +1,14 @@
-// Scheduler: runs any number of recurring steps on a few threads. A Job is to it what a Worker
-// (worker.h) is to a thread of its own: its step runs when it is woken, or when its time has come.
+// Scheduler runs any number of recurring jobs on a few threads. A Job is like a Worker (worker.h)
+// without a thread of its own: its step function runs when the job is woken or becomes due.
 //
-// The job that has been due longest runs first. But jobs whose last step was slow get only half of
-// the threads, so that however many of them wait for dead hosts, the others do not wait for them.
+// The job that has been due longest runs first. Jobs whose last step was slow may use only half of
+// the threads, so jobs that wait for dead hosts cannot delay the other jobs.
 //
-// Time: the machine's monotonic clock. To choose a job takes a look at each.
-// Thread-safety: thread-safe. The steps of one job run one after the other, under no lock.
-// Lifetime: it outlives its jobs. A thread begins with each job, up to `threads_max`, and stays.
+// Time: the machine's monotonic clock. Choosing the next job takes time linear in the number of
+// jobs.
+// Thread-safety: thread-safe. The steps of one job never overlap, and run without a lock held.
+// Lifetime: the scheduler must outlive its jobs. Each new job starts a thread, up to `threads_max`.
+// The threads run until the scheduler is destroyed.
 #ifndef VIGIL_ENGINE_CONCURRENCY_SCHEDULER_H_
 #define VIGIL_ENGINE_CONCURRENCY_SCHEDULER_H_
 
@@ -26,10 +28,11 @@ namespace vigil {
 
 class Scheduler {
  public:
-  // Returns when it must run again even if it is not woken, or kIdle.
+  // A step returns the time at which it must run again even without a Wake(), or kIdle.
   using Step = std::function<MonoTime()>;
   static constexpr MonoTime kIdle = MonoTime::InfiniteFuture();
-  // Longer than a few round trips between continents, and shorter than a time-out.
+  // A step that takes this long counts as slow. The value is longer than a few round trips between
+  // continents, and shorter than a time-out.
   static constexpr absl::Duration kSlowStep = absl::Milliseconds(500);
 
   class Job {
@@ -39,11 +42,13 @@ class Scheduler {
     Job(const Job&) = delete;
     Job& operator=(const Job&) = delete;
 
-    // Has the first step run. Call it once. kResourceExhausted: there is no thread.
+    // Schedules the first step. Call it once. Returns kResourceExhausted if the scheduler has no
+    // thread and cannot start one.
     absl::Status Start() { return scheduler_.Add(*this); }
-    // A step begins after it, unless the job is stopped. Does not block.
+    // Ensures that a step begins after this call, unless the job is stopped. Does not block.
     void Wake() { scheduler_.Wake(*this); }
-    // Waits for the running step, unless that is the caller. No other one begins. Idempotent.
+    // Prevents further steps, and waits for a running step unless called from that step.
+    // Idempotent.
     void Stop() { scheduler_.Remove(*this); }
 
    private:
@@ -51,9 +56,9 @@ class Scheduler {
 
     Scheduler& scheduler_;
     const Step step_;
-    // The rest is under the scheduler's lock.
+    // The scheduler's mutex guards the remaining fields.
     MonoTime due_ = kIdle;
-    std::thread::id runner_;  // none: it is in no step
+    std::thread::id runner_;  // The thread that is running the step, if any.
     bool slow_ = false;
   };
 
@@ -65,18 +70,18 @@ class Scheduler {
   void Wake(Job& job);
   void Remove(Job& job);
   void Run();
-  // Null: the scheduler ends.
+  // Waits until a job is due, and returns it. Returns null if the scheduler is being destroyed.
   Job* AwaitJob();
-  // Of those that may begin a step, the one that is due first; or null.
+  // Returns the job that is due first among the jobs that may begin a step, or null if none may.
   Job* Earliest() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   const char* const name_;
   const size_t threads_max_;
   Mutex mu_;
-  CondVar changed_;  // for the threads
+  CondVar changed_;  // Wakes the scheduler's threads when the schedule changes.
   CondVar step_ended_;
   std::vector<Job*> jobs_ ABSL_GUARDED_BY(mu_);
-  size_t slow_steps_ ABSL_GUARDED_BY(mu_) = 0;  // that are running
+  size_t slow_steps_ ABSL_GUARDED_BY(mu_) = 0;  // The number of slow jobs now running.
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Thread> threads_ ABSL_GUARDED_BY(mu_);
 };

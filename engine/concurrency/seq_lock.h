@@ -26,8 +26,8 @@ class SeqLock {
     ++sequence_;
   }
 
-  // False: a Store() is under way, and `value` is nonsense. Do not spin then: its thread may
-  // have no core.
+  // Returns false if a Store() was in progress, in which case `value` is garbage. The caller should
+  // not spin, because the storing thread may be descheduled.
   bool TryLoad(T& value) const {
     const uint64_t before = sequence_;
 #pragma GCC unroll 8

@@ -30,8 +30,8 @@ class Signal {
 
   void Notify() {
     if ((word_.fetch_add(kStep) & kAsleep) == 0) return;
-    // Cleared here and not by the sleepers: while they wait for a core, further
-    // notifications need no system call.
+    // Clear kAsleep here rather than in the woken threads, so that further notifications need no
+    // system call while those threads wait to be scheduled.
     if ((word_.fetch_and(~kAsleep) & kAsleep) != 0) FutexWake(word_);
   }
 
@@ -40,15 +40,15 @@ class Signal {
   bool WaitPast(uint64_t seen, MonoTime deadline) {
     for (bool in_time = true; in_time && Seen() == seen;) {
       word_ |= kAsleep;
-      // Does not sleep if the count has moved, or the bit was cleared again.
+      // FutexWait does not sleep if the count has changed, or if kAsleep was cleared again.
       in_time = FutexWait(word_, seen * kStep + kAsleep, deadline);
     }
     return Seen() != seen;
   }
 
  private:
-  static constexpr uint64_t kAsleep = 1;  // a thread may be sleeping
-  static constexpr uint64_t kStep = 2;    // of the count of notifications
+  static constexpr uint64_t kAsleep = 1;  // This bit is set if a thread may be sleeping.
+  static constexpr uint64_t kStep = 2;    // The higher bits count the notifications.
 
   std::atomic<uint64_t> word_{0};
 };

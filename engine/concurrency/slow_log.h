@@ -1,6 +1,6 @@
-// SlowLog: the latest calls that were slow, as Redis' SLOWLOG. The engine has one
-// of its operations, and a Redis port one of its commands. The owner decides what
-// is slow. An `Entry` has a member `id`, which rises by one.
+// SlowLog keeps the most recent slow calls, like Redis' SLOWLOG. The engine has a log for its
+// operations, and each Redis port has a log for its commands. The owner decides what counts as
+// slow. `Entry` must have a member `id`, which gets consecutive numbers.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_CONCURRENCY_SLOW_LOG_H_
@@ -19,7 +19,7 @@ namespace vigil {
 template <typename Entry>
 class SlowLog {
  public:
-  // Sets the id, and keeps the newest `length_max` entries.
+  // Adds `entry` with the next id, and keeps only the newest `length_max` entries.
   void Add(Entry entry, size_t length_max) {
     const MutexLock lock(mu_);
     entry.id = next_id_++;
@@ -31,7 +31,7 @@ class SlowLog {
     if (entries_.size() > length_max) entries_.resize(length_max);
   }
 
-  // Newest first.
+  // Returns the entries, newest first.
   std::vector<Entry> entries() const {
     const MutexLock lock(mu_);
     return {entries_.begin(), entries_.end()};

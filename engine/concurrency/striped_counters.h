@@ -41,7 +41,7 @@ class StripedCounters {
   }
 
  private:
-  // 128: the processor fetches lines of 64 bytes in pairs.
+  // Rows are aligned to 128 bytes, because the processor fetches 64-byte cache lines in pairs.
   struct alignas(128) Row {
     std::array<std::atomic<uint64_t>, kCounters> of{};
   };

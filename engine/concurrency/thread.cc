@@ -18,8 +18,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kStartAgainAfter{10};
 
-// While it lives, this thread and those that it starts take no signals, except
-// the ones that a thread causes itself, and a profiler's.
+// Blocks signals on the current thread while this object lives. Threads that are started meanwhile
+// inherit the mask. SIGPROF and signals that a thread causes itself stay unblocked.
 class SignalsBlocked {
  public:
   SignalsBlocked() {
@@ -36,7 +36,8 @@ class SignalsBlocked {
   sigset_t before_;
 };
 
-// The result is not joinable if the system has refused; then `body` is kept.
+// Starts a thread that runs `body`. If the system refuses, returns a thread that is not joinable,
+// and leaves `body` unchanged.
 std::thread Spawn(const std::string& name, std::function<void()>& body) {
   std::shared_ptr<std::function<void()>> held;
   const SignalsBlocked inherited;
@@ -44,7 +45,8 @@ std::thread Spawn(const std::string& name, std::function<void()>& body) {
     held = std::make_shared<std::function<void()>>(std::move(body));
     return std::thread([name = name.substr(0, 15), held] {
       pthread_setname_np(pthread_self(), name.c_str());
-      // The last resort. A body that has more to do catches it itself.
+      // Catch std::bad_alloc as a last resort. A body that must continue after a failed allocation
+      // catches the exception itself.
       HadMemory(std::exchange(*held, nullptr));
     });
   } catch (const std::exception&) {
@@ -75,8 +77,8 @@ absl::StatusOr<Thread> Thread::Start(const std::string& name, std::function<void
                    "), so nothing was done; see ulimit -u, ulimit -v and pids.max"));
 }
 
-// Limits on threads are shared with other processes, so only trying tells. Not
-// with std::thread: it calls free(), and so takes an arena of malloc for good.
+// Thread limits are shared with other processes, so the only way to count is to start threads. This
+// function avoids std::thread, which calls free() and so permanently creates a malloc arena.
 size_t Thread::Available(size_t wanted) {
   sem_t may_end;
   sem_init(&may_end, 0, 0);

@@ -20,12 +20,14 @@ namespace vigil {
 class Thread {
  public:
   Thread() = default;
-  // `name` is cut to the 15 bytes that Linux keeps. While the system refuses
-  // another thread, this waits: to be late is better than to end the process.
+  // Starts a thread. `name` is truncated to Linux's limit of 15 bytes. If the system refuses a new
+  // thread, the constructor retries until it succeeds, because a delay is better than a crash.
   Thread(const std::string& name, std::function<void()> body);
-  // Returns kResourceExhausted instead. For work whose caller can be told.
+  // Like the constructor, but returns kResourceExhausted instead of retrying. Use it where the
+  // error can be reported to a caller.
   static absl::StatusOr<Thread> Start(const std::string& name, std::function<void()> body);
-  // For work that the caller can do itself, if this returns false. It does not throw.
+  // Returns false if no thread can be started, and never throws. Use it for work that the caller
+  // can do itself in that case.
   bool TryStart(const auto& name, const auto& body) {
     bool started = false;
     HadMemory([&] { started = Launch(name, body); });
@@ -42,14 +44,13 @@ class Thread {
   void Join() {
     if (thread_.joinable()) thread_.join();
   }
-  // Lets the thread run on by itself. Nothing that it uses may be destroyed
-  // before it ends.
+  // Detaches the thread. Everything that the thread uses must stay alive until it exits.
   void Detach() { thread_.detach(); }
-  // How many threads the machine runs at the same time; at least 1.
+  // Returns the number of hardware threads, which is at least 1.
   static size_t Cores() { return std::max(1u, std::thread::hardware_concurrency()); }
-  // How many more threads can be started now, up to `wanted`.
+  // Returns how many more threads can be started now, counting no further than `wanted`.
   static size_t Available(size_t wanted);
-  // The address space of each.
+  // Returns the address space that the stack of each thread takes.
   static size_t StackBytes();
   bool IsCurrent() const { return thread_.get_id() == std::this_thread::get_id(); }
 

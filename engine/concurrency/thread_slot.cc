@@ -7,13 +7,13 @@
 namespace vigil::internal {
 namespace {
 
-constinit std::atomic<uint64_t> taken{0};  // bit n: slot n
+constinit std::atomic<uint64_t> taken{0};  // Bit n is set while slot n is in use.
 
-// Gives the slot back when its thread ends.
+// Releases a thread's slot when the thread exits.
 struct Owner {
   int slot = kThreadSlots;
   ~Owner() {
-    // Destructors that run later in this thread count in the shared cell.
+    // Destructors that run later in this thread use the shared overflow slot.
     thread_slot = kThreadSlots;
     if (slot == kThreadSlots) return;
     taken.fetch_and(~(uint64_t{1} << slot), std::memory_order_release);

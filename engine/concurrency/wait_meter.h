@@ -19,9 +19,9 @@
 namespace vigil {
 
 struct Waits {
-  uint64_t now = 0;      // threads that are waiting
-  uint64_t ended = 0;    // waits that are over
-  absl::Duration total;  // of the waits that are over
+  uint64_t now = 0;      // The number of threads that are waiting.
+  uint64_t ended = 0;    // The number of completed waits.
+  absl::Duration total;  // The total duration of the completed waits.
 
   void AddTo(BackPressureStatus& status) const {
     status.waiting_writes += now;

@@ -52,7 +52,8 @@ void Worker::Run(absl::Duration linger) {
     if (stopped_) break;
     MonoTime next;
     if (!HadMemory([&] { next = step_(); })) next = SystemClock().Mono() + kRetryWithoutMemory;
-    // Not beyond kLinger: what `next` was for may end without a Wake().
+    // Sleep for at most kLinger, because the work that is due at `next` may go away without a
+    // Wake().
     const MonoTime until = std::min(next, SystemClock().Mono() + kLinger);
     const bool has_work = wakeup_.WaitPast(seen, until) || next != kIdle;
     idle = has_work ? absl::ZeroDuration() : idle + kLinger;
@@ -61,19 +62,19 @@ void Worker::Run(absl::Duration linger) {
   current_worker = nullptr;
 }
 
-// True: the thread must end, and touch this object no more.
+// Returns true if the thread must exit. The thread must not access this object afterwards.
 bool Worker::Retire(uint64_t seen) {
   MutexLock lock(mu_);
   if (stopped_) return true;
-  // Wake() and Hold() write first and then read running_, so either they see
-  // this, or this sees them.
+  // Clear running_ first, and then check for new work. Wake() and Hold() update their counters
+  // before they read running_. So either they start a new thread, or this check sees their update.
   running_ = false;
   if (wakeup_.Seen() != seen || holds_ > 0) {
     running_ = true;
     return false;
   }
-  // Not left to the next Start() to join: the application's thread_local objects
-  // are still to be destroyed, and its caller must not wait for that.
+  // Detach instead of letting the next Start() join. This thread still has to destroy the
+  // application's thread_local objects, and the caller of Start() must not wait for that.
   thread_.Detach();
   retired_at_ = SystemClock().Mono();
   return true;

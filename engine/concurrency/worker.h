@@ -1,19 +1,19 @@
-// Worker: a thread that exists only while it has work. It begins with Wake(),
-// runs its step whenever it is woken or the step's time has come, and ends when
-// it has had nothing to do for kLinger.
+// A Worker is a thread that exists only while it has work. Wake() starts the thread. The thread
+// runs its step function whenever it is woken or the step is due, and exits after it has been idle
+// for kLinger.
 //
 //   no thread ── Wake ──▶ step ◀── Wake, or its time ── waits
 //       ▲                  └───────────────────────────▶ │
 //       └────────────────── idle for kLinger ────────────┘
 //
-// Each kind of work has a Worker of its own instead of a place in a pool of
-// fixed size, so a step that hangs in the disk holds up no other kind.
+// Each kind of work has its own Worker instead of sharing a pool of fixed size, so a step that
+// hangs on the disk does not delay other kinds of work.
 //
 // Time: the machine's monotonic clock.
-// Thread-safety: thread-safe. Steps run one after the other, under no lock of
-// this class, and each sees what the one before did.
-// Errors: the system may refuse a thread at any time. An operation that can
-// still be refused calls Hold() first; for other work the owner calls Retry().
+// Thread-safety: thread-safe. Steps never overlap, and run without a lock of this class. Each step
+// sees the writes of the previous step.
+// Errors: the system may refuse a new thread at any time. An operation that can still report an
+// error calls Hold() first. For other work, the owner calls Retry() later.
 // Invariant: a step begins after each Wake() that returns true, unless Stop()
 // comes first.
 #ifndef VIGIL_ENGINE_CONCURRENCY_WORKER_H_
@@ -37,38 +37,39 @@ namespace vigil {
 
 class Worker {
  public:
-  // Does what there is to do, which may be nothing. Returns when it must run
-  // again even if it is not woken, or kIdle.
+  // A step does the pending work, if there is any. It returns the time at which it must run again
+  // even without a Wake(), or kIdle.
   using Step = std::function<MonoTime()>;
   static constexpr MonoTime kIdle = MonoTime::InfiniteFuture();
-  // Some thousand times as long as it takes to start a thread.
+  // How long an idle thread stays. This is several thousand times the cost of starting a thread.
   static constexpr absl::Duration kLinger = absl::Milliseconds(250);
-  // Instead, for work that has returned within this time, such as a sync each second. Threads that
-  // come and go swap their arenas of malloc, until each arena is as large as the largest work needs.
+  // Replaces kLinger if the thread was needed again within this time, as for a sync each second.
+  // Threads that keep exiting and restarting exchange their malloc arenas, until every arena has
+  // grown to the size that the most demanding work needs.
   static constexpr absl::Duration kLingerIfRecurring = absl::Seconds(2);
 
   Worker(const char* name, Step step) : name_(name), step_(std::move(step)) {}
   ~Worker() { Stop(); }
 
-  // Has the step run soon. While the thread is at work, this costs one atomic
-  // increment. False: no thread could be started.
+  // Schedules the step to run soon. While the thread is busy, this costs one atomic increment.
+  // Returns false if no thread could be started.
   bool Wake() {
     wakeup_.Notify();
     return running_ || Start();
   }
-  // Grows with each Wake().
+  // Returns a counter that each Wake() increments.
   uint64_t wakeups() const { return wakeup_.Seen(); }
-  // Repeats a Wake() that has failed, if there was one. False: it failed again.
+  // Tries again to start the thread if the last attempt failed. Returns false if it fails again.
   bool Retry() { return !refused_ || Start(); }
 
-  // Starts the thread, and keeps it until Release(): Wake() cannot fail
-  // meanwhile. kResourceExhausted: there is no thread, and nothing to release.
+  // Starts the thread and keeps it alive until Release(), so that Wake() cannot fail meanwhile.
+  // Returns kResourceExhausted if no thread can be started. Do not call Release() in that case.
   absl::Status Hold();
   void Release() { --holds_; }
 
-  // Waits for the running step. No other one begins. Idempotent.
+  // Prevents further steps, and waits for a running step to finish. Idempotent.
   void Stop();
-  // Whether the caller is in the step.
+  // Returns true if it is called from this worker's step.
   bool IsCurrent() const;
 
  private:
@@ -83,7 +84,7 @@ class Worker {
   Mutex mu_;
   // Written under mu_, read without it.
   std::atomic<bool> running_{false};
-  std::atomic<bool> refused_{false};  // the last start has failed
+  std::atomic<bool> refused_{false};  // True if the last attempt to start the thread failed.
   std::atomic<bool> stopped_{false};
   Thread thread_ ABSL_GUARDED_BY(mu_);
   std::optional<MonoTime> retired_at_ ABSL_GUARDED_BY(mu_);

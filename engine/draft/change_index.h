@@ -1,5 +1,5 @@
-// ChangeIndex: finds the changes of a large draft by the hashes of their keys. It holds their places
-// 0 to size - 1 in a table with linear probing.
+// ChangeIndex finds a change in a large Draft (draft.h) by the hash of its key. It is a hash table
+// with linear probing that stores the changes' array indexes, 0 to size - 1.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_ENGINE_DRAFT_CHANGE_INDEX_H_
@@ -16,7 +16,7 @@ class ChangeIndex {
  public:
   static constexpr uint32_t kNone = UINT32_MAX;
 
-  // Adds the places below `size`. hash_of(place) is the hash of that change.
+  // Adds the missing array indexes below `size`. hash_of(i) returns the key hash of change i.
   void GrowTo(size_t size, const auto& hash_of) {
     if (2 * size >= slots_.size()) {
       slots_ = std::vector<uint32_t>(std::bit_ceil(4 * size + 1), kNone);
@@ -24,7 +24,7 @@ class ChangeIndex {
     }
     for (; size_ < size; ++size_) Probe(hash_of(size_), [](uint32_t) { return false; }) = size_;
   }
-  // The newest goes first, so no other place lies behind its slot.
+  // Removes the array indexes from `size` on. Removing the newest first breaks no probe sequence.
   void ShrinkTo(size_t size, const auto& hash_of) {
     while (size_ > size) {
       --size_;
@@ -33,12 +33,13 @@ class ChangeIndex {
   }
   void Clear() { *this = {}; }
 
-  // The place that `matches`, or kNone. REQUIRES: GrowTo was called.
+  // Returns the array index i for which matches(i) is true, or kNone. REQUIRES: GrowTo was called.
   uint32_t Find(uint64_t hash, const auto& matches) { return Probe(hash, matches); }
 
  private:
   uint32_t& Probe(uint64_t hash, const auto& matches) {
-    // Fibonacci hashing: the pages of a collection share the bits that choose a shard.
+    // Mix the bits of `hash` (Fibonacci hashing) to choose the first slot, because the hashes of
+    // all pages of one collection have the same upper bits.
     for (size_t i = hash * 0x9e3779b97f4a7c15 >> 32;; ++i) {
       uint32_t& slot = slots_[i & (slots_.size() - 1)];
       if (slot == kNone || matches(slot)) return slot;

@@ -1,18 +1,17 @@
-// DedupEntry: an internal entry that is stored with a write, in the same record. So
-// in memory, in the log, on disk and on every replica there are either both or
-// neither. It makes it possible to recognise a write that arrives a second
-// time.
+// A DedupEntry lets the master recognise a write that arrives a second time. It is an internal
+// entry that is stored in the same record as the write. So memory, the log, the disk and every
+// replica have either both the write and its entry, or neither.
 //
 //   writer ─▶ lock the shards of the keys and of the entry ─▶ check(old entry)
-//          ─▶ decide ─▶ value(verdict) ─▶ one record: effects and entry
+//          ─▶ decide ─▶ value(status) ─▶ one record: effects and entry
 //
 // Writing a dedup entry is never refused for max_memory and evicts no key: a
 // write that frees memory must not need memory first. Dedup entries count
 // towards max_memory and cannot be evicted, so the code that writes them must
 // bound their number and size.
 //
-// Thread-safety: used by one writer. Its functions run while shards are locked:
-// they only look at their arguments, and return.
+// Thread-safety: used by one writer. The callbacks run while shards are locked, so they must only
+// examine their arguments and return.
 #ifndef VIGIL_ENGINE_DRAFT_DEDUP_ENTRY_H_
 #define VIGIL_ENGINE_DRAFT_DEDUP_ENTRY_H_
 
@@ -28,10 +27,9 @@
 namespace vigil::engine {
 
 struct DedupEntry {
-  std::string key;      // in kOwnDatabase; not ConcernsDatabases(key)
-  WallTime expires_at;  // zero: never
-  // Whether the entry is written even if the write changes nothing, or
-  // fails by itself.
+  std::string key;      // A key in kOwnDatabase. REQUIRES: !ConcernsDatabases(key).
+  WallTime expires_at;  // Zero if the entry never expires.
+  // If true, the entry is written even if the write changes nothing or its own logic fails.
   bool always = false;
   // Gets the present state of `key`. If it returns an error, the write
   // fails with that error, and nothing is applied.
@@ -39,8 +37,8 @@ struct DedupEntry {
   // Returns the value of the entry, given the write's own status and whether it changes
   // anything. Also called if the entry is not written in the end.
   std::function<std::string(const absl::Status& verdict, bool changed)> value;
-  // Unless null: the write's. If it has popped, the entry keeps its result, which then
-  // counts towards the size of the record.
+  // The write's result, or null. If the write removed data that must reach the caller
+  // (Outcome::popped), the entry stores this result, which counts towards the size of the record.
   const internal::Outcome* outcome = nullptr;
   // Output: the index of the record with the entry; 0 if there is none.
   uint64_t index = 0;

@@ -16,7 +16,9 @@ bool IsPlainString(const RecordView& effect) {
   return effect.value_type == ValueType::kString && !IsHidden(effect.database);
 }
 
-// Deleting a collection must not need memory first, so orphans and timers do not count.
+// Returns true if the effect counts towards the memory that a write needs. Internal entries do not
+// count, nor does page 0 of a collection (record/head.h). Deleting a collection writes its page 0,
+// and must work even when memory is full.
 bool CountsAsData(const RecordView& effect) {
   return effect.database <= kCacheDatabase ||
          (effect.database != kOwnDatabase && IdOfPageZero(effect.key) == 0);
@@ -54,7 +56,8 @@ Draft::Change& Draft::Open(const KeyRef& key) {
   }
   std::string_view name = key.key;
   const size_t stored_size = StoredSize(key.stored);
-  // A Commit reads the name of an own key again, when its old cell may be freed.
+  // A key of kOwnDatabase is always copied. DataSet::Commit reads such a key again after applying
+  // the change, when the old cell may have been freed.
   if (key.stored.cell != nullptr && key.database != kOwnDatabase) {
     name = key.stored.cell->key();
   } else if (name.size() <= room()) {
@@ -133,7 +136,8 @@ size_t Draft::SizeOf(const KeyRef& key) {
 [[gnu::flatten]] void Draft::Put(const KeyRef& key, std::string_view value, WallTime expires_at,
                                  ValueType type) {
   Change& change = Open(key);
-  const auto earlier = std::move(change.owned);  // `value` may be its own
+  // Keep the old buffers alive, because `value` may point into them.
+  const auto earlier = std::move(change.owned);
   change.effect.type = RecordType::kSet;
   change.effect.expires_at = expires_at;
   change.effect.value_type = type;
@@ -212,7 +216,8 @@ void Draft::Rewrite(const KeyRef& key, std::string_view value, WallTime expires_
                            [&](const Patch::Edit& edit) { Edit(key, edit, expires_at); });
 }
 
-// The old name goes first, for subscribers.
+// The old key is deleted before the new key is set, so that subscribers see the changes in that
+// order.
 bool Draft::Rename(const KeyRef& from, const KeyRef& to) {
   KeyState moved = Read(from);
   std::string copy;
@@ -274,9 +279,10 @@ void Draft::Publish(std::string_view channel, std::string_view message) {
   });
 }
 
-// --- Taking back
+// --- Rollback
 
-// The original goes aside, and not the copy: so views of it stay valid.
+// Saves `change` for a rollback. The undo list gets the original buffers and `change` gets copies,
+// so that existing views stay valid.
 [[gnu::noinline]] void Draft::SaveForUndo(Change& change) {
   auto& [place, saved] =
       rare().undo.emplace_back(static_cast<size_t>(&change - changes_.data()), std::move(change));
@@ -303,7 +309,8 @@ int64_t Draft::growth() const {
   return static_cast<int64_t>(totals_.sizes - totals_.stored + changes_.size() * overhead);
 }
 
-// Flushed and expired keys still take their memory, until they are overwritten or erased.
+// Estimates the memory of the changed keys before and after the write. A stored key counts as
+// "before" even if it has expired or this draft flushes it, because it still occupies memory.
 MemoryNeed Draft::Need() const {
   MemoryNeed need;
   for (const Change& change : changes_) {
@@ -328,8 +335,9 @@ bool Draft::Adds() const {
 
 // --- The commit
 
-// The mapping comes first, so that a change stream reports the rest under the new numbers;
-// then the flushes, which spare the keys of their own record.
+// Moves the effects on whole databases to the front of the record. The database mapping comes
+// first, so that a change stream reports the other effects under the new numbers. The flushes come
+// next, because a flush does not remove keys that its own record writes.
 [[gnu::noinline]] void Draft::PutDatabasesFirst() {
   std::ranges::stable_sort(changes_, {}, [](const Change& change) {
     const bool own = change.effect.database == kOwnDatabase;

@@ -1,20 +1,20 @@
-// Draft: the record that a transaction is making. For each key or page that it changes, it
-// has the effect to be logged, and the cell that was found.
+// A Draft is the log record that a transaction is building. For each changed key or page, the draft
+// holds the effect to be logged and a reference to the key's stored cell (keyspace/cell.h).
 //
 //   find once ─▶ Put, Edit, Delete ─▶ Encode ─▶ the log ─▶ Apply, to those cells
 //                      │
-//                      └ reads see the changes; the shards do not, before Apply
+//                      └ reads see the changes at once; the shards change only in Apply
 //
-// A key has one effect, however often it changes: all effects of a record share its index,
+// A key has one effect, however often it changes. All effects of a record share the record's index,
 // and a cell accepts only one change per index.
 //
-// An edit of a stored value does not copy it; it only lengthens the patch. The new value is
-// built if somebody reads it, and edited in place from then on. That, and changes of more
-// than a few KiB, are the only cases that allocate.
+// Editing a stored value does not copy the value, but only appends to a patch. The new value is
+// built when it is first read, and is edited in place from then on. The draft allocates only to
+// build such a value, or when its changes exceed a few KiB.
 //
-// Pure, but for the shards. Thread-safety: for one thread.
-// Lifetime: `locks` outlives it. Destroy it after they are released, since that may take
-// long; all else needs them held.
+// Pure, except that it accesses the shards. Thread-safety: used by one thread.
+// Lifetime: `locks` must outlive the draft. All methods require the locks to be held. Destroy the
+// draft after releasing the locks, because destruction may be slow.
 #ifndef VIGIL_ENGINE_DRAFT_DRAFT_H_
 #define VIGIL_ENGINE_DRAFT_DRAFT_H_
 
@@ -43,42 +43,43 @@ namespace vigil::engine {
 
 class Draft {
  public:
-  // Of a key that the draft has changed.
+  // The version that Read() reports for a key that this draft has changed.
   static constexpr uint64_t kVersionNotKnownYet = UINT64_MAX;
 
   struct Change {
-    // For the bytes that are neither in the arena nor borrowed.
+    // Heap storage for bytes that are neither in the arena nor borrowed.
     struct Owned {
-      std::string logged;                // effect.value
-      std::optional<std::string> built;  // of a kPatch: the new value
+      std::string logged;                // The bytes that effect.value points to.
+      std::optional<std::string> built;  // For a kPatch, the patched value once it is built.
     };
     Change(std::string_view name, const KeyRef& key, uint64_t at)
         : effect{.type = RecordType::kDelete, .key = name, .database = key.database},
           stored(key.stored),
           revision(at) {}
     bool exists() const { return effect.type != RecordType::kDelete; }
-    // Without the value.
+    // Returns the key's new state, with `value` left empty.
     KeyState state() const {
       return {exists(), {}, kVersionNotKnownYet, effect.expires_at, effect.value_type};
     }
 
     RecordView effect;
     CellRef stored;
-    uint64_t revision;  // of the draft, at its last change
-    size_t size = 0;    // of the new value
+    uint64_t revision;  // The draft's revision() when this key last changed.
+    size_t size = 0;    // The size of the new value.
     std::unique_ptr<Owned> owned;
   };
 
-  // The value of a change belongs at this byte of record().
+  // A place in record() where EncodeWithGaps() left out a value. `at` is the byte offset.
   struct Gap {
-    size_t change;  // its place in changes()
+    size_t change;  // The index in changes() of the change that has the value.
     size_t at;
   };
 
   Draft(const LockPlan& locks, const WriteLimits& limits) : locks_(locks), limits_(limits) {}
   Draft(const Draft&) = delete;
 
-  // Values that lie within `bytes` are not copied. REQUIRES: they outlive the draft.
+  // Lets the draft refer to values within `bytes` instead of copying them.
+  // REQUIRES: `bytes` outlives the draft.
   void Borrow(std::string_view bytes) { borrowed_ = bytes; }
   bool IsBorrowed(std::string_view value) const {
     return reinterpret_cast<uintptr_t>(value.data()) -
@@ -86,23 +87,24 @@ class Draft {
            borrowed_.size();
   }
 
-  // --- Reading. A key that has expired is still there. A view is valid until its key changes.
+  // --- Reading. Expired keys are not hidden. A returned view is valid until its key changes.
   KeyState Read(const KeyRef& key) {
     if (Change* const change = Find(key)) return Read(*change);
     return StateOf(flushed(key.database) ? nullptr : key.stored.cell);
   }
   bool HasChanged(const KeyRef& key) { return Find(key) != nullptr; }
-  size_t SizeOf(const KeyRef& key);  // never builds the value
+  size_t SizeOf(const KeyRef& key);  // Returns the value's size without building the value.
   bool flushed(uint8_t database) const { return rare_ && rare_->flushed[database]; }
-  // In the order of their first change.
+  // Returns the changes in the order in which their keys were first changed.
   absl::Span<const Change> changes() const { return changes_; }
 
-  // --- Changing. These two leave the pages of a collection where they are.
+  // --- Changing. Put() and Delete() do not free the pages of a collection that the key held.
   void Put(const KeyRef& key, std::string_view value, WallTime expires_at = {},
            ValueType type = ValueType::kString);
   void Delete(const KeyRef& key);
-  // Before the two above: leaves those pages to an orphan (record/head.h). Returns false, and
-  // changes nothing, if the key's head is of an unknown format.
+  // Call this before Put() or Delete(). If `key` holds a collection, hands its pages to an orphan,
+  // which lists pages to be freed later (record/head.h). Returns false, and changes nothing, if the
+  // collection's head (the value of its key) has an unknown format.
   bool Orphan(const KeyRef& key) {
     const Change* const change = Find(key);
     const Cell* const cell = key.stored.cell;
@@ -111,27 +113,29 @@ class Draft {
       return OrphanCollection(key);
     return true;
   }
-  // Makes the timer of the collection `key` agree with its head.
+  // Sets or deletes the field-expiry timer of the collection `key`, according to head.due.
   void SetTimer(const KeyRef& key, const Head& head);
-  // The next three REQUIRE that the key exists.
+  // Edit(), Rewrite() and Rename() REQUIRE that the key exists.
   void Edit(const KeyRef& key, const Patch::Edit& edit, std::optional<WallTime> expires_at = {});
-  // As Put of the same type, but logged as a patch if that is shorter.
+  // Like Put() with the key's current type, but logs a patch if that is shorter than the value.
   void Rewrite(const KeyRef& key, std::string_view value, WallTime expires_at);
   // Returns false, and changes nothing, if either key has a head of an unknown format.
   bool Rename(const KeyRef& from, const KeyRef& to);
   // REQUIRES: there is no savepoint.
   void Flush(uint8_t database);
-  // A key of kOwnDatabase other than a dedup entry (record/databases.h).
+  // Sets an internal key that describes whole databases, such as their mapping or a flush
+  // (record/databases.h).
   void PutOwn(std::string_view key, std::string_view value);
   void Publish(std::string_view channel, std::string_view message);
 
-  // --- Reports about the collection `key`. They change nothing.
+  // --- Reports. A report describes a change of a collection to subscribers. It changes no data.
   void Report(const KeyRef& key, ValueType type, WallTime expires_at, const ElementEffect& what);
   size_t report_bytes() const { return record_.size(); }
-  // Of those from the byte `from` on: the ones about `key`, or about all keys if it is nullopt.
+  // Drops the reports about `key` that were added since report_bytes() was `from`. If `key` is
+  // nullopt, drops such reports for all keys of `database`.
   void DropReports(size_t from, uint8_t database, std::optional<std::string_view> key);
 
-  // --- Taking back. There is one savepoint at a time; a second call changes nothing.
+  // --- Rollback. There is at most one savepoint. SetSavepoint() does nothing if one exists.
   void SetSavepoint() {
     if (savepoint_) return;
     savepoint_ = {changes_.size(), record_.size(), message_bytes(), totals_, revision_};
@@ -142,7 +146,8 @@ class Draft {
     savepoint_.reset();
   }
   void RollBackToSavepoint();
-  // Whether all changes since revision() was `earlier` came after the savepoint.
+  // Returns true if the savepoint was set at revision `earlier`. Without a savepoint, returns true
+  // if nothing has changed since that revision.
   bool CanRollBackTo(uint64_t earlier) const {
     return (savepoint_ ? savepoint_->revision : revision_) == earlier;
   }
@@ -156,42 +161,44 @@ class Draft {
   }
 
   // --- Sizes, in bytes.
-  // Grows with every change and message.
+  // Returns a counter that every change and every published message increments.
   uint64_t revision() const { return revision_; }
-  // A little less than its record.
+  // Returns a slight underestimate of the size of the encoded record.
   size_t logged_bytes() const { return totals_.logged + record_.size() + message_bytes(); }
-  // About its memory, which for short keys is mostly overhead.
+  // Estimates the draft's memory use. For short keys, most of it is overhead.
   size_t held_bytes() const {
     return logged_bytes() + totals_.patched + changes_.size() * kChangeBytes;
   }
   size_t copied_bytes() const { return copied_bytes_; }
-  // At least what Need() counts as growth.
+  // Returns an upper bound of the growth that Need() reports.
   int64_t growth() const;
   MemoryNeed Need() const;
-  // False: it only removes data, which is the way out of a volume that they have filled.
+  // Returns false if the draft only removes data. Such a write is allowed on a nearly full disk,
+  // because it frees space.
   bool Adds() const;
 
   // --- The commit.
   bool empty() const { return changes_.empty() && message_bytes() == 0; }
-  // The effect, if it is the only one and can be a record by itself; otherwise null.
+  // Returns the draft's only effect if it can be logged without a batch, and null otherwise.
   const RecordView* plain_record() const {
     const bool plain = changes_.size() == 1 && record_.empty() && message_bytes() == 0 &&
                        changes_[0].effect.database != kOwnDatabase;
     return plain ? &changes_[0].effect : nullptr;
   }
-  // Makes record(), the value of a kBatch. Call it once, after the last change.
+  // Encodes the changes into record(), the value of a kBatch. Call it once, after the last change.
   void Encode();
-  // Likewise, but leaves large values out. They are copied straight to the log.
+  // Like Encode(), but leaves out large values. The caller copies them directly into the log.
   void EncodeWithGaps();
   std::string_view record() const { return record_.view(); }
   bool has_gaps() const { return rare_ && !rare_->gaps.empty(); }
   // REQUIRES: has_gaps().
   absl::Span<const Gap> gaps() const { return rare_->gaps; }
-  // With the gaps filled.
+  // Returns the size of record() plus the values that were left out.
   size_t record_bytes() const { return record_.size() + (rare_ ? rare_->gap_bytes : 0); }
-  // After Encode(): adds a key of kOwnDatabase.
+  // Adds a key of kOwnDatabase to a record that is already encoded.
   void Attach(std::string_view key, std::string_view value, WallTime expires_at);
-  // `large`: null, or one for each change, as for Shard::Apply.
+  // Applies the changes to the shards. `large` is null, or an array with one CellDraft for each
+  // change (see Shard::Apply).
   void Apply(DataSet& data, uint64_t index, CellDraft* large) {
     DataSet::Commit commit(data, locks_.at());
     for (Change& change : changes_) {
@@ -202,27 +209,28 @@ class Draft {
   }
 
  private:
-  // So many changes are searched one by one.
+  // Up to this many changes are searched linearly, without a ChangeIndex.
   static constexpr size_t kUnindexedMax = 8;
   static constexpr size_t kChangeBytes =
       sizeof(Change) + sizeof(Change::Owned) + 2 * sizeof(uint64_t);
 
   struct Totals {
-    size_t logged = 0;   // keys, and values or patches
-    size_t patched = 0;  // values that are logged as patches
-    size_t sizes = 0;    // all values
-    size_t stored = 0;   // the values that they replace
+    size_t logged = 0;   // The bytes of the keys and of the logged values or patches.
+    size_t patched = 0;  // The full size of the values that are logged as patches.
+    size_t sizes = 0;    // The full size of all new values.
+    size_t stored = 0;   // The size of the stored values that are being replaced.
   };
-  // What only some drafts need.
+  // State that most drafts do not need. It is allocated on first use.
   struct Rare {
-    ChangeIndex index;                    // the next search brings it up to date
-    std::forward_list<std::string> keys;  // for which the arena had no room
-    std::string messages;                 // encoded effects
+    ChangeIndex index;                    // Updated lazily, by the next search.
+    std::forward_list<std::string> keys;  // Keys that did not fit into the arena.
+    std::string messages;                 // The encoded kPublish effects.
     std::bitset<256> flushed;
     bool changes_databases = false;
     std::vector<Gap> gaps;
     size_t gap_bytes = 0;
-    // Older changes as they were at the savepoint, with their places.
+    // The state at the savepoint of each change that was modified since, with its index in
+    // changes_.
     std::vector<std::pair<size_t, Change>> undo;
   };
   struct Savepoint {
@@ -249,11 +257,13 @@ class Draft {
   Change* FindIndexed(const KeyRef& key);
   KeyState Read(Change& change);
   bool OrphanCollection(const KeyRef& key);
-  // Around each change of a key. A new one is a kDelete without bytes.
+  // Every modification of a key starts with Open() and ends with Count(). Open() returns the key's
+  // Change. A newly created Change is a kDelete with an empty value.
   Change& Open(const KeyRef& key);
   void Count(const Change& change, size_t sign);
   void SaveForUndo(Change& change);
-  // Appends to effect.value: first what store_head(out) stores, which returns its end.
+  // Appends a header and then `bytes` to change.effect.value. store_head(out) must write the header
+  // to `out` and return the header's end.
   template <typename StoreHead>
   void Log(Change& change, StoreHead store_head, std::string_view bytes);
   void LogOwned(Change& change, std::string_view head, std::string_view bytes);
@@ -271,9 +281,9 @@ class Draft {
   uint64_t revision_ = 0;
   std::optional<Savepoint> savepoint_;
   std::unique_ptr<Rare> rare_;
-  SmallBuffer<1024> record_;  // only the reports, until Encode()
+  SmallBuffer<1024> record_;  // Holds only the reports until Encode() is called.
   char* top_ = arena_;
-  char arena_[4096];  // for keys and values, which never move in it
+  char arena_[4096];  // Storage for keys and values. Their addresses are stable.
 };
 
 }  // namespace vigil::engine

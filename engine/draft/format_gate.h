@@ -17,7 +17,8 @@ struct FormatGate {
   // Returns whether every node can read the formats that `protocol` has introduced.
   bool Allows(uint32_t protocol) const { return protocol <= group_protocol; }
 
-  // 0 while the node does not know its group's protocol. An engine without a node allows everything.
+  // The group's protocol version, or 0 while it is unknown. The default, which an engine without a
+  // node keeps, allows every format.
   uint32_t group_protocol = UINT32_MAX;
 
   friend bool operator==(const FormatGate&, const FormatGate&) = default;

@@ -1,4 +1,4 @@
-// WriteLimits: how large a write may be, and the errors of one that is not valid.
+// The size limits for writes, and the errors that invalid writes return.
 #ifndef VIGIL_ENGINE_DRAFT_LIMITS_H_
 #define VIGIL_ENGINE_DRAFT_LIMITS_H_
 
@@ -16,12 +16,14 @@
 
 namespace vigil::engine {
 
-// The largest size of a record's effects: 32 of the longest values, but 512 MiB at most.
+// Returns the maximum total size of a record's effects. It has room for 32 values of the maximum
+// size, but for no more than 512 MiB of values.
 constexpr size_t RecordBytesMax(size_t max_key_bytes, size_t max_value_bytes) {
   return 32 * std::min<size_t>(max_value_bytes, 16 << 20) + 2 * max_key_bytes + 64;
 }
 
-// The first members are those of EngineOptions. All errors are kInvalidArgument.
+// The first five members have the same meaning as in EngineOptions. All checks fail with
+// kInvalidArgument.
 struct WriteLimits {
   size_t max_key_bytes = 64 << 10;
   size_t max_value_bytes = 16 << 20;
@@ -30,8 +32,8 @@ struct WriteLimits {
   int databases = kDatabasesMax;
   FormatGate formats = {};
 
-  // Every key and value that is accepted can also be renamed: that takes both names, the
-  // value, and their encoding. An element of a collection may be as large.
+  // The maximum size of a change to one key. It covers two keys, a value and their encoding, so
+  // that every accepted key can also be renamed. An element of a collection has the same limit.
   size_t entry_bytes_max = 2 * max_key_bytes + max_value_bytes + 64;
   size_t record_bytes_max = RecordBytesMax(max_key_bytes, max_value_bytes);
 
@@ -66,7 +68,7 @@ inline absl::Status CheckDatabase(int64_t database, int databases) {
   return IsDatabase(database, databases) ? absl::OkStatus() : NoSuchDatabase(database, databases);
 }
 
-// Whether a transaction may declare keys of this database.
+// Returns true if a transaction may declare keys of `database`.
 inline bool IsDeclarable(int64_t database, int databases) {
   return IsDatabase(database, databases) || database == kCacheDatabase;
 }
@@ -75,7 +77,7 @@ inline absl::Status CheckDeclared(const KeyName& key, int databases) {
                                                : NoSuchDatabase(key.database, databases);
 }
 
-// For a write of a cache while the format gate is closed.
+// Returns the error for a cache write while the group's protocol version is too old for caches.
 [[gnu::cold, gnu::noinline]] inline absl::Status CachesNotAllowedError() {
   return absl::UnavailableError(
       "the group cannot share caches while it may be rolled back to version 0.4; run `vigil-cli "

@@ -32,7 +32,7 @@ namespace vigil::engine {
 }
 
 bool LockPlan::FindSeveral() {
-  // The cache misses of the keys overlap, as in a pipeline of Valkey 8.
+  // Prefetch for all keys first, so that their cache misses overlap. Valkey 8 does this, too.
   for (Key& key : keys_) {
     key.stored.shard = &at_(ShardOf(key.stored.hash, data_.shards()));
     key.stored.shard->PrefetchBucket(key.stored.hash);
@@ -45,7 +45,7 @@ bool LockPlan::FindSeveral() {
     const auto [shard, hash, likely] = key.stored;
     key.Found({shard, hash, shard->FindStored(hash, key.database, key.name, likely)});
     swapped |= at_.Physical(name++->database) != key.database;
-    // A pipeline often has one collection many times.
+    // Skip a repeated key, because a pipeline often names the same collection many times.
     if (&key != keys_.data() && key.stored.cell != nullptr &&
         key.stored.cell == (&key - 1)->stored.cell)
       continue;
@@ -66,7 +66,8 @@ bool LockPlan::FindSeveral() {
   }
   const uint64_t hash = data_.Hash(physical, key);
   if (all_keys_) return at_.Find(hash, physical, key);
-  // By hash and not by shard: whether a mistake shows must not depend on the seed.
+  // Check that the key's hash was declared, not just that its shard is locked. Otherwise the hash
+  // seed would decide whether the use of an undeclared key is detected.
   std::vector<uint64_t>& hashes = several().hashes;
   if (hashes.empty()) {
     for (const Key& each : keys_) hashes.push_back(each.stored.hash);

@@ -1,8 +1,12 @@
-// LockPlan: locks the shards of a transaction, and finds its keys in them, each once. The
-// shards are those of the keys, and those of their pages or marks. The latter are known only under the
-// locks of the former. If one is missing, all are released and locked again, to keep the order.
+// LockPlan locks the shards that a transaction needs, and looks up each of its keys once.
 //
-// Thread-safety: for one thread. Lifetime: what the constructor gets outlives it.
+// A transaction needs the shards of its keys. It also needs the shards that hold a collection's
+// pages or a cache entry's invalidation mark (the log index of its last invalidation). These
+// further shards are determined while the keys' shards are locked. If a further shard is not locked
+// yet, the plan releases all locks and starts again, so that shards are always locked in ascending
+// order.
+//
+// Thread-safety: used by one thread. Lifetime: the constructor's arguments must outlive the plan.
 #ifndef VIGIL_ENGINE_DRAFT_LOCK_PLAN_H_
 #define VIGIL_ENGINE_DRAFT_LOCK_PLAN_H_
 
@@ -29,7 +33,7 @@ class LockPlan {
   LockPlan(const LockPlan&) = delete;
 
   void AddOwn(std::string_view key);
-  // Calls on_wait() if another thread holds a lock.
+  // Locks the shards. Calls on_wait() before it waits for a lock that another thread holds.
   template <typename OnWait>
   void Lock(OnWait on_wait) {
     if (names_.size() == 1 && !all_keys_ && !several_) {
@@ -48,10 +52,10 @@ class LockPlan {
     }
     LockSeveral(on_wait);
   }
-  // Call it also after an exception of Lock().
+  // Releases the locks. It must be called even if Lock() threw an exception.
   void Unlock() { at_.Unlock(std::exchange(locked_, {})); }
 
-  // --- Between the two.
+  // --- The methods below may be called between Lock() and Unlock().
   const DataSet& data() const { return data_; }
   const DataSet::At& at() const { return at_; }
   bool all_keys() const { return all_keys_; }
@@ -61,7 +65,7 @@ class LockPlan {
   KeyRef Find(uint8_t physical, std::string_view key) const {
     return {physical, key, at_.Find(data_.Hash(physical, key), physical, key)};
   }
-  // Of any key; it has no shard if it was not declared.
+  // Looks up `key`. The result's `shard` is null if the transaction did not declare the key.
   CellRef FindDeclared(uint8_t physical, std::string_view key) {
     if (last_ != nullptr && last_->Is(physical, key) && last_->is_current()) return last_->stored;
     return FindOther(physical, key);
@@ -77,28 +81,30 @@ class LockPlan {
       stored = found;
       moves = found.shard->moves();
     }
-    // A commit within the locks may have moved its cell.
+    // Returns false if a commit under the same locks may have moved the key's cell since the
+    // lookup.
     bool is_current() const { return moves == stored.shard->moves(); }
 
-    uint8_t database;  // physical
+    uint8_t database;  // The physical database number.
     std::string_view name;
     CellRef stored;
-    uint64_t moves;  // of the shard, when `stored` was found
+    uint64_t moves;  // The value of Shard::moves() when `stored` was looked up.
   };
-  // What a single key does without.
+  // State that the fast path for a single key does not need.
   struct Several {
     Several() {}  // NOLINT: "= default" would fill the vectors with zeros
     ShardList shards;
     SmallVector<Key, 32> keys;
-    std::vector<uint64_t> hashes;  // of the keys, ascending, once they are needed
+    std::vector<uint64_t> hashes;  // The keys' hashes in ascending order, filled on first use.
   };
 
   Key Hash(const KeyName& key) const {
     const uint8_t database = data_.Physical(key.database);
     return {database, key.name, {.hash = data_.Hash(database, key.name)}};
   }
-  // Pages are in the shard of their head, until that is renamed, or copied to another node.
-  // A key of a cache needs the shard of its mark.
+  // Returns the further shard that a key needs, if any. For a collection, this is the shard of its
+  // pages, which equals the key's shard until the key is renamed or copied to another node. For a
+  // cache key, it is the shard of the key's invalidation mark.
   std::optional<size_t> FurtherShardOf(const Key& head) const {
     if (head.database == kCacheDatabase) return ShardOfMark(head.name);
     const Cell* const cell = head.stored.cell;
@@ -109,7 +115,8 @@ class LockPlan {
   size_t ShardOfMark(std::string_view key) const;
   Several& several() { return several_ ? *several_ : several_.emplace(); }
   void LockSeveral(absl::FunctionRef<void()> on_wait);
-  // False: the databases were swapped since the keys were hashed, or shards were missing.
+  // Looks up all keys. Unlocks and returns false if databases were swapped since the keys were
+  // hashed, or if further shards must be locked.
   bool FindSeveral();
   CellRef FindOther(uint8_t physical, std::string_view key);
 
@@ -119,9 +126,9 @@ class LockPlan {
   DataSet::At at_;
   absl::Span<const size_t> locked_;
   absl::Span<Key> keys_;
-  Key* last_ = nullptr;  // asked for: keys are mostly used in their order
+  Key* last_ = nullptr;  // The key that was requested last. Keys are mostly used in order.
   union {
-    Key only_key_;  // not initialized
+    Key only_key_;  // The union leaves this member uninitialized until Lock().
   };
   size_t only_shard_;
   std::optional<Several> several_;

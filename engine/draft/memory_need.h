@@ -11,14 +11,14 @@
 namespace vigil::engine {
 
 struct MemoryNeed {
-  // Bytes of the keys that the write changes.
+  // The bytes that the changed keys take before and after the write.
   size_t before = 0;
   size_t after = 0;
 
   size_t growth() const { return after > before ? after - before : 0; }
 
-  // The bytes of one key: its name, its value, and overhead (the cell's fields,
-  // a slot in the table, rounding).
+  // Estimates the memory of one key: its name, its value, and a fixed overhead for the header, the
+  // hash table slot and rounding.
   static size_t Of(std::string_view key, size_t value_bytes) {
     constexpr size_t kKeyOverhead = 64;
     return key.size() + value_bytes + kKeyOverhead;

@@ -1,7 +1,9 @@
-// RuleRun: what belongs to one run of a rule and not to its transaction: its failure, its
-// random numbers, and its work. Trees use this part of an Invocation (types/invocation.h).
+// A rule is the function that executes one operation. RuleRun holds the state of one call of a
+// rule: its error, its random numbers, and the amount of work done. It is the part of an Invocation
+// (types/invocation.h) that the B+ trees use.
 //
-// Thread-safety: for one thread. Lifetime: what the constructor gets outlives it.
+// Thread-safety: used by one thread. Lifetime: the constructor's arguments must outlive this
+// object.
 #ifndef VIGIL_ENGINE_DRAFT_RULE_RUN_H_
 #define VIGIL_ENGINE_DRAFT_RULE_RUN_H_
 
@@ -18,7 +20,7 @@ namespace vigil::engine {
 
 class RuleRun {
  public:
-  // `seed`: 0, to draw one if it is needed.
+  // If `seed` is 0, a seed is drawn when the first random number is needed.
   RuleRun(Workspace& workspace, OperationTimer& timer, uint64_t seed)
       : workspace_(workspace), timer_(timer), seed_(seed) {}
 
@@ -27,13 +29,14 @@ class RuleRun {
   const WriteLimits& limits() const { return workspace_.limits(); }
   OperationTimer& timer() const { return timer_; }
 
-  // The message is Redis', without "ERR". The code is kInvalidArgument, kOutOfRange,
-  // kNotFound, kAborted or kAlreadyExists: the others speak of the node.
+  // Fails the rule. The message should be Redis' error text without "ERR". The code should be
+  // kInvalidArgument, kOutOfRange, kNotFound, kAborted or kAlreadyExists, because the other codes
+  // describe the state of the node.
   void Fail(const absl::Status& why) {
     if (!why.ok()) status_.Update(why);
   }
-  // For a stored value that this version cannot read, and so must neither ignore nor rewrite.
-  // `what` is such as "this lock".
+  // Fails the rule because this version cannot read a stored value. Such a value must be neither
+  // ignored nor rewritten. `what` names the value in the message, for example "this lock".
   [[gnu::noinline, gnu::cold]] void FailAsUnknownFormat(std::string_view what) {
     Fail(absl::UnimplementedError(
         std::string(what) +
@@ -41,7 +44,8 @@ class RuleRun {
         "of Vigil probably wrote it: upgrade this node"));
   }
   [[gnu::noinline, gnu::cold]] void FailAsUnknownHead() { FailAsUnknownFormat("this collection"); }
-  // As Draft::Orphan. False: the rule has failed.
+  // If `key` holds a collection, schedules its pages to be freed (Draft::Orphan). If the collection
+  // has an unknown format, fails the rule and returns false.
   bool Orphan(const KeyRef& key) {
     if (draft().Orphan(key)) return true;
     FailAsUnknownHead();
@@ -50,7 +54,8 @@ class RuleRun {
   bool ok() const { return status_.ok() && workspace_.status().ok(); }
   const absl::Status& status() const { return status_; }
 
-  // Uniform in [0, n), by SplitMix64 (Steele, Lea and Flood, 2014). REQUIRES: n > 0.
+  // Returns a uniformly distributed number in [0, n), using SplitMix64 (Steele, Lea and Flood,
+  // 2014). REQUIRES: n > 0.
   uint64_t Uniform(uint64_t n) {
     if (seed_ == 0) seed_ = workspace_.Draw() | 1;
     uint64_t z = seed_ + ++draws_ * 0x9E3779B97F4A7C15u;
@@ -60,7 +65,8 @@ class RuleRun {
   }
   uint64_t seed() const { return seed_; }
 
-  // It is about to go through so many bytes. Most runs are too short to be worth timing.
+  // Records that the rule is about to process `bytes` bytes. The slow-log timer starts only once
+  // the total is large, because most runs are too short to be worth timing.
   void CountWork(size_t bytes) {
     constexpr size_t kShortBytesMax = 32 << 10;
     if ((work_bytes_ += bytes) > kShortBytesMax) timer_.MayBeSlow();

@@ -1,4 +1,4 @@
-// TransactionScope: what a transaction may use, and what becomes of its writes.
+// TransactionScope says which keys a transaction may use, and how its writes are handled.
 #ifndef VIGIL_ENGINE_DRAFT_TRANSACTION_SCOPE_H_
 #define VIGIL_ENGINE_DRAFT_TRANSACTION_SCOPE_H_
 
@@ -13,25 +13,28 @@ namespace vigil::engine {
 struct TransactionScope {
   enum class Mode : uint8_t {
     kWrite,
-    kRead,     // they are refused
-    kPropose,  // they are not applied: a replica sends them to its master
+    kRead,     // Writes are refused.
+    kPropose,  // Writes are not applied. A replica collects them and sends them to its master.
   };
 
   absl::Span<const KeyName> keys = {};
   bool all_keys = false;
   Mode mode = Mode::kWrite;
-  absl::Duration busy_after = absl::InfiniteDuration();  // see LockHolder
-  // Unless 0: the index at which the caller has read the versions that it compares. It is
-  // kAborted if they may mean something else: if databases were swapped since, or if that
-  // record is `lost`.
+  // How long the transaction may hold its locks before the node counts as busy. A node that stays
+  // busy counts as down (replication/watchdog.h).
+  absl::Duration busy_after = absl::InfiniteDuration();
+  // The log index at which the caller read the versions that the transaction compares, or 0. The
+  // transaction fails with kAborted if those versions may now mean something else: if databases
+  // were swapped since, or if `lost` says that the record at this index was lost.
   uint64_t read_at = 0;
   bool lost = false;
-  // Unless 0: Engine::gate() when the writer learned that it may write. The write enters
-  // the log before the gate closes again, or not at all.
+  // The value of Engine::gate() when the writer learned that it may write, or 0 for no check. The
+  // write is refused if this node has stopped accepting writes since then, even temporarily.
   uint64_t gate = 0;
-  // It may write to an external replica, and nothing has expired for it.
+  // True if this store is a replica of an external system, such as Redis, and the write comes from
+  // that system. Only such writes are then allowed, and they treat no key as expired.
   bool from_source = false;
-  bool manual_flush = false;  // see Log::Announce
+  bool manual_flush = false;  // True if the caller persists the record itself (see Log::Announce).
 };
 inline constexpr TransactionScope kPlainWrite;
 

@@ -26,7 +26,7 @@ void Workspace::SwapDatabases(int a, int b) {
 
 // --- Limits
 
-// Four of the longest values that can be allowed.
+// The maximum size of one operation's result: four times the highest allowed max_value_bytes.
 constexpr size_t kResultBytesMax = 256 << 20;
 
 void Workspace::FailAsUndeclared(std::string_view key) {
@@ -47,13 +47,14 @@ bool Workspace::RequireAllKeys() {
     status_.Update(absl::InvalidArgumentError(
         "the transaction uses a whole database, which needs all_keys; nothing was applied"));
   } else if (proposes()) {
-    // No check of versions could tell the master that this still holds.
+    // On a replica, fail with "not the master". The master validates a replica's transaction by the
+    // versions of single keys, which cannot cover a whole database.
     status_.Update(GateClosedError());
   }
   return status_.ok();
 }
 
-// However small max_memory is, there is room to write and read the largest values.
+// Caps `bytes` at max_memory, but always leaves room to write and read the largest values.
 size_t Workspace::WithinMaxMemory(size_t bytes) const {
   if (context_.max_memory == 0) return bytes;
   return std::min(bytes, std::max(context_.max_memory, 4 * limits().entry_bytes_max));
@@ -69,7 +70,8 @@ absl::Status Workspace::CheckRecordSize(size_t bytes) const {
                    RecordBytesMax(), ". Nothing was applied; split it"));
 }
 
-// Short keys take much more memory than record.
+// A transaction may use more memory than the maximum record size, because the pending change of a
+// short key is much larger in memory than in the record.
 size_t Workspace::HeldBytesMax() const {
   return WithinMaxMemory(std::max(kResultBytesMax, 2 * limits().record_bytes_max));
 }
@@ -94,10 +96,10 @@ MemoryNeed Workspace::Need() const {
   return need;
 }
 
-// --- The proposal
+// --- The proposal: the versions read and the writes, which a replica sends to its master
 
 void Workspace::DependOn(const KeyRef& key, uint64_t version) {
-  // Such a key never exists, and the master would refuse to check it.
+  // Do not record a read of an overlong key. It cannot exist, and the master would reject it.
   if (key.key.size() > limits().max_key_bytes) return;
   Key name(key.database, key.key);
   if (!rare().versions_read.contains(name) && Hold(kMapEntryBytes + key.key.size()))

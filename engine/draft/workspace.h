@@ -1,13 +1,15 @@
-// Workspace: the keys as a transaction sees them: its Draft, and behind that the shards that it
-// has locked. It hides what has expired, and keeps the transaction within its scope and its memory.
+// A Workspace is a transaction's view of the keys: its uncommitted changes (the Draft) on top of
+// the locked shards. The workspace hides expired keys, and enforces the transaction's scope and
+// memory limit.
 //
-// In Mode::kPropose it also notes the versions that were read, and the commands that have
-// written. They are the proposal, which a master validates and repeats (Kung and Robinson,
-// "On optimistic methods for concurrency control", 1981).
+// In Mode::kPropose the workspace also records the versions that were read and the commands that
+// wrote. Together they form the *proposal*, which the master validates and replays (Kung and
+// Robinson, "On optimistic methods for concurrency control", 1981).
 //
-// Errors: going beyond the scope, the size of a record or HeldBytesMax() fails the whole
-// transaction: see status().
-// Thread-safety: for one thread. Lifetime: what the constructor gets outlives it.
+// Errors: exceeding the scope, the maximum record size or HeldBytesMax() fails the whole
+// transaction. See status().
+// Thread-safety: used by one thread. Lifetime: the constructor's arguments must outlive this
+// object.
 #ifndef VIGIL_ENGINE_DRAFT_WORKSPACE_H_
 #define VIGIL_ENGINE_DRAFT_WORKSPACE_H_
 
@@ -35,10 +37,10 @@ class Workspace {
     const WriteLimits& limits;
     Stats& stats;
     const Clock& clock;
-    size_t max_memory;    // 0: no limit
-    uint64_t last_index;  // of the log; see DataSet::Draw
+    size_t max_memory;    // Zero means no limit.
+    uint64_t last_index;  // The last index of the log, which DataSet::Draw needs.
   };
-  // It may be used while locks() are held. Destroy it after they are released.
+  // Use the workspace only while locks() are held. Destroy it after they are released.
   Workspace(const Context& context, const DataSet& data, absl::Span<const KeyName> keys,
             bool all_keys)
       : context_(context), locks_(data, keys, all_keys), draft_(locks_, context.limits) {}
@@ -49,16 +51,17 @@ class Workspace {
   size_t max_memory() const { return context_.max_memory; }
   const WriteLimits& limits() const { return context_.limits; }
 
-  // --- Time and chance. The clock is read once, and only if somebody needs it.
+  // --- Time and randomness. The clock is read at most once, on first use.
   WallTime now() { return replayed_at_ != WallTime{} ? replayed_at_ : LocalNow(); }
-  // This node's own, even in a replay.
+  // Returns this node's own time, even after Replay().
   WallTime LocalNow() {
     if (now_ == WallTime{}) now_ = context_.clock.Wall();
     return now_;
   }
-  // What expires up to this time is gone. It is now(), unless an external replica is written.
+  // Keys that expire at or before the returned time count as deleted. Returns now(), except that
+  // nothing expires for a write that is replicated from an external system.
   WallTime expiry_cutoff() { return context_.scope.from_source ? WallTime{} : now(); }
-  // The commands that follow repeat what a replica has done at this time.
+  // Makes now() return `at`, to replay commands that a replica executed at that time.
   void Replay(WallTime at) { replayed_at_ = at; }
   uint64_t Draw() const { return locks().data().Draw(context_.last_index); }
 
@@ -68,14 +71,15 @@ class Workspace {
                ? locks().at().Physical(database)
                : static_cast<uint8_t>(rare_->map[static_cast<size_t>(database)]);
   }
-  // The result has no shard if the key is out of scope.
+  // Looks up a key. If the key was not declared, fails the transaction and returns a null shard.
   KeyRef Locate(const KeyName& name) { return Locate(Physical(name.database), name.name); }
   KeyRef Locate(uint8_t physical, std::string_view name) {
     const KeyRef key{physical, name, locks().FindDeclared(physical, name)};
     if (key.stored.shard == nullptr) FailAsUndeclared(name);
     return key;
   }
-  // With the writes so far. A proposal depends on it.
+  // Returns the state of `key`, including the transaction's own writes. In Mode::kPropose, also
+  // records the version that was read.
   KeyState Read(const KeyRef& key) {
     KeyState state = draft().Read(key);
     const bool is_stored = state.version != Draft::kVersionNotKnownYet;
@@ -83,56 +87,57 @@ class Workspace {
     if (proposes() && !draft().HasChanged(key)) DependOn(key, state.version);
     return state;
   }
-  // Tells the eviction policy of a use. Not in a forked child, where it would copy each
-  // page of memory that is read.
+  // Reports an access to the eviction policy. Does nothing in a forked child, where the update
+  // would trigger a copy-on-write of each memory page that is read.
   void Touch(const KeyRef& key) const {
     if (key.stored.cell != nullptr && touches_ && !context_.stats.process.forked())
       key.stored.shard->Touch(*key.stored.cell);
   }
   bool touches() const { return touches_; }
   void set_touches(bool touches) { touches_ = touches; }
-  // These two REQUIRE: RequireAllKeys().
+  // Flush() and SwapDatabases() REQUIRE that RequireAllKeys() has returned true.
   void Flush(int database) { draft().Flush(Physical(database)); }
   void SwapDatabases(int a, int b);
 
   // --- Limits.
-  // Not OK: it must not be committed.
+  // If the status is not OK, the transaction must not be committed.
   const absl::Status& status() const { return status_; }
   void Fail(const absl::Status& why) { status_.Update(why); }
   bool read_only() const { return context_.scope.mode == TransactionScope::Mode::kRead; }
   static absl::Status ReadOnlyError();
-  // Fails the transaction, unless whole databases are in its scope.
+  // Returns true if the transaction may use whole databases. Otherwise fails the transaction.
   bool RequireAllKeys();
-  // Of its record: that of limits(), within max_memory.
+  // Returns the maximum size of the record: limits().record_bytes_max, capped by max_memory.
   size_t RecordBytesMax() const;
-  // kInvalidArgument: a record cannot have so many bytes.
+  // Returns kInvalidArgument if a record of `bytes` bytes would be too large.
   absl::Status CheckRecordSize(size_t bytes) const;
   absl::Status CheckRecordSize() const { return CheckRecordSize(draft_.logged_bytes()); }
-  // After a write: fails the transaction if it has become too large.
+  // Fails the transaction if it has become too large. Call it after each write.
   void CheckSize() {
     if (draft_.held_bytes() + other_bytes_ <= limits().entry_bytes_max) return;
     status_.Update(CheckRecordSize());
     Hold(0);
   }
-  // Of its effects, the copies that Get has returned, and its proposal.
+  // Returns the memory limit for the transaction's effects, its proposal, and the copies that Get
+  // has returned.
   size_t HeldBytesMax() const;
-  size_t ResultBytesMax() const;  // of one operation
+  size_t ResultBytesMax() const;  // Returns the maximum size of one operation's result.
 
-  // --- What its commands have done.
+  // --- Bookkeeping for the commands that the transaction has executed.
   bool proposes() const { return context_.scope.mode == TransactionScope::Mode::kPropose; }
   void Propose(internal::Command write, uint64_t seed);
-  // To take back what Propose() has added since.
+  // Passing an earlier result of proposed_bytes() to CutProposal() undoes later calls of Propose().
   size_t proposed_bytes() const { return rare_ ? rare_->writes.size() : 0; }
   void CutProposal(size_t bytes);
-  // The commands of a batch: a check for each key that was read, and then the writes.
+  // Encodes the proposal as a batch: a version check for each key that was read, then the writes.
   std::string EncodeProposal() const;
-  // Whether a rule has taken something away that must reach the caller (Rule::kPops).
+  // Returns true if a command has removed data that must reach the caller (Rule::kPops).
   bool popped() const { return popped_; }
   void set_popped() { popped_ = true; }
-  // So much of its growth is not refused at max_memory (Rule::kDrains).
+  // Exempts `bytes` of the transaction's growth from the max_memory check (Rule::kDrains).
   void AddDrained(size_t bytes) { drained_bytes_ += bytes; }
   MemoryNeed Need() const;
-  // After a commit: makes it that of a new transaction.
+  // Prepares the workspace for a new transaction after a commit.
   void Reset() {
     draft().Clear();
     rare_ = nullptr;
@@ -143,29 +148,32 @@ class Workspace {
 
  protected:
   size_t WithinMaxMemory(size_t bytes) const;
-  using Key = std::pair<uint8_t, std::string>;  // with the physical database
-  // About what an entry of a std::map takes, besides the bytes of its strings.
+  using Key = std::pair<uint8_t, std::string>;  // The physical database and the key's name.
+  // The approximate size of a std::map entry, without the contents of its strings.
   static constexpr size_t kMapEntryBytes = 112;
 
-  // What only some transactions need.
+  // State that most transactions do not need. It is allocated on first use.
   struct Rare {
-    std::string map;  // of the databases; empty: nothing was swapped
+    std::string map;  // The new database mapping. Empty if no databases were swapped.
     std::map<Key, uint64_t> versions_read;
     std::string writes;
-    std::map<Key, std::string> returned;  // see Transaction::Get
+    // The copies of values that Transaction::Get has returned.
+    std::map<Key, std::string> returned;
   };
   Rare& rare() { return rare_ ? *rare_ : *(rare_ = std::make_unique<Rare>()); }
 
-  // Stored keys expire by this node's clock, even in a replay.
+  // Returns true if `key` has expired. A stored key is judged by LocalNow(), even after Replay(). A
+  // key that this transaction has written is judged by now().
   bool HasExpired(const KeyState& key, bool is_stored);
   void DependOn(const KeyRef& key, uint64_t version);
-  // Counts so many bytes more; or fails the transaction, and returns false.
+  // Charges `bytes` against HeldBytesMax(). If they do not fit, fails the transaction and returns
+  // false.
   bool Hold(size_t bytes);
 
   const Context context_;
   absl::Status status_;
   std::unique_ptr<Rare> rare_;
-  size_t other_bytes_ = 0;  // held besides the draft
+  size_t other_bytes_ = 0;  // The memory that the transaction holds outside the draft.
 
  private:
   void FailAsUndeclared(std::string_view key);

@@ -1,7 +1,7 @@
-// BigKeyScanner: finds the largest keys, by looking at all keys again and again, a
-// few at a time. It rests while the data do not change.
+// BigKeyScanner finds the largest keys by scanning all keys repeatedly, a few at a time. It pauses
+// while the data do not change.
 //
-// Thread-safety: one caller of Step() at a time; big_keys() from any thread.
+// Thread-safety: only one thread at a time may call Step(). Any thread may call big_keys().
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_BIG_KEY_SCANNER_H_
 #define VIGIL_ENGINE_HOUSEKEEPING_BIG_KEY_SCANNER_H_
 
@@ -21,15 +21,16 @@ class BigKeyScanner {
  public:
   explicit BigKeyScanner(const DataSet& data) : data_(data) {}
 
-  // Tells whether the data have changed. A load changes them without the log.
+  // Identifies a state of the data. It includes the size, because loading a data set changes the
+  // data without changing the log index.
   struct Version {
     uint64_t last_index = 0;
     size_t data_bytes = 0;
     bool operator==(const Version&) const = default;
   };
 
-  // Looks at the next few thousand keys, unless a whole round has seen this version.
-  // If an allocation fails, the next call begins a new round.
+  // Scans the next few thousand keys, unless a complete round has already scanned `version`. If an
+  // allocation fails, the next call begins a new round.
   void Step(Version version) {
     if (!under_way_ && scanned_ == version) return;
     Round round = std::exchange(under_way_, std::nullopt).value_or(Round{version});
@@ -58,8 +59,8 @@ class BigKeyScanner {
   }
 
  private:
-  // Segments in one step: about a millisecond and a half of work, so about
-  // 1 % of a core.
+  // The number of hash table segments that one step scans. A step takes about 1.5 ms, which amounts
+  // to about 1 % of a core.
   static constexpr int kSegmentsPerStep = 16;
 
   struct Round {
@@ -71,7 +72,7 @@ class BigKeyScanner {
 
   const DataSet& data_;
   std::optional<Round> under_way_;
-  Version scanned_;  // when the last complete round began
+  Version scanned_;  // The version at which the last complete round began.
 
   mutable Mutex mu_;
   BigKeys complete_ ABSL_GUARDED_BY(mu_);

@@ -11,7 +11,7 @@
 namespace vigil::engine {
 namespace {
 
-// How many times as long as it has worked the thread rests.
+// After each time slice, the digester pauses for this multiple of the time that it worked.
 constexpr int kRestIfUrgent = 1;
 constexpr int kRestInBackground = 199;
 
@@ -61,9 +61,11 @@ class Digester::Sink final : public DigestSink {
   }
 
   const DigestRequest request;
-  const uint64_t gate;             // of a master
-  std::atomic<uint64_t> record;    // its index
-  std::atomic<uint64_t> bytes{0};  // seen, and not yet reported as progress
+  // On a master, the value of Log::gate() when the digest was requested. The request is dropped if
+  // the node has stopped accepting writes since then. 0 on a replica.
+  const uint64_t gate;
+  std::atomic<uint64_t> record;    // The log index of the request's record.
+  std::atomic<uint64_t> bytes{0};  // Bytes scanned but not yet reported as progress.
 
  private:
   Mutex mu_;
@@ -119,8 +121,10 @@ void Digester::BeginScans(const std::shared_ptr<Sink>& sink) {
     data_.Write(i, [&](Shard& shard) { shard.BeginDigest(sink); });
 }
 
-// A writer holds its shards from its append to its last change. So a scan finds the effects of all
-// earlier records, and a later record finds the scan, and its index.
+// Starts a scan in every shard, and then appends the digest request to the log. This order makes
+// the digest exact at the request's index. An earlier writer keeps its shards locked until it has
+// applied its record, so the scans see its changes. A later writer finds the scan in place, and
+// passes it the old value before changing a key.
 void Digester::AppendRequest(const std::shared_ptr<Sink>& sink) {
   BeginScans(sink);
   const std::string key =
@@ -129,7 +133,7 @@ void Digester::AppendRequest(const std::shared_ptr<Sink>& sink) {
     log_.Announce();
 }
 
-// Returns whether there is a new request.
+// Switches to the newest request. Returns true if it has started a new request.
 bool Digester::FollowWanted() {
   {
     const MutexLock lock(mu_);
@@ -170,7 +174,7 @@ MonoTime Digester::Run(absl::Duration piece) {
   return running_ == nullptr ? MonoTime::InfiniteFuture() : rests_until_;
 }
 
-// Returns whether it has come to an end.
+// Scans until `deadline`. Returns true if the digest has been completed or abandoned.
 bool Digester::ScanUntil(MonoTime deadline) {
   using enum Shard::DigestProgress;
   bool ended = running_->index() == DigestSink::kNotAppended;

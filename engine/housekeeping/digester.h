@@ -1,14 +1,15 @@
-// Digester: takes the digests that the log asks for (record/digest.h), and keeps the newest
-// result and the newest verdict until replication fetches them.
+// Digester computes the digests (checksums of the data set, record/digest.h) that log records
+// request. It keeps the newest digest, and the newest result of the master's comparison, until
+// replication fetches them.
 //
 //   master   Ask ─▶ Run: begins the scans, appends the request ─┬─▶ Run, Run, ... ─▶ TakeDigest
 //   replica  OnNote: begins the scans ──────────────────────────┘
 //
-// No two shards are ever locked at once. A digest that is not urgent takes half a percent of a
-// core. A new request ends the one before it.
+// Only one shard is locked at a time. A digest that is not urgent uses half a percent of a core. A
+// new request cancels the previous request.
 //
 // Thread-safety: Run() and RunOnce() have one caller at a time; the rest is thread-safe.
-// Lifetime: what the constructor gets outlives it.
+// Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_DIGESTER_H_
 #define VIGIL_ENGINE_HOUSEKEEPING_DIGESTER_H_
 
@@ -32,27 +33,31 @@ namespace vigil::engine {
 
 class Digester {
  public:
-  // `wakeup` moves when Run() has new work.
+  // `wakeup` is notified when Run() has new work.
   Digester(DataSet& data, Log& log, TaskRegistry& tasks, Signal& wakeup)
       : data_(data), log_(log), tasks_(tasks), wakeup_(wakeup) {}
 
-  // For a master. It gives no digest if the gate closes before the request is in the log.
+  // Requests a digest on the master. No digest is computed if this node stops accepting writes
+  // before the request is in the log.
   void Ask(DigestRequest request);
-  // For a replica that has applied all records before `note`, and none after it.
+  // Handles a record with a digest request or a comparison result on a replica.
+  // REQUIRES: all records before `note` have been applied, and no later record.
   void OnNote(const RecordView& note);
-  // The data set or the log is about to be replaced.
+  // Discards the request and the results. Call it before the data set or the log is replaced.
   void Reset();
 
-  // Works for about `piece`, if its rest is over. Returns when to call it again.
+  // Works for about the duration `piece`, unless the pause after the last call has not ended.
+  // Returns the time at which to call Run() again.
   MonoTime Run(absl::Duration piece);
-  // Begins a new request, or else ends the present one. It looks at no clock.
+  // Starts a new request if there is one, and otherwise completes the current request. The outcome
+  // does not depend on the time.
   void RunOnce();
 
-  // Each result is returned once.
+  // Return the newest digest, and the newest comparison result. Each is returned only once.
   std::optional<TakenDigest> TakeDigest();
   std::optional<std::string> TakeVerdict();
 
-  // One bucket for all keys as they are now, on the caller's thread. Writers go on meanwhile.
+  // Computes one sum over all keys on the caller's thread. Writes continue meanwhile.
   Digest::Bucket DigestNow() const;
 
  private:
@@ -74,7 +79,7 @@ class Digester {
   std::optional<TakenDigest> taken_ ABSL_GUARDED_BY(mu_);
   std::optional<std::string> verdict_ ABSL_GUARDED_BY(mu_);
 
-  // Of the caller of Run().
+  // Only the thread that calls Run() uses the remaining fields.
   std::shared_ptr<Sink> running_;
   size_t shard_id_ = 0;
   MonoTime rests_until_;

@@ -11,8 +11,7 @@ namespace {
 // How many keys are deleted without releasing a shard's lock: this takes less
 // than 10 microseconds, so waiting threads need not sleep (concurrency/mutex.h).
 constexpr size_t kExpiredPerLock = 16;
-// How many segments are skipped without releasing the lock, because their
-// summaries say that nothing has expired.
+// How many segments without expired keys are skipped before the shard's lock is released.
 constexpr int kHoldSegments = 256;
 
 }  // namespace
@@ -27,7 +26,7 @@ bool Expirer::RunUntil(MonoTime deadline) {
     } else if (shard_id_ == data_.shards()) {
       if (!freed) break;
     } else if (!DeleteSome(now) && !freed) {
-      return true;  // not possible now: the next round tries again
+      return true;  // Nothing may be deleted now. The next round tries again.
     }
     if (position_ == HashTable::kPositionEnd) {
       ++shard_id_;
@@ -54,7 +53,7 @@ void Expirer::ExpireDeferred() {
 bool Expirer::DeleteSome(WallTime now) {
   if (!log_.gate_open() || !log_.HasCapacity() || !log_.accepts()) return false;
   uint64_t deleted = 0;
-  uint64_t internal = 0;  // of these: dedup entries, not the application's keys
+  uint64_t internal = 0;  // How many of the deleted keys were the engine's own entries.
   const bool possible = data_.WriteLowPriority(shard_id_, [&](Shard& shard) {
     if (data_.is_external_replica()) return false;
     if (std::ranges::none_of(shard.databases(), &Shard::Database::expiring))

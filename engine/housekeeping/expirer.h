@@ -1,12 +1,12 @@
-// Expirer: deletes expired keys and fields, and the pages of deleted collections, on
-// the master.
+// Expirer runs on the master. It deletes expired keys, expired hash fields, and the pages of
+// deleted collections.
 //
-// It goes through all shards, but looks only at segments whose summaries say
-// that a key has expired. Each deletion is a record of its own. A shard is
-// never locked for longer than a part of one segment takes.
+// It visits all shards, but examines only the hash table segments whose earliest expiry has passed.
+// Each deletion is a separate record. A shard stays locked for no longer than it takes to process
+// part of one segment.
 //
 // Time: keys expire by `clock`. Thread-safety: one caller at a time.
-// Lifetime: what the constructor gets outlives it.
+// Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_EXPIRER_H_
 #define VIGIL_ENGINE_HOUSEKEEPING_EXPIRER_H_
 
@@ -25,7 +25,7 @@ namespace vigil::engine {
 
 class Expirer {
  public:
-  // Deletes some expired fields of a hash. False: it has changed nothing.
+  // Deletes some expired fields of a hash. Returns false if it changed nothing.
   using ExpireFields = std::function<bool(const KeyName& hash)>;
 
   Expirer(DataSet& data, Log& log, const Clock& clock, ExpireFields expire_fields)
@@ -35,18 +35,17 @@ class Expirer {
         expire_fields_(std::move(expire_fields)),
         lazy_free_(data, log) {}
 
-  // Goes on where the last call stopped. Returns false if `deadline`
-  // (SystemClock) passed before all shards were visited. Returns true if they
-  // were, or if nothing can be deleted now: the log is full, or this node
-  // is not the master.
+  // Continues where the last call stopped. Returns false if `deadline` (on SystemClock) passed
+  // before all shards were visited. Returns true after the last shard, or if nothing can be deleted
+  // now because the log is full or this node is not the master.
   bool RunUntil(MonoTime deadline);
 
-  uint64_t expired() const { return expired_; }  // keys, since the start
+  uint64_t expired() const { return expired_; }  // The total number of expired keys.
 
  private:
-  // Deletes some expired keys at the current position. False: not possible now.
+  // Deletes some expired keys at the scan cursor. Returns false if nothing may be deleted now.
   bool DeleteSome(WallTime now);
-  // One step for the last of deferred_.
+  // Does one step of expiring the last element of deferred_.
   void ExpireDeferred();
 
   DataSet& data_;
@@ -54,7 +53,9 @@ class Expirer {
   const Clock& clock_;
   const ExpireFields expire_fields_;
   LazyFree lazy_free_;
-  std::vector<CellCopy> deferred_;  // of one segment: due, and SpansShards()
+  // Expired entries that are handled after their shard is unlocked, because they may need a second
+  // shard: large collections, and the timers that expire hash fields.
+  std::vector<CellCopy> deferred_;
   size_t shard_id_ = 0;
   uint64_t position_ = 0;
   std::atomic<uint64_t> expired_{0};

@@ -1,6 +1,6 @@
-// FlushTask: reports the progress of erasing flushed keys as a task.
+// FlushTask reports the progress of erasing flushed keys to the TaskRegistry.
 //
-// Thread-compatible. Lifetime: what the constructor gets outlives it.
+// Thread-compatible. Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_FLUSH_TASK_H_
 #define VIGIL_ENGINE_HOUSEKEEPING_FLUSH_TASK_H_
 
@@ -16,12 +16,11 @@ class FlushTask {
  public:
   FlushTask(const DataSet& data, TaskRegistry& tasks) : data_(data), tasks_(tasks) {}
 
-  // Updates the progress.
   void Update() {
     const size_t left = data_.flushed_cells();
     if (left > left_) {
       if (task_.has_value()) {
-        task_->AddTotal(left - left_);  // another flush
+        task_->AddTotal(left - left_);  // Another flush has added keys to erase.
       } else {
         task_.emplace(tasks_, "flush", left, 0);
       }
@@ -35,7 +34,7 @@ class FlushTask {
  private:
   const DataSet& data_;
   TaskRegistry& tasks_;
-  std::optional<TaskRegistry::Task> task_;  // none: there is nothing to erase
+  std::optional<TaskRegistry::Task> task_;  // Empty while there is nothing to erase.
   size_t left_ = 0;
 };
 

@@ -9,14 +9,13 @@
 namespace vigil::engine {
 namespace {
 
-// How long the thread works in one go, and how many times as long it rests
-// after that. Most of the time it has a shard locked. A thread that has just
-// slept keeps its core for about this long. If it works longer, other threads
-// get the core for a millisecond, and the shard stays locked meanwhile (seen
-// with pieces of 5 ms: up to 5 ms, every second).
+// The thread works for a time slice of kPiece, and then pauses kRest times as long. It holds a
+// shard lock for most of the slice. The kernel lets a thread that has just slept run for about this
+// long. In a longer slice the thread would be preempted for a millisecond with the shard still
+// locked. With slices of 5 ms, we saw stalls of up to 5 ms every second.
 constexpr absl::Duration kPiece = absl::Microseconds(500);
 constexpr int kRest = 3;
-// The tick of the eviction policy's clock: the period of Tick().
+// The resolution of the eviction policy's clock, and so the interval between calls of Tick().
 constexpr int64_t kTickNs = 100'000'000;
 
 }  // namespace
@@ -35,7 +34,8 @@ void Housekeeper::Stop() {
 }
 
 void Housekeeper::Run(const std::function<void()>& on_tick) {
-  // Freeing large values and preparing memory do not wait for a round.
+  // Each wake-up frees large values and prepares memory pages. Expiry, eviction and compaction
+  // (Round) run only when `next` is due.
   Signal& wakeup = pool_.wakeup();
   MonoTime next = stopwatch_.Mono() + period_;
   MonoTime next_tick = next;
@@ -74,7 +74,8 @@ absl::Duration Housekeeper::RestAfter(absl::Duration worked, bool done, absl::Du
 
 void Housekeeper::Tick() {
   MutexLock lock(mu_);
-  // From 0, which is the tick of all keys that come before the first call.
+  // Count the ticks from this object's construction, because keys that were inserted before the
+  // first call are stamped with tick 0.
   const auto tick = static_cast<uint32_t>((stopwatch_.Mono().ns - began_.ns) / kTickNs);
   for (size_t shard_id = 0; shard_id < data_.shards(); ++shard_id)
     data_.Write(shard_id, [&](Shard& shard) { shard.SetTick(tick); });
@@ -88,7 +89,7 @@ bool Housekeeper::Round(MonoTime deadline) {
     const auto job = static_cast<Job>(turn_++ % kJobs);
     if (done_[job]) continue;
     done_[job] = RunJob(job, deadline);
-    if (job != kSweep) done_[kSweep] = false;  // deletions leave work for it
+    if (job != kSweep) done_[kSweep] = false;  // Sweep again, since other jobs delete keys.
     if (!done_[job]) return false;
   }
   done_.reset();
@@ -107,8 +108,8 @@ bool Housekeeper::Round(MonoTime deadline) {
 bool Housekeeper::RunJob(Job job, MonoTime deadline) {
   if (job == kSweep) return sweeper_.RunUntil(deadline);
   if (job == kReap) return reaper_.RunUntil(deadline);
-  // A replica does not expire or evict keys by itself, but deletions that it
-  // applies leave unused memory, too.
+  // Only a master expires and evicts keys. A replica still sweeps (above), because the deletions
+  // that it applies also leave unused memory.
   if (job == kEvict) {
     over_limit_ = log_.gate_open() && !evict_(deadline);
     return !over_limit_;

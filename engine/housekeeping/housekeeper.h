@@ -1,16 +1,16 @@
-// Housekeeper: the thread for work that no caller waits for. In rounds, it
-// deletes expired keys and the locks of dead holders, evicts what was above max_memory when
-// this node became the master, and gives back the memory of flushed keys and sparse pages.
-// Besides, it frees large values, prepares memory for new keys, takes digests, and sets the
-// clock of the eviction policy.
+// Housekeeper is the thread for background work that no caller waits for. In each round it deletes
+// expired keys and the locks of dead holders, evicts data that exceeded max_memory when this node
+// became the master, and releases the memory of flushed keys and sparse pages. Between rounds it
+// frees large values, prepares memory for new keys, computes digests, and advances the clock of the
+// eviction policy.
 //
-// Rounds take at most a quarter of one core: after each piece of work the
-// thread rests three times as long, however much is left to do. Only above
-// max_memory, which the machine may not have, it takes three quarters. Large values
-// are freed and memory is prepared as fast as writers need it.
+// Rounds use at most a quarter of one core: after each time slice the thread pauses three times as
+// long, however much work is left. While the data exceed max_memory, rounds use three quarters of a
+// core, because the machine may run out of memory. Freeing large values and preparing memory are
+// not throttled.
 //
 // Time: the machine's monotonic clock. Thread-safety: thread-safe.
-// Lifetime: what the constructor gets outlives it.
+// Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_HOUSEKEEPER_H_
 #define VIGIL_ENGINE_HOUSEKEEPING_HOUSEKEEPER_H_
 
@@ -42,10 +42,10 @@ namespace vigil::engine {
 
 class Housekeeper {
  public:
-  // Evicts what exceeds max_memory, until the given time. False: there is more.
+  // Evicts data above max_memory until the given deadline. Returns false if more must be evicted.
   using Evict = std::function<bool(MonoTime)>;
 
-  // `clock`: keys expire by it. `period`: the time between two rounds.
+  // `clock` decides when keys expire. `period` is the time between two rounds.
   Housekeeper(DataSet& data, Log& log, PagePool& pool, Reclaimer& reclaimer, TaskRegistry& tasks,
               const Clock& clock, absl::Duration period, Evict evict,
               Expirer::ExpireFields expire_fields, LockReaper::Execute execute)
@@ -68,12 +68,11 @@ class Housekeeper {
   void Start(std::function<void()> on_tick);
   void Stop();
 
-  // One round without a limit, on the caller's thread. Returns how many keys
-  // expired.
+  // Runs a complete round on the caller's thread. Returns the number of keys that expired.
   size_t RunOnce();
 
-  // How long the thread rests after it has worked for `worked`. `done`: nothing
-  // is left to do, so it need not look again before the next `period`.
+  // Returns how long the thread pauses after it has worked for `worked`. If `done` is true, no work
+  // is left, so the pause lasts at least `period`.
   static absl::Duration RestAfter(absl::Duration worked, bool done, absl::Duration period);
 
   uint64_t expired() const { return expirer_.expired(); }
@@ -82,13 +81,13 @@ class Housekeeper {
 
  private:
   void Run(const std::function<void()>& on_tick);
-  // The work of each tick of the eviction policy's clock.
+  // Advances the eviction policy's clock, and does one step of the scan for big keys.
   void Tick();
-  // Returns whether everything is done.
+  // Continues the current round until `deadline`. Returns true if the round is complete.
   bool Round(MonoTime deadline);
   // The jobs of a round take turns, so that a long one does not starve the others.
   enum Job { kExpire, kReap, kEvict, kSweep, kJobs };
-  // Returns whether it is done.
+  // Runs `job` until `deadline`. Returns true if the job has no work left.
   bool RunJob(Job job, MonoTime deadline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   DataSet& data_;
@@ -100,19 +99,21 @@ class Housekeeper {
   const SystemClock stopwatch_;
   const MonoTime began_ = stopwatch_.Mono();
   std::atomic<bool> stopping_{false};
-  std::atomic<bool> over_limit_{false};  // and there is more to evict
+  std::atomic<bool> over_limit_{false};  // True while there is more to evict to reach max_memory.
 
-  Mutex mu_;  // held during a round, so each of these has one caller
+  Mutex mu_;  // Held during a round, so that each component below has one caller at a time.
   Expirer expirer_;
   LockReaper reaper_ ABSL_GUARDED_BY(mu_);
   Sweeper sweeper_ ABSL_GUARDED_BY(mu_);
   LogShrinker log_shrinker_ ABSL_GUARDED_BY(mu_);
-  std::bitset<kJobs> done_ ABSL_GUARDED_BY(mu_);  // in this round and tick
+  // The jobs that have finished in the current round. Tick() also clears this set.
+  std::bitset<kJobs> done_ ABSL_GUARDED_BY(mu_);
   size_t turn_ ABSL_GUARDED_BY(mu_) = 0;
   BigKeyScanner big_key_scanner_;
-  FlushTask flush_task_;  // thread_ only: it calls a listener, under no lock
+  // Only thread_ uses this member. It calls a listener, so no lock may be held.
+  FlushTask flush_task_;
   Digester digester_;
-  Thread thread_;  // last: it uses all of the above
+  Thread thread_;  // Declared last, because the thread uses all members above.
 };
 
 }  // namespace vigil::engine

@@ -9,7 +9,8 @@
 namespace vigil::engine {
 namespace {
 
-// Each leaf is read for its large values: about a tenth of a millisecond in all.
+// The maximum number of pages that one record deletes. This takes about 0.1 ms, because each page
+// must be read to find the pages that it refers to.
 constexpr int kPagesPerRecord = 64;
 
 }  // namespace
@@ -29,7 +30,8 @@ bool LazyFree::DeleteHead(const CellCopy& head, Cause cause) {
   data_.ReadMany(changed.shards.Sorted(), [&](DataSet::At at) {
     const uint64_t hash = data_.Hash(head.database, head.key);
     const KeyState present = StateOf(at.Find(hash, head.database, head.key).cell);
-    // The version alone could be that of another history, after a resync.
+    // Give up if the key has changed since it was copied. The value is compared, too, because after
+    // a resync the same version may belong to a different write.
     if (present.version != head.entry.version || present.value != head.entry.value) return;
     record.index = log_.Append(record);
     if (record.index != 0) DataSet::Commit(data_, at).Apply(changed, record.index);
@@ -63,11 +65,13 @@ bool LazyFree::FreeSomeIn(Shard& shard) {
     return shard.FindStored(data_.Hash(database, key), database, key);
   };
   const Cell* const orphan = find(0);
-  if (orphan == nullptr) {  // it was flushed, with its pages
+  // If the list of pages is gone, the database was flushed. Erase flushed entries without logging.
+  if (orphan == nullptr) {
     shard.EraseSomeFlushed();
     return true;
   }
-  // A stack, so it holds no more than the children of one path.
+  // The pages still to be deleted. The traversal is depth-first, so this stack holds only the
+  // children of the pages on one path through the tree.
   std::vector<uint64_t> pending;
   std::string_view listed = orphan->value();
   for (uint64_t number = 0; TakeVarint(listed, number);) pending.push_back(number);

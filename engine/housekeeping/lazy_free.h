@@ -1,12 +1,12 @@
-// LazyFree: deletes collections that have pages, on the master (Redis' lazyfree).
+// LazyFree deletes large collections incrementally on the master, like Redis' lazyfree.
 //
-//   one record: the head goes, an orphan comes ─▶ more records, of some pages each
+// The first record deletes the collection's key (its *head*) and writes an *orphan*, an entry that
+// lists the pages still to be freed (record/head.h). Each later record deletes some of the pages.
+// The orphan is stored and replicated like any key, so the next master continues the work after a
+// crash or a failover.
 //
-// The orphan (record/head.h) is a cell like any other, so after a crash or a failover the
-// next master goes on.
-//
-// Thread-safety: thread-safe; the caller has no shard locked.
-// Lifetime: what the constructor gets outlives it.
+// Thread-safety: thread-safe. The caller must not hold a shard lock.
+// Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_LAZY_FREE_H_
 #define VIGIL_ENGINE_HOUSEKEEPING_LAZY_FREE_H_
 
@@ -20,7 +20,7 @@
 
 namespace vigil::engine {
 
-// What is kept of a cell while its shard is unlocked.
+// A copy of a stored key that stays valid after its shard is unlocked.
 struct CellCopy {
   explicit CellCopy(const Cell& cell)
       : database(cell.database()), key(cell.key()), entry(CopyOf(cell)) {}
@@ -34,9 +34,11 @@ class LazyFree {
  public:
   LazyFree(DataSet& data, Log& log) : data_(data), log_(log) {}
 
-  // False: it has changed meanwhile, or this node is not the master.
+  // Replaces `head` by an orphan. Returns false if the head has changed since it was copied, or if
+  // this node is not the master.
   bool DeleteHead(const CellCopy& head, Cause cause);
-  // Frees some pages of any orphan. False: there is none, or it is not possible now.
+  // Frees some pages of any orphan. Returns false if there is no orphan, or if the log accepts no
+  // writes now.
   bool FreeSome();
 
  private:
@@ -44,7 +46,7 @@ class LazyFree {
 
   DataSet& data_;
   Log& log_;
-  std::atomic<size_t> shard_id_{0};  // where to look first
+  std::atomic<size_t> shard_id_{0};  // The shard that FreeSome() searches first.
 };
 
 }  // namespace vigil::engine

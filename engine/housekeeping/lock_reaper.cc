@@ -6,7 +6,7 @@
 namespace vigil::engine {
 
 bool LockReaper::RunUntil(MonoTime deadline) {
-  // Nobody waits for these locks, so there is no hurry.
+  // The pause between scans can be long, because the reaper only matters for locks without waiters.
   constexpr absl::Duration kPause = absl::Seconds(1);
   if (clock_.Mono() < pass_at_) return true;
   while (log_.gate_open() && Advance()) {

@@ -1,11 +1,13 @@
-// LockReaper: frees the locks of dead holders on the master, even if nobody waits for them.
+// LockReaper runs on the master, and releases the locks of dead holders even if nobody is waiting
+// for those locks.
 //
-// It does what a waiter does (vigil/internal/recipes/lease.h): it names a heartbeat that it has seen stand
-// for a whole ttl. Its sighting may be of a record that a failover takes back, after which that
-// heartbeat could come again. So a sighting counts only until the gate closes.
+// The reaper acts like a waiter (vigil/internal/recipes/lease.h). It observes a lock's heartbeat,
+// and releases the lock if the heartbeat is unchanged a whole ttl later. A failover may roll back
+// the observed heartbeat, and the same heartbeat value could then occur again. So all observations
+// are discarded when this node stops accepting writes.
 //
 // Time: the monotonic time of `clock`, never its wall time. Thread-safety: one caller at a time.
-// Lifetime: what the constructor gets outlives it.
+// Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_LOCK_REAPER_H_
 #define VIGIL_ENGINE_HOUSEKEEPING_LOCK_REAPER_H_
 
@@ -25,14 +27,15 @@ namespace vigil::engine {
 
 class LockReaper {
  public:
-  // Runs a write, with TransactionScope::gate. After an error the outcome is empty.
+  // Executes a write, unless this node has stopped accepting writes since Log::gate() returned
+  // `gate`. Returns an empty outcome on error.
   using Execute = std::function<internal::Outcome(const internal::Command&, uint64_t gate)>;
 
   LockReaper(DataSet& data, Log& log, const Clock& clock, Execute execute)
       : data_(data), log_(log), clock_(clock), execute_(std::move(execute)) {}
 
-  // Goes on where the last call stopped. False: `deadline` (SystemClock) has passed in the middle
-  // of a pass over the locks.
+  // Continues where the last call stopped. Returns false if `deadline` (on SystemClock) passed
+  // before all locks were visited.
   bool RunUntil(MonoTime deadline);
 
  private:
@@ -42,7 +45,7 @@ class LockReaper {
     MonoTime free_at;
   };
 
-  // Moves key_ to the next lock. False: there is none.
+  // Advances key_ to the next lock. Returns false if there are no more locks.
   bool Advance();
   Sighting Visit(Sighting last) const;
 
@@ -53,7 +56,7 @@ class LockReaper {
   MonoTime pass_at_;
   size_t shard_id_ = 0;
   std::string key_;
-  std::map<std::string, Sighting> last_pass_, this_pass_;  // by key
+  std::map<std::string, Sighting> last_pass_, this_pass_;  // Indexed by the lock's key.
 };
 
 }  // namespace vigil::engine

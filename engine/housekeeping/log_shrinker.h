@@ -1,10 +1,9 @@
-// LogShrinker: says when the log in memory has outlived the data that it is
-// about, as after FlushAll, and can be dropped.
+// LogShrinker decides when to drop the log in memory because most of the data that it describes are
+// gone, as after FlushAll.
 //
-// That is when the data set has lost half of its size, and is smaller than the
-// log. A replica that needs the dropped records reads them from disk, or gets a
-// full sync, which is then the shorter way. A log that is on disk, too, is also dropped when
-// the writes have paused.
+// The log is dropped when the data set has lost half of its size and is smaller than the log. A
+// replica that needs the dropped records reads them from disk, or gets a full sync, which is then
+// cheaper anyway. If the log is also on disk, the copy in memory is dropped when writes pause, too.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_LOG_SHRINKER_H_
@@ -22,10 +21,10 @@ namespace vigil::engine {
 
 class LogShrinker {
  public:
-  // Time for replicas and subscribers that are connected to read the records.
+  // The delay before records are dropped. It lets connected replicas and subscribers read them.
   static constexpr absl::Duration kGrace = absl::Seconds(2);
   static constexpr absl::Duration kIdle = absl::Seconds(5);
-  // A smaller loss of data is not worth it.
+  // Dropping the log is not worthwhile unless the data set has shrunk by at least this much.
   static constexpr size_t kLostBytesMin = 4 << 20;
 
   struct Sizes {
@@ -35,7 +34,7 @@ class LogShrinker {
     bool on_disk = false;
   };
 
-  // Returns the index up to which the log is to be dropped now; 0: nothing.
+  // Returns the index up to which the log should be dropped now, or 0 to drop nothing.
   uint64_t Update(const Sizes& sizes, MonoTime now) {
     if (std::exchange(last_index_, sizes.last_index) != sizes.last_index) written_at_ = now;
     if (sizes.on_disk && sizes.log_bytes >= kLostBytesMin && now - written_at_ >= kIdle)
@@ -53,7 +52,7 @@ class LogShrinker {
   }
 
  private:
-  size_t peak_bytes_ = 0;  // of the data set, since it last lost half
+  size_t peak_bytes_ = 0;  // The data set's peak size since it last shrank by half.
   uint64_t upto_ = 0;
   MonoTime due_ = MonoTime::InfiniteFuture();
   uint64_t last_index_ = 0;

@@ -15,7 +15,8 @@ bool Sweeper::RunUntil(MonoTime deadline) {
   const SystemClock stopwatch;
   while (shard_id_ < data_.shards()) {
     if (data_.WriteLowPriority(shard_id_, [this](Shard& shard) { return Step(shard); })) {
-      // After the other kinds of work, the shard may be worth a compaction.
+      // Check the same shard again after erasing or purging, because it may now be worth
+      // compacting.
       const bool again = work_ == Work::kErase || work_ == Work::kPurge;
       work_ = Work::kNone;
       if (!again) ++shard_id_;

@@ -1,10 +1,10 @@
-// Sweeper: frees the memory of flushed keys, of deleted keys in the eviction
-// queues, and of pages and segments that have become mostly empty.
+// Sweeper frees the memory of flushed keys, of deleted keys in the eviction queues, and of slab
+// pages and hash table segments that have become mostly empty.
 //
-// It writes no record: a master and a replica sweep alike, each for itself. A
-// shard is locked for one segment at a time.
+// Sweeping writes no record, so masters and replicas sweep independently. A shard is locked for one
+// segment at a time.
 //
-// Thread-safety: one caller at a time. Lifetime: `data` outlives it.
+// Thread-safety: one caller at a time. Lifetime: `data` must outlive the sweeper.
 #ifndef VIGIL_ENGINE_HOUSEKEEPING_SWEEPER_H_
 #define VIGIL_ENGINE_HOUSEKEEPING_SWEEPER_H_
 
@@ -21,17 +21,16 @@ class Sweeper {
  public:
   explicit Sweeper(DataSet& data);
 
-  // Returns true when nothing is left to do, false if `deadline`, of
-  // SystemClock, passed first.
+  // Returns true if no work is left, and false if `deadline` (on SystemClock) passed first.
   bool RunUntil(MonoTime deadline);
 
-  // The size of the data set, as it was when each shard was last looked at.
+  // Returns the size of the data set, using each shard's size at the sweeper's last visit.
   size_t data_bytes() const;
 
  private:
-  // Each pass merges holes between large cells, but frees only those that span a
-  // page of the system. That takes one pass with pages of 4 KiB, and about eight
-  // with pages of 64 KiB.
+  // Returns how often to repeat a compaction that freed little. Each pass merges holes between
+  // large values, but frees only holes that span a system page. That takes one pass with pages of 4
+  // KiB, and about eight passes with pages of 64 KiB.
   static size_t Retries();
 
   // A shard is compacted when this share of its memory is empty.
@@ -39,17 +38,17 @@ class Sweeper {
 
   enum class Work { kNone, kErase, kPurge, kCompact };
 
-  // What shard_id_ needs.
+  // Returns the kind of work that the current shard needs.
   Work Needed(Shard& shard);
 
-  // Does a piece of work_: one segment, or about as much. True: it was the last.
+  // Does about one segment's worth of work_. Returns true if work_ is finished.
   bool Step(Shard& shard);
 
   DataSet& data_;
-  std::vector<Compactor> compactors_;  // by shard
-  std::vector<size_t> used_bytes_;     // by shard
+  std::vector<Compactor> compactors_;  // Indexed by shard.
+  std::vector<size_t> used_bytes_;     // Indexed by shard.
   size_t shard_id_ = 0;
-  Work work_ = Work::kNone;  // under way in shard_id_
+  Work work_ = Work::kNone;  // The work in progress in the shard shard_id_.
 };
 
 }  // namespace vigil::engine

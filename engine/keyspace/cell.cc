@@ -47,7 +47,8 @@ void Cell::Replace(const Content& content) {
   if (content.expires_at != WallTime{})
     Store<8>(static_cast<uint64_t>(content.expires_at.ms),
              sizes + (is_wide ? kWideSizes : kNarrowSizes));
-  // The value may be this cell's own: for a patch, or if only the expiry changes.
+  // Use memmove, because the new value may point into this cell. That happens when a patch is
+  // applied or only the expiry changes.
   if (!content.value.empty() && content.value.data() != out)
     std::memmove(out, content.value.data(), content.value.size());
   if (content.zeros != 0) std::memset(out + content.value.size(), 0, content.zeros);

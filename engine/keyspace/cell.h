@@ -1,21 +1,19 @@
-// Cell: one key with its value, version and expiry, in one allocation.
+// A Cell stores one key with its value, version and expiry in a single allocation.
 //
 //   | flags | access 24 bit | database | version 56 bit |
 //   | key size | value size | [expires_at] | key | value |
 //
-// The sizes take 1 and 2 bytes, or 4 and 4 (kWide). Only keys that expire have
-// expires_at. So a short key and value cost 15 bytes beside themselves. Nothing
-// is aligned; fields are read through memcpy.
+// The key size takes 1 byte and the value size 2 bytes, or 4 bytes each if kWide is set. Only keys
+// that expire have expires_at. So a short key and value have 15 bytes of overhead. The fields are
+// unaligned, and are read through memcpy.
 //
-// A cell of more than CellSizes::kBytesMax is *large*: it has its own
-// allocation, which readers can share, so that they can read the value in place
-// while the key changes. The content of a large cell is changed only while no
-// reader shares it.
+// A cell of more than CellSizes::kBytesMax is *large*. It has its own reference-counted allocation,
+// so readers can keep reading the value in place while the key changes. A large cell is modified
+// only while no reader shares it.
 //
-// Thread-safety: thread-compatible. Of a large cell, the reference count is
-// thread-safe, and key, value, version and expiry may be read while other
-// fields are changed.
-// Lifetime: CellHeap makes cells and frees them.
+// Thread-safety: thread-compatible. A large cell's reference count is thread-safe, and its key,
+// value, version and expiry may be read while other fields are changed.
+// Lifetime: CellHeap allocates and frees cells.
 #ifndef VIGIL_ENGINE_KEYSPACE_CELL_H_
 #define VIGIL_ENGINE_KEYSPACE_CELL_H_
 
@@ -34,7 +32,7 @@ inline constexpr size_t kCacheLine = 64;
 
 class Cell {
  public:
-  // Log indexes must stay below this: 2000 years at a million writes a second.
+  // The highest log index that fits into a cell. It lasts 2000 years at a million writes a second.
   static constexpr uint64_t kVersionMax = (uint64_t{1} << 56) - 1;
 
   struct Content {
@@ -42,14 +40,14 @@ class Cell {
     std::string_view key;
     std::string_view value;
     uint64_t version = 0;
-    WallTime expires_at;  // zero: never
+    WallTime expires_at;  // Zero if the key never expires.
     ValueType type = ValueType::kString;
-    size_t zeros = 0;  // the value goes on with so many zero bytes
+    size_t zeros = 0;  // The number of zero bytes to append to `value`.
 
     size_t value_bytes() const { return value.size() + zeros; }
   };
 
-  // Bytes that a cell with this content takes.
+  // Returns the size of a cell with this content.
   static size_t BytesFor(const Content& content) {
     return kHeadBytes + (IsWide(content) ? kWideSizes : kNarrowSizes) +
            (content.expires_at != WallTime{} ? kExpiryBytes : 0) + content.key.size() +
@@ -58,17 +56,16 @@ class Cell {
   // Writes a cell into BytesFor(content) bytes of `memory`.
   static Cell* Make(void* memory, const Content& content);
 
-  // Whether `content` can overwrite this cell in place: it needs the same
-  // number of bytes and the same layout. The caller knows that the key is the
-  // same.
+  // Returns true if `content` has the same size and layout, and so can overwrite this cell in
+  // place. REQUIRES: `content` has the same key.
   bool Fits(const Content& content) const {
     return value().size() == content.value_bytes() && HasLayoutOf(content);
   }
   bool HasLayoutOf(const Content& content) const {
     return (flags() & ~kOverflow) == FlagsFor(content);
   }
-  // These three REQUIRE that no reader shares the cell. This one also:
-  // HasLayoutOf(content), and the cell's memory has room for that.
+  // The next three methods REQUIRE that no reader shares the cell. Replace() also REQUIRES
+  // HasLayoutOf(content), and that the cell's allocation has room for `content`.
   void Replace(const Content& content);
   char* mutable_value() { return const_cast<char*>(value().data()); }
   void SetVersion(uint8_t database, uint64_t version) {
@@ -89,19 +86,19 @@ class Cell {
     const std::string_view last = value();
     return static_cast<size_t>(last.data() - Base()) + last.size();
   }
-  // Prefetches all but the head. Unless it is inlined, g++ drops the call as one
-  // without effect.
+  // Prefetches the cell beyond its first cache line. The function must be inlined, or g++ removes
+  // the call as having no effect.
   [[gnu::always_inline]] void PrefetchRest() const {
     for (size_t at = kCacheLine; at < bytes(); at += kCacheLine) __builtin_prefetch(Base() + at);
   }
 
-  // A small cell that is not in a slab (cell_heap.h).
+  // Returns true for a small cell that was allocated outside the slab (cell_heap.h).
   bool overflow() const { return (flags() & kOverflow) != 0; }
   void set_overflow(bool on) {
     flags_ = static_cast<uint8_t>(on ? flags_ | kOverflow : flags_ & ~kOverflow);
   }
 
-  // What the eviction policy remembers about accesses to the key.
+  // Returns the 24 bits in which the eviction policy tracks accesses to the key.
   uint32_t access() const {
     return static_cast<uint32_t>(Load<2>(access_) | Load<1>(access_ + 2) << 16);
   }
@@ -123,7 +120,7 @@ class Cell {
   static uint64_t Load(const void* from) {
     static_assert(std::has_single_bit(static_cast<unsigned>(kBytes)));
     uint64_t value = 0;
-    std::memcpy(&value, from, kBytes);  // little-endian, in memory only
+    std::memcpy(&value, from, kBytes);  // Assumes little-endian. Cells never leave memory.
     return value;
   }
   template <int kBytes>
@@ -161,7 +158,7 @@ class Cell {
 
   uint8_t flags_;
   uint8_t access_[3];
-  uint8_t database_and_version_[8];  // 1 byte and 7 bytes
+  uint8_t database_and_version_[8];  // One byte of database, then seven bytes of version.
 };
 
 static_assert(sizeof(Cell) == 12 && alignof(Cell) == 1);

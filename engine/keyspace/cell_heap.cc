@@ -8,26 +8,24 @@
 namespace vigil::engine {
 namespace {
 
-// What the reference count, its allocator and the alignment add to a shared
-// allocation.
+// The overhead of a shared allocation: the reference count, its allocator, and alignment.
 constexpr size_t kSharedBytes = 64;
 // Only cells on pages that are less full than this are moved. So after a
 // compaction, pages take at most a quarter more than their cells.
 constexpr unsigned kSparseCellsPercent = 80;
-// The same for large cells; some holes between blocks of many sizes are normal.
+// Large cells are moved only while fragmentation exceeds this ratio. Some holes are normal between
+// blocks of many sizes.
 constexpr double kFragmentationMax = 0.125;
-// Cells overflow while a slab has so many empty bytes (4 MiB in 64 shards), and
-// such a share.
+// Small cells overflow into LargeMemory while a slab's unused bytes exceed both kEmptyPageBytesMax
+// (4 MiB over 64 shards) and 1 / kEmptyPageShare of its pages.
 constexpr size_t kEmptyPageBytesMax = 4 * PageSource::kPageBytes;
 constexpr size_t kEmptyPageShare = 7;
 
-// The shard's own reference to a large cell stands in front of it, in the same
-// allocation.
+// The shard's reference to a large cell is stored just before the cell, in the same allocation.
 using Share = std::shared_ptr<void>;
 
-// An allocator on a LargeMemory. Each allocation holds a
-// copy of the allocator, which keeps the LargeMemory alive as long as there are
-// pins.
+// A standard allocator that uses a LargeMemory. Each allocation holds a copy of the allocator,
+// which keeps the LargeMemory alive as long as any cell is pinned.
 template <typename T>
 class Returning {
  public:
@@ -66,7 +64,7 @@ Cell* CellIn(const Share& memory) {
   return reinterpret_cast<Cell*>(static_cast<char*>(memory.get()) + sizeof(Share));
 }
 
-// A large cell. In front of it there is room for the shard's own reference.
+// Builds a large cell, and leaves room before it for the shard's reference.
 Share MakeLarge(const Cell::Content& content, size_t bytes,
                 const std::shared_ptr<LargeMemory>& large_memory) {
   Share memory = AllocateShared(sizeof(Share) + bytes, large_memory);
@@ -89,8 +87,8 @@ CellPin::CellPin(const Cell& cell) : cell_(ShareOf(cell), &cell) {}
 
 bool IsPinned(const Cell& cell) {
   if (ShareOf(cell).use_count() > 1) return true;
-  // use_count() is a relaxed load. To drop a reference acquires what the last reader
-  // has released by dropping its own.
+  // Copy and drop a reference, to synchronize with the last reader's release of its reference.
+  // use_count() does not synchronize, because it is only a relaxed load.
   Share(ShareOf(cell)).reset();
   return false;
 }
@@ -155,7 +153,7 @@ Cell* CellHeap::Copy(const Cell& cell) {
 
 bool CellHeap::SparseAt(const Cell& cell) const {
   if (IsInSlab(cell)) return slab_.SparseAt(&cell, kSparseCellsPercent);
-  // A very large cell shares only a small part of its pages.
+  // A very large cell is never moved, because it shares few of its pages with other blocks.
   return large_memory_ != nullptr && !IsVeryLarge(cell.bytes()) &&
          large_memory_->fragmentation() > kFragmentationMax &&
          large_memory_->SparseAt(&cell, cell.bytes());

@@ -1,13 +1,11 @@
-// CellHeap: allocates the cells of one shard, and counts their bytes.
+// CellHeap allocates the cells (cell.h) of one shard, and counts their bytes.
 //
-// Small cells live in slabs. A large cell has its own allocation, shared by the
-// shard and the readers that have pinned it. Whoever releases it last gives it
-// back to LargeMemory.
+// Small cells live in slabs. A large cell has its own allocation, which the shard shares with the
+// readers that have pinned the cell. The last owner returns the allocation to LargeMemory.
 //
-// Values of many sizes would have a page for each size in each shard, most of it
-// empty: more than a small max_memory. So while much of its slab is empty, a
-// small cell that finds no slot *overflows* into LargeMemory, which all shards
-// share.
+// With values of many sizes, each shard would have a mostly empty page for each size class, and
+// those pages could exceed a small max_memory. So while much of the slab is empty, a small cell
+// that finds no free slot *overflows* into LargeMemory, which all shards share.
 //
 // Thread-safety: thread-compatible; CellPin is thread-safe once it exists.
 #ifndef VIGIL_ENGINE_KEYSPACE_CELL_HEAP_H_
@@ -24,9 +22,9 @@
 
 namespace vigil::engine {
 
-// The sizes of small cells: in steps of 2 bytes, then 4, 8 and 64. On average a
-// key wastes half a step. The largest slots would leave up to an eighth of a page empty. They share
-// that rest, so that max_memory counts it.
+// The size classes of small cells. They grow in steps of 2 bytes, then 4, 8 and 64, and a key
+// wastes half a step on average. The largest classes would leave up to an eighth of a page unused.
+// Their slots are enlarged to cover that remainder, so that it counts towards max_memory.
 struct CellSizes {
   struct Steps {
     size_t upto;
@@ -66,7 +64,8 @@ inline bool IsLarge(const Cell& cell) { return cell.bytes() > CellSizes::kBytesM
 
 inline bool IsInSlab(const Cell& cell) { return !IsLarge(cell) && !cell.overflow(); }
 
-// The memory for a small cell. A page grows by a few bytes at a time, and shall not move for each.
+// Returns how much memory to allocate for a small cell. A collection's page is rounded up, because
+// it grows by a few bytes at a time and should not be reallocated each time.
 inline size_t RoomFor(uint8_t database, size_t bytes) {
   return IsPageDatabase(database) ? (bytes + 63) / 64 * 64 : bytes;
 }
@@ -86,16 +85,16 @@ class CellPin {
   std::shared_ptr<const Cell> cell_;
 };
 
-// Whether a CellPin of `cell` exists. If not, what its readers did has happened
-// before. REQUIRES: as for CellPin.
+// Returns true if a CellPin of `cell` exists. If it returns false, all accesses through earlier
+// pins happen before the return. REQUIRES: IsLarge(cell), and its shard is locked.
 bool IsPinned(const Cell& cell);
 
-// A large cell that is made before its shard is locked: the first use of much
-// memory takes the system long.
+// A large cell that is built before its shard is locked, because the page faults of a large
+// allocation are slow.
 class CellDraft {
  public:
-  CellDraft() = default;  // empty
-  // Stays empty if the cell is so small that making it under the lock is fine.
+  CellDraft() = default;
+  // The draft stays empty if the cell is small enough to be built under the lock.
   CellDraft(const Cell::Content& content, const std::shared_ptr<LargeMemory>& large_memory);
   bool empty() const { return memory_ == nullptr; }
 
@@ -115,19 +114,19 @@ class CellHeap {
         large_memory_(std::move(other.large_memory_)) {}
   CellHeap& operator=(CellHeap&&) = delete;
 
-  // The memory that `cell` takes, with its allocation.
+  // Returns the memory that `cell` takes, including allocator overhead.
   static size_t BytesOf(const Cell& cell);
 
-  // `draft`, if not null, is empty or has the same key and value. It is used
-  // unless only one of the two expires.
+  // Allocates a cell. `draft` must be null, empty, or have the same key and value as `content`. The
+  // draft's memory is reused if its layout matches, so not if just one of the two has an expiry.
   Cell* Make(const Cell::Content& content, CellDraft* draft = nullptr);
   // Copies a cell to another place. The caller frees `cell`.
   Cell* Copy(const Cell& cell);
   void Free(Cell* cell);
 
-  // The memory that all cells take, with their allocations.
+  // Returns the memory that all cells take, including allocator overhead.
   size_t used_bytes() const { return slab_.used_bytes() + large_bytes_; }
-  // Of those in the slab.
+  // Returns the memory that the cells in the slab take.
   size_t small_bytes() const { return slab_.used_bytes(); }
   // Memory taken from the system for small cells.
   size_t page_bytes() const { return slab_.page_bytes(); }
@@ -141,14 +140,14 @@ class CellHeap {
   size_t large_hole_bytes() const;
 
  private:
-  // Calls make(memory), which returns the cell that it has written there.
+  // Allocates `bytes` and calls make(memory), which must construct a cell there and return it.
   template <typename MakeIn>
   Cell* MakeSmall(size_t bytes, MakeIn make);
   // Adds the heap's own reference to a large cell.
   Cell* Adopt(const std::shared_ptr<void>& memory);
 
   Slab<CellSizes> slab_;
-  size_t large_bytes_ = 0;  // of large and overflow cells
+  size_t large_bytes_ = 0;  // The memory of large cells and overflow cells.
   std::shared_ptr<LargeMemory> large_memory_;
 };
 

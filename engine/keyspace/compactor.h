@@ -43,8 +43,8 @@ class Compactor {
     shard.Compact(position_);
     if (running()) return;
     const size_t empty = EmptyBytes(shard, shard.bytes());
-    // Keys deleted meanwhile may have left holes in segments that were
-    // already compacted.
+    // The pass is complete. Allow another one at once if this pass freed much, or if many keys were
+    // deleted meanwhile, which may have left holes in segments that were already compacted.
     const bool changed = shard.cells() * 8 < cells_at_begin_ * 7;
     const bool helped = empty * 4 < empty_at_begin_ * 3;
     const bool retry = !helped && retried_ < retries_ && shard.large_hole_bytes() > kEmptyBytesMin;
@@ -55,11 +55,11 @@ class Compactor {
   bool running() const { return position_ < HashTable::kPositionEnd; }
 
  private:
-  // A pass needs this many empty bytes more than the last one left. Less is
-  // normal, because sizes do not fill their pages.
+  // A new pass starts only if the empty bytes have grown by this much since the last pass. Some
+  // empty bytes are normal, because size classes do not fill their pages exactly.
   static constexpr size_t kEmptyBytesMin = 32 << 10;
-  // A table in use takes about 10 bytes per cell. Bytes above this limit
-  // count as empty.
+  // A well-filled hash table takes about 10 bytes per cell. Table memory above this many bytes per
+  // cell counts as empty.
   static constexpr size_t kTableBytesPerCell = 20;
 
   // Estimates how many bytes a compaction can free.

@@ -7,7 +7,8 @@
 namespace vigil::engine {
 namespace {
 
-// A few more than the cache misses that a core can wait for at once.
+// The number of records that are prefetched together. It is slightly more than the number of cache
+// misses that a core can have in flight.
 constexpr size_t kGroupSize = 16;
 
 // Returns 0 if kOwnDatabase has no such key.
@@ -104,7 +105,8 @@ void DataSet::Commit::Restore(const RecordView& entry) {
   });
 }
 
-// In this order: whoever finds an empty shard can tell why.
+// Invalidates all shards after a change has failed halfway. kTorn is set and on_tear_ runs first,
+// so that a thread that finds an emptied shard also sees the failure.
 [[gnu::noinline, gnu::cold]] void DataSet::Tear() {
   absent_ |= kTorn;
   if (on_tear_) on_tear_();
@@ -117,7 +119,7 @@ void DataSet::Commit::Restore(const RecordView& entry) {
     const Array& array, GuardedShard& guarded) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
   if (!torn() || &array != present_) return false;
   if (!guarded.emptied) guarded.shard.emplace(options_, pool_);
-  guarded.live = false;  // Tear() may not have come to it yet
+  guarded.live = false;  // Tear() may not have reached this shard yet.
   return guarded.emptied = true;
 }
 

@@ -1,13 +1,13 @@
-// DataSet: the keys of one node, in shards that are locked one by one. The
-// whole data set can be replaced while others read it.
+// DataSet holds the keys of one node in shards, each with its own lock. The whole data set can be
+// replaced while other threads read it.
 //
 // There are two arrays of shards. Replace() puts a new data set, which a full
 // sync has built, into the unused array, switches one pointer, and empties the
 // old array. A thread that has read the pointer before the switch finds its
 // shard retired and tries again.
 //
-// A change that fails for lack of memory after its record is in the log leaves the data set *torn*.
-// From then on it is empty and unloaded: whoever locks a shard first drops its keys.
+// If a change runs out of memory after its record is in the log, the data set is *torn*. From then
+// on it counts as empty and unloaded. The next thread that locks a shard drops that shard's keys.
 //
 // Thread-safety: thread-safe. A lock is held for one lookup or a small group of
 // lookups. A thread that needs several shards at once locks them in ascending
@@ -43,27 +43,26 @@
 
 namespace vigil::engine {
 
-// Where a key is stored, or would be. Valid while its shard is locked, and the key unchanged.
+// The result of looking up a key. It is valid while the shard is locked and the key is unchanged.
 struct CellRef {
   Shard* shard = nullptr;
   uint64_t hash = 0;
-  Cell* cell = nullptr;  // as Shard::FindStored returns it
+  Cell* cell = nullptr;  // The result of Shard::FindStored. Null if the key does not exist.
 };
 struct KeyRef {
-  uint8_t database = 0;  // physical
+  uint8_t database = 0;  // The physical database number (record/databases.h).
   std::string_view key;
   CellRef stored;
 };
 
 class DataSet {
  public:
-  // What ReadMany passes to `use`: the locked shards.
+  // Gives access to locked shards. ReadMany() passes an At to its callback.
   class At;
-  // Applies effects to locked shards. It is the same on a master and on a replica.
+  // Applies effects to locked shards. Masters and replicas use the same code.
   class Commit;
 
-  // `metered`: used_bytes() is kept up to date, which costs a few nanoseconds
-  // per write.
+  // If `metered` is true, used_bytes() is kept up to date, which costs a few nanoseconds per write.
   DataSet(ShardSet shard_set, bool metered)
       : shards_(shard_set.size()),
         seed_(shard_set.seed()),
@@ -82,17 +81,19 @@ class DataSet {
     return HashKey(database, key, seed_);
   }
 
-  // Of the collection `id`, whose head is in the physical `database`.
+  // Returns the shard that holds the pages of the collection `id`. `database` is the physical
+  // database of the collection's key.
   size_t ShardOfPages(uint8_t database, uint64_t id) const {
     return ShardOf(Hash(PageDatabaseOf(database), PageKey(id, 0)), shards_);
   }
-  // A number that nobody outside can guess. `index`, the end of the log, makes it differ
-  // from those before a restart. It reads no device, so a simulation repeats it.
+  // Returns a pseudo-random number that clients cannot predict. `index` is the end of the log, and
+  // makes the numbers differ after a restart. No system entropy is used, so simulations are
+  // repeatable.
   uint64_t Draw(uint64_t index) const {
     const uint64_t both[] = {index, draws_.fetch_add(1, std::memory_order_relaxed)};
     return Hash(kOwnDatabase, {reinterpret_cast<const char*>(both), sizeof both});
   }
-  // Empty shards like those of this data set, to be filled for Replace().
+  // Returns empty shards with this data set's options, to be filled and passed to Replace().
   ShardSet NewShardSet(PageSource& pool) const {
     ShardOptions options = options_;
     options.eviction = eviction_;
@@ -115,10 +116,9 @@ class DataSet {
       return tally.Around(shard, [&] { return use(shard); });
     });
   }
-  // Likewise, for threads that go through a shard segment by segment in the
-  // background: after each segment they let waiting threads lock the shard.
-  // (Without this some threads waited for 70 segments, because waking up takes
-  // longer than locking again.)
+  // Like Read() and Write(), but afterwards pause to let waiting threads lock the shard. Background
+  // scans use these for each segment. Without the pause, some threads waited for 70 segments,
+  // because waking up takes longer than locking again.
   template <typename Use>
   auto ReadLowPriority(size_t shard_id, Use use) const {
     const absl::Cleanup afterwards = [&] { BackOff(shard_id); };
@@ -138,7 +138,7 @@ class DataSet {
 
   // The location of a key, valid while its shard is locked.
   struct Location {
-    uint8_t database;  // physical
+    uint8_t database;  // The physical database number.
     uint64_t hash;
   };
   // Locks the shard of `key` in the application's database `database`, and
@@ -162,8 +162,8 @@ class DataSet {
     return ReadKey(database, key, use, [] {});
   }
 
-  // Returns change(), which changes locked shards and cannot be taken back. If it throws, the data
-  // set is torn before they are unlocked.
+  // Runs change(), which modifies locked shards irreversibly, and returns its result. If change()
+  // throws, the data set is marked as torn before the shards are unlocked.
   template <typename Change>
   auto MustFinish(Change change) {
     try {
@@ -175,7 +175,7 @@ class DataSet {
   }
   void Tear();
   bool torn() const { return (absent_ & kTorn) != 0; }
-  // `call` must not throw. Set it before another thread uses this object.
+  // Sets a callback for Tear(). `call` must not throw. Set it before other threads use this object.
   void OnTear(std::function<void()> call) { on_tear_ = std::move(call); }
 
   // Whether a thread is waiting for any shard.
@@ -186,47 +186,48 @@ class DataSet {
     return all;
   }
 
-  // Applies a decoded record. Readers see all of it or nothing. This and the next
-  // return false if a patch did not find its base.
+  // Applies a decoded record atomically. Apply() and ApplyAll() return false if a patch did not
+  // find the version of the value that it was made for.
   bool Apply(const RecordView& record);
-  // Applies records in order, in less time than one by one: it prefetches the
-  // memory for the next ones.
+  // Applies records in order. It is faster than calling Apply() for each, because it prefetches.
   bool ApplyAll(absl::Span<const EncodedRecord> records);
-  // A record taken apart: its effects that change keys, and the shards that they concern.
+  // The effects of a record that change keys, and the shards that must be locked to apply them.
   struct Effects {
     SmallVector<std::pair<RecordView, uint64_t>, 8> with_hashes;
     ShardList shards;
   };
   Effects EffectsOf(const RecordView& record) const;
 
-  // The physical database that an application's number means now.
+  // Returns the physical database to which the application's number `logical` currently maps.
   uint8_t Physical(int logical) const {
     return present_.load(std::memory_order_acquire)->map.Get(logical);
   }
-  // The mapping of all numbers, never in the middle of a swap.
+  // Returns a consistent copy of the database mapping, with one byte for each logical number.
   std::string MapBytes() const;
   // The value of a key of kOwnDatabase; empty if there is none.
   static std::string OwnValueIn(ShardSet& shard_set, std::string_view key);
-  // The index of the last swap; 0: there was none.
+  // Returns the log index of the last swap of databases, or 0 if there was none.
   uint64_t MapVersion() const;
   // Returns the index of the newest flush of any database, or 0 if there was none.
   uint64_t LastFlushIndex() const;
   // Returns the index of the first flush that was applied since the previous call, or 0.
   uint64_t TakeUnreportedFlush() { return unreported_flush_.exchange(0); }
 
-  // Returns an index that is not below the last Clear of the cache with this MarkId::hash. It
-  // spares most reads of an entry the lookup of that mark. REQUIRES: the entry's shard is locked.
+  // Returns an upper bound of the log index of a cache's last Clear. `cache` is the cache's
+  // MarkId::hash. With the bound, most reads of an entry need not look up the exact index.
+  // REQUIRES: the entry's shard is locked.
   uint64_t LastClearBound(uint64_t cache) const { return clear_bounds_[cache % kClearBuckets]; }
 
-  // A record changes it only while all shards are locked.
+  // Returns whether the data are being replicated from an external system, and in which phase. A
+  // record changes the phase only while all shards are locked.
   const std::atomic<ExternalReplicaPhase>& external_replica_phase() const {
     return external_replica_phase_;
   }
   bool is_external_replica() const { return external_replica_phase_ != ExternalReplicaPhase::kOff; }
 
-  // Locks one shard after the other, each for a visit of all its cells.
+  // Changes the eviction policy. Locks each shard in turn while it visits all of the shard's cells.
   void SetEviction(Eviction policy);
-  // From now on used_bytes() is kept up to date. Idempotent.
+  // Starts keeping used_bytes() up to date. Idempotent.
   void BeginMetering();
 
   // Bytes in use by all shards; 0 if not metered.
@@ -234,26 +235,27 @@ class DataSet {
   // Cells in all shards that were flushed but are not erased yet.
   size_t flushed_cells() const { return AtLeastZero(flushed_); }
 
-  // Deleted collections whose pages are not all freed yet.
+  // Returns the number of deleted collections whose pages are not all freed yet.
   size_t orphans() const { return AtLeastZero(orphans_); }
 
-  // Replaces the whole data set, and returns the previous one. `unloaded`: the new one only
-  // stands in for keys that are kept elsewhere. REQUIRES: the same number of shards and the
-  // same seed; one caller at a time.
+  // Replaces the whole data set, and returns the previous one. `unloaded` means that `shard_set` is
+  // only a placeholder, and the real keys are kept elsewhere. REQUIRES: `shard_set` has the same
+  // number of shards and the same seed, and there is one caller at a time.
   ShardSet Replace(ShardSet shard_set, bool unloaded = false) {
     std::vector<Shard> previous;
     previous.reserve(shards_);
     const MutexLock replacing(replace_mu_);
-    // The policy may have changed while the new data set was built.
+    // Apply the current eviction policy, which may have changed while `shard_set` was built.
     for (size_t i = 0; i < shards_; ++i) shard_set[i].SetEviction(eviction_);
-    // Set before any reader finds the new data set, and reset when none finds
-    // the old one any more.
+    // kUnloaded is set before any reader can see a placeholder. It is cleared below, once no reader
+    // can see the old data set.
     if (unloaded) absent_ |= kUnloaded;
     const std::string map = OwnValueIn(shard_set, kMapKey);
     const ExternalReplicaPhase phase =
         ExternalReplicaPhaseOf(OwnValueIn(shard_set, kExternalReplicaKey));
     if (phase == ExternalReplicaPhase::kLoading) external_replica_phase_ = phase;
-    // The bounds must hold for both data sets while readers may find either.
+    // Raise LastClearBound() to cover the new data set, too, because readers may see either data
+    // set during the switch.
     const std::array<uint64_t, kClearBuckets> cleared = ClearVersionsIn(shard_set);
     for (size_t i = 0; i < kClearBuckets; ++i) RaiseClearBound(i, cleared[i]);
     Array& old = *present_.load();
@@ -290,7 +292,7 @@ class DataSet {
     return ShardSet(shard_set.seed(), std::move(previous));
   }
   bool unloaded() const { return absent_ != 0; }
-  // Not 0 while it is unloaded: then a key that is not found may exist.
+  // Nonzero while the data set is unloaded. A key that is not found may then still exist.
   const std::atomic<int>& absent() const { return absent_; }
   absl::Status CheckLoaded() const {
     if (!unloaded()) return absl::OkStatus();
@@ -303,8 +305,8 @@ class DataSet {
   // Each shard has its own cache line: neighbours would slow each other down.
   struct alignas(64) GuardedShard {
     FairMutex mu;
-    std::atomic<bool> live{false};             // neither retired nor torn
-    bool emptied ABSL_GUARDED_BY(mu) = false;  // since it was torn
+    std::atomic<bool> live{false};  // False if the shard is retired or the data set is torn.
+    bool emptied ABSL_GUARDED_BY(mu) = false;  // True once a torn shard has dropped its keys.
     std::optional<Shard> shard ABSL_GUARDED_BY(mu);
   };
   struct Array {
@@ -313,15 +315,15 @@ class DataSet {
     DatabaseMap map;
   };
 
-  // Brings used_, flushed_ and orphans_ up to date after changes, still under the locks. It
-  // changes used_ in one step, or a value that moves between shards would count twice.
+  // Updates used_, flushed_ and orphans_ after changes, while the shards are still locked. It
+  // updates used_ only once, because a value that moves between shards would otherwise count twice.
   class Tally {
    public:
     explicit Tally(DataSet& data) : data_(data) {}
     ~Tally() { Publish(bytes_, data_.used_); }
     Tally(const Tally&) = delete;
 
-    // Returns change(), which changes `shard`.
+    // Runs change(), which modifies `shard`, and accounts for the difference. Returns its result.
     template <typename Change>
     auto Around(const Shard& shard, Change change) {
       const bool metered = data_.metered_;
@@ -341,7 +343,7 @@ class DataSet {
     }
 
     DataSet& data_;
-    size_t bytes_ = 0;  // modulo 2^64, as are the other differences
+    size_t bytes_ = 0;  // The change of used_. A negative difference wraps around modulo 2^64.
   };
 
   static const Cell* OwnCellIn(ShardSet& shard_set, std::string_view key);
@@ -355,12 +357,13 @@ class DataSet {
     return static_cast<size_t>(std::max<int64_t>(0, sum.load(std::memory_order_relaxed)));
   }
 
-  // False: it is retired. REQUIRES: it is locked.
+  // Returns false if Replace() has retired the shard. REQUIRES: the shard is locked.
   bool IsUsable(const Array& array, GuardedShard& guarded) const {
     return guarded.live.load(std::memory_order_relaxed) || EmptyIfTorn(array, guarded);
   }
   bool EmptyIfTorn(const Array& array, GuardedShard& guarded) const;
-  // Unlocks them unless it returns true.
+  // If the data set is torn, empties `shards` and returns true. If the shards are retired, unlocks
+  // them and returns false.
   bool EmptyIfTorn(const At& at, absl::Span<const size_t> shards) const;
 
   void BackOff(size_t shard_id) const {
@@ -419,20 +422,18 @@ class DataSet {
     size_t shards_ = 0;
   };
 
-  // Locks all of `shards` and calls use(at). at(shard_id) is the shard of one
-  // of them, and at.Physical(database) the physical database of an
-  // application's number. Compare it with the one from which you computed the
-  // shards: databases may have been swapped before the locks were taken.
-  // REQUIRES: `shards` are ascending, none twice.
-  // To change them, use a Commit.
+  // Locks all of `shards` and calls use(at). at(shard_id) returns a locked shard. Databases may
+  // have been swapped before the locks were taken, so compare at.Physical(database) with the
+  // physical number from which you computed `shards`. To change the shards, use a Commit.
+  // REQUIRES: `shards` is in ascending order, without duplicates.
   template <typename Use>
   auto ReadMany(absl::Span<const size_t> shards, Use use) const {
     const At at = Lock(shards, [] {});
     const absl::Cleanup unlock = [&] { at.Unlock(shards); };
     return use(at);
   }
-  // Likewise, until At::Unlock(). The thread-safety analysis cannot follow a number of
-  // locks that is known only at run time.
+  // Like ReadMany(), but the shards stay locked until At::Unlock(). The thread-safety analysis is
+  // off, because it cannot follow a number of locks that is known only at run time.
   template <typename OnWait>
   At Lock(absl::Span<const size_t> shards, OnWait on_wait) const ABSL_NO_THREAD_SAFETY_ANALYSIS {
     for (;;) {
@@ -447,8 +448,9 @@ class DataSet {
     }
   }
 
-  // An effect that ConcernsDatabases() needs all shards locked. The results are as those
-  // of DataSet::Apply; `large` is null, or one for each effect, as for Shard::Apply.
+  // All shards must be locked to apply an effect whose key ConcernsDatabases(). The Apply() methods
+  // return the same as DataSet::Apply. `large` is null, or an array with one CellDraft for each
+  // effect (see Shard::Apply).
   class Commit {
    public:
     Commit(DataSet& data, At at) : data_(data), at_(at), tally_(data) {}
@@ -461,7 +463,7 @@ class DataSet {
       return changed || effect.type != RecordType::kPatch;
     }
     bool Apply(const Effects& effects, uint64_t index, CellDraft* large = nullptr);
-    // As Shard::Restore, by a kSet or a kDelete.
+    // Calls Shard::Restore for the key of `entry`, which must be a kSet or a kDelete.
     void Restore(const RecordView& entry);
 
    private:
@@ -476,10 +478,10 @@ class DataSet {
  private:
   const size_t shards_;
   const uint64_t seed_;
-  const ShardOptions options_;  // but for the eviction policy
+  const ShardOptions options_;  // options_.eviction may be outdated. Use eviction_ instead.
   PageSource& pool_;
   std::function<void()> on_tear_;
-  // Keeps Replace() and changes of the next two apart. Taken before any shard.
+  // Serializes Replace() with changes of eviction_ and metered_. Acquired before any shard lock.
   Mutex replace_mu_;
   std::atomic<Eviction> eviction_;
   bool metered_;  // changes only with all shards locked

@@ -1,9 +1,8 @@
-// DatabaseMap: maps the application's database numbers to physical databases
-// (databases.h).
+// DatabaseMap maps the application's database numbers to physical databases (databases.h).
 //
-// Thread-safety: Get() from any thread. The map is changed with all shards
-// locked, so under the lock of any shard it is current and whole. What was read
-// without a lock must be compared under one before it counts.
+// Thread-safety: any thread may call Get(). The map changes only while all shards are locked, so it
+// is current and consistent under any shard's lock. A number that was read without a lock must be
+// checked again under a lock.
 #ifndef VIGIL_ENGINE_KEYSPACE_DATABASE_MAP_H_
 #define VIGIL_ENGINE_KEYSPACE_DATABASE_MAP_H_
 
@@ -38,7 +37,7 @@ class DatabaseMap {
   }
 
  private:
-  // The last one is kCacheDatabase, which always maps to itself.
+  // The last element is for kCacheDatabase, which always maps to itself.
   std::array<std::atomic<uint8_t>, kDatabasesMax + 1> physical_;
 };
 

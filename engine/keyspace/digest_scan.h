@@ -1,6 +1,6 @@
-// DigestScan: a walk through one shard that sees its cells as they were at one index of the log,
-// while writers go on. A cell that a later record changes before the walk has come to it is seen
-// just before that change (copy-on-write, without the copy).
+// DigestScan visits the cells (stored keys) of one shard as they were at one log index, while
+// writes continue. If a later record changes a cell that the scan has not reached yet, the cell is
+// visited just before the change. This gives the effect of copy-on-write without a copy.
 //
 // Pure. Thread-safety: thread-compatible, as a part of its shard.
 #ifndef VIGIL_ENGINE_KEYSPACE_DIGEST_SCAN_H_
@@ -16,10 +16,11 @@
 
 namespace vigil::engine {
 
-// Gets the cells of all shards. Thread-safe.
+// Receives the cells that the scans of all shards visit. Thread-safe.
 class DigestSink {
  public:
-  // Until the record has its index, all records are earlier ones.
+  // The value of index() until the digest request is in the log. Every record then counts as
+  // earlier than the request.
   static constexpr uint64_t kNotAppended = UINT64_MAX;
 
   virtual ~DigestSink() = default;
@@ -34,11 +35,11 @@ class DigestScan {
   bool IsFor(const DigestSink& sink) const { return sink_.get() == &sink; }
   uint64_t& position() { return position_; }
 
-  // Whether the cell was there at the sink's index, and is unchanged.
+  // Returns true if the cell existed at the sink's index, and has not changed since.
   bool Sees(const Cell& cell) const {
     return cell.version() <= sink_->index() && cell.version() >= floors_[cell.database()];
   }
-  // The record `index` is about to change or erase `cell`.
+  // Must be called before the record with `index` changes or erases `cell`.
   [[gnu::noinline]] void BeforeChange(uint64_t hash, const Cell* cell, uint64_t index) const {
     if (cell != nullptr && index > sink_->index() && Sees(*cell) &&
         hash % HashTable::kPositionEnd >= position_)
@@ -51,7 +52,8 @@ class DigestScan {
  private:
   const std::shared_ptr<DigestSink> sink_;
   uint64_t position_ = 0;
-  std::array<uint64_t, 256> floors_ = {};  // as they were at the sink's index
+  // For each database, the index of its last flush at or before the sink's index.
+  std::array<uint64_t, 256> floors_ = {};
 };
 
 }  // namespace vigil::engine

@@ -8,11 +8,11 @@ namespace vigil::engine {
 
 namespace {
 
-// Redis looks at 5 keys at a time and remembers the 16 best candidates. Looking
-// at 16 at once is as good; here they are neighbours in the table.
+// How many keys are sampled to choose one victim. They are neighbours in the hash table. This works
+// as well as Redis' method, which samples 5 keys at a time and remembers the 16 best candidates.
 constexpr size_t kSamples = 16;
-// How many segments are searched before the policy gives up: with volatile-*,
-// most may hold no key that expires.
+// How many random segments are sampled before the evictor falls back to a sequential scan. With a
+// volatile-* policy, most segments may hold no key that expires.
 constexpr int kSampledSegmentsMax = 64;
 
 constexpr uint32_t kLfuInit = 5;
@@ -27,7 +27,7 @@ constexpr uint32_t kRecencyMask = 0xffffff;
 // minute, new keys begin at 5). See redis.io/docs, "Key eviction".
 class SamplingEvictor final : public Evictor {
  public:
-  // REQUIRES: one of Redis' policies that evict.
+  // REQUIRES: `policy` is one of Redis' allkeys-* or volatile-* policies.
   SamplingEvictor(Eviction policy, uint64_t seed)
       : volatile_only_(IsVolatile(policy)),
         lru_(policy == Eviction::kAllkeysLru || policy == Eviction::kVolatileLru),
@@ -47,7 +47,7 @@ class SamplingEvictor final : public Evictor {
     uint32_t counter = DecayedCounter(cell);
     if (counter < kLfuMax) {
       const double base = counter > kLfuInit ? counter - kLfuInit : 0;
-      // With probability 1 / (base * factor + 1).
+      // Increment the counter with probability 1 / (base * factor + 1).
       if (random_.Uniform(1 << 20) * (base * kLfuLogFactor + 1) < (1 << 20)) ++counter;
     }
     cell.set_access(Minute() << 8 | counter);
@@ -73,8 +73,9 @@ class SamplingEvictor final : public Evictor {
       const uint64_t position = random_.Uniform(HashTable::kPositionEnd);
       table.Sample(position, random_.Next(), kSamples - seen, volatile_only_, rank);
     }
-    // The candidates are rare among pages, or among keys that do not expire. One that was
-    // found by chance must not lose for want of rivals.
+    // Sampling finds too few candidates if most cells are collection pages or keys without an
+    // expiry. Scan for more, so that a key is not evicted merely because it was the only one
+    // sampled.
     for (uint64_t at = 0; seen < kSamples && at < HashTable::kPositionEnd;) {
       HashTable::Group group = const_cast<HashTable&>(table).Step(at);
       if (!volatile_only_) {
@@ -90,7 +91,7 @@ class SamplingEvictor final : public Evictor {
     if (lru_) return Age(cell);
     if (lfu_) return kLfuMax - DecayedCounter(cell);
     if (by_ttl_) return -static_cast<double>(cell.expires_at().ms);
-    return 0;  // random: all are equal
+    return 0;  // The random policies rank all keys equally.
   }
 
   Usage UsageOf(const Cell& cell) const override {
@@ -108,8 +109,8 @@ class SamplingEvictor final : public Evictor {
     return passed > counter ? 0 : counter - passed;
   }
 
-  // What LRU keeps: the tick, and below it whether the key was used again. A
-  // small cache can be replaced within one tick.
+  // Returns the access bits for LRU: the current tick, and in the lowest bit whether the key was
+  // used after its insertion. The bit matters because a small cache can turn over within one tick.
   uint32_t Recency(bool used_again) const { return (tick_ << 1 | used_again) & 0xffffff; }
   uint32_t Age(const Cell& cell) const { return (Recency(true) - cell.access()) & kRecencyMask; }
   uint32_t Minute() const { return tick_ / 600 & 0xffff; }

@@ -1,9 +1,9 @@
-// Evictor: chooses the key of a shard that is evicted when memory is full.
+// An Evictor chooses which key of a shard to evict when memory is full.
 //
-// It is notified when a cell of a database that its policy Covers() is inserted or
-// erased, and when any key is read. It keeps what it needs to know in the 24 access bits of
-// each cell, and S3-FIFO also in queues beside the table. The other
-// policies have the names and the meaning that they have in Redis.
+// The shard notifies the evictor when any key is read, and when a cell is inserted into or erased
+// from a database that the policy Covers(). The evictor keeps its state in the 24 access bits of
+// each cell. S3-FIFO also keeps queues. The other policies have the same names and meanings as in
+// Redis.
 //
 // Time: ticks of a tenth of a second, set by SetTick. Randomness: seeded.
 // Thread-safety: thread-compatible. Lifetime: `table` is used only during a
@@ -26,18 +26,18 @@
 
 namespace vigil::engine {
 
-// Whether the policy evicts only keys that expire.
+// Returns true if the policy evicts only keys that have an expiry.
 constexpr bool IsVolatile(Eviction policy) {
   return policy == Eviction::kVolatileLru || policy == Eviction::kVolatileLfu ||
          policy == Eviction::kVolatileRandom || policy == Eviction::kVolatileTtl;
 }
 
-// Whether the policy chooses among the cells of a physical database.
+// Returns true if the policy may evict keys of the physical database `database`.
 inline bool Covers(Eviction policy, uint8_t database) {
   return policy == Eviction::kCacheEntries ? database == kCacheDatabase : IsEvictable(database);
 }
 
-// What a policy knows of the use of a key: LRU the one, LFU the other.
+// The access statistics of a key. LRU policies set `idle`, and LFU policies set `frequency`.
 struct Usage {
   std::optional<absl::Duration> idle = {};
   std::optional<int> frequency = {};
@@ -49,28 +49,28 @@ class Evictor {
 
   virtual ~Evictor() = default;
 
-  // `cell` was just inserted into the table. `loaded`: it comes from disk or
-  // from a full sync, so its age is unknown.
+  // Called after `cell` was inserted into the table. `loaded` means that the cell comes from disk
+  // or from a full sync, so its age is unknown.
   virtual void Inserted(uint64_t hash, Cell& cell, bool loaded, const HashTable& table) = 0;
   virtual void Accessed(Cell& cell) = 0;
-  // `cell` is about to be erased. `evicted`: because this policy has chosen it.
+  // Called before `cell` is erased. `evicted` is true if the cause is an eviction.
   virtual void Erased(uint64_t hash, const Cell& cell, bool evicted) = 0;
-  // Returns the cell to evict next. nullptr: no key may be evicted, or none was
-  // found in a bounded number of steps.
+  // Returns the cell to evict next. Returns nullptr if no key may be evicted, or if none was found
+  // in a bounded number of steps.
   virtual const Cell* Victim(const HashTable& table) = 0;
-  // Compares keys of different shards: the one with the higher rank should be
-  // evicted first. Changes nothing.
+  // Returns a rank for comparing keys of different shards. The key with the higher rank should be
+  // evicted first.
   virtual double Rank(const Cell& cell) const = 0;
   // Returns the highest Rank() among the next `count` candidates of a policy that keeps its
   // cells in order. Changes nothing.
   virtual double RankNext(const HashTable&, size_t /*count*/) const { return kRankMin; }
   virtual Usage UsageOf(const Cell&) const { return {}; }
-  // After Victim() returned nullptr: whether to call it again. The search met
-  // so many queue positions of deleted keys that it stopped, to let others lock
-  // the shard; the next call goes on.
+  // Returns true if Victim() returned nullptr only because it interrupted its search. It does so
+  // after skipping many queue entries of deleted keys, to let other threads lock the shard. The
+  // next call of Victim() continues the search.
   virtual bool searching() const { return false; }
-  // Whether the policy still remembers many deleted keys. Purge forgets some of
-  // them, which takes about ten microseconds. REQUIRES: needs_purge().
+  // needs_purge() returns true if the policy still tracks many deleted keys. Purge() removes some
+  // of them in about ten microseconds, and REQUIRES needs_purge().
   virtual bool needs_purge() const { return false; }
   virtual void Purge(const HashTable& table) { (void)table; }
   virtual size_t bytes() const = 0;
@@ -81,7 +81,7 @@ class Evictor {
   uint32_t tick_ = 0;
 };
 
-// nullptr for kNoEviction. `pool` outlives it.
+// Returns nullptr for kNoEviction. `pool` must outlive the evictor.
 std::unique_ptr<Evictor> MakeEvictor(Eviction policy, uint64_t seed, PageSource& pool);
 
 }  // namespace vigil::engine

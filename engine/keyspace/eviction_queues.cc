@@ -12,7 +12,8 @@
 namespace vigil::engine {
 namespace {
 
-// The access bits of a cell: | position 20 | queue 1 | reads 3 |.
+// The access bits of a cell: 20 bits for the sequence number of its queue entry, 1 bit for the
+// queue, and 3 bits for the read count.
 struct QueueMark {
   static constexpr uint32_t kPositionMask = (1 << 20) - 1;
   uint32_t position = 0;
@@ -26,26 +27,26 @@ struct QueueMark {
   void WriteTo(Cell& cell) const { cell.set_access(position << 4 | (main ? 8u : 0u) | reads); }
 };
 
-// One key in kSmallShare is in the small queue, and one read takes it to the
-// main one. S3-FIFO's authors recommend one in 10, and two reads. That was worse
-// on every trace of the benchmarks (rows hit_ratio_*).
+// The small queue holds one key in kSmallShare, and one read promotes a key to the main queue.
+// S3-FIFO's authors recommend one key in 10, and two reads. Their setting was worse on every trace
+// of our benchmarks (rows hit_ratio_*).
 constexpr size_t kSmallShare = 20;
 constexpr uint32_t kReadsMax = 3;
-// How many second chances one search gives: 64 take a few microseconds. If all
-// of them were read, the next one is evicted even if it was read, too: a write
-// must not fail because every key is in use.
+// How many recently read keys one search may spare. Sparing 64 takes a few microseconds. After
+// that, the next key is evicted even if it was read, because a write must not fail just because
+// every key is in use.
 constexpr size_t kSecondChancesMax = 64;
 
-// How many positions are purged at a time, and at each insertion: more than one
-// there, so that purging is faster than inserting.
+// How many queue entries are checked by one background purge, and by each insertion. An insertion
+// checks several entries, so that purging outpaces inserting.
 constexpr size_t kPurgedAtOnce = 128;
 constexpr size_t kPurgedAtInsert = 8;
-constexpr size_t kPurgeAhead = 8;  // positions whose buckets are prefetched
+constexpr size_t kPurgeAhead = 8;  // How many entries ahead Purge() prefetches.
 
-// Hashes in the order of insertion.
+// A FIFO queue of key hashes.
 class HashQueue {
  public:
-  // `blocks` outlives it.
+  // `blocks` must outlive the queue.
   HashQueue(Eviction policy, bool main, DequeBlocks& blocks)
       : policy_(policy), main_(main), hashes_(SlabAllocator<uint64_t>(blocks)) {}
 
@@ -58,12 +59,13 @@ class HashQueue {
         cell);
   }
 
-  // The cell at position `i`, the oldest being 0; nullptr if it is no longer
-  // there.
+  // Returns the cell of entry `i`, where 0 is the oldest entry. Returns nullptr if the entry is
+  // stale.
   Cell* At(size_t i, const HashTable& table) const {
     const auto position = static_cast<uint32_t>((first_position_ + i) & QueueMark::kPositionMask);
     return table.FindByHash(hashes_[i], [&](const Cell& cell) {
-      // The access bits of other cells mean nothing, and may look like this mark.
+      // Skip a cell that the policy may not evict. Its access bits are arbitrary, and could match
+      // by chance.
       if (!Covers(policy_, cell.database())) return false;
       const QueueMark mark = QueueMark::Of(cell);
       return mark.main == main_ && mark.position == position;
@@ -73,7 +75,7 @@ class HashQueue {
   uint64_t hash(size_t i) const { return hashes_[i]; }
 
   void PopOldest() {
-    // What Purge has emptied at the front is removed in one piece.
+    // If Purge() has emptied entries at the front, remove them all at once.
     const size_t count = write_ == 0 && read_ > 0 ? read_ : 1;
     hashes_.erase(hashes_.begin(), hashes_.begin() + static_cast<ptrdiff_t>(count));
     first_position_ += count;
@@ -81,15 +83,14 @@ class HashQueue {
     write_ -= std::min(write_, count);
   }
 
-  // Whether most positions belong to deleted keys, or Purge is removing them.
+  // Returns true if most entries belong to deleted keys, or if a purge is in progress.
   bool needs_purge() const {
-    // At least half of the positions are empty, and there are enough to be worth
-    // the work.
+    // A short queue is not worth purging.
     return read_ > 0 || (size() > 64 && size() > 2 * live());
   }
 
-  // If needs_purge(), checks up to `count` more positions and removes those of
-  // deleted keys; the other cells get new positions.
+  // If needs_purge(), checks up to `count` more entries and removes the entries of deleted keys.
+  // The remaining cells get new sequence numbers.
   void Purge(const HashTable& table, size_t count) {
     if (!needs_purge()) return;
     const size_t end = std::min(read_ + count, hashes_.size());
@@ -117,25 +118,25 @@ class HashQueue {
   std::deque<uint64_t, SlabAllocator<uint64_t>> hashes_;
   uint64_t first_position_ = 0;
   size_t live_ = 0;
-  // During a purge: positions below `write_` are purged, and those from there
-  // up to `read_` are empty.
+  // During a purge, the entries below `write_` are done, and the entries in [write_, read_) are
+  // empty.
   size_t write_ = 0;
   size_t read_ = 0;
 };
 
-// The keys that were evicted last. Each has one slot that it can take, so it
-// is remembered until another key takes that slot.
+// Remembers recently evicted keys in a direct-mapped table. A key is remembered until another key
+// takes its slot.
 class Ghost {
  public:
-  // Grows to `size` slots, unless it has nearly as many. All keys are
-  // forgotten then.
+  // Grows the table to `size` slots, unless it already has nearly as many. Growing forgets all
+  // keys.
   void Grow(size_t size) {
     if (size > marks_.size() + marks_.size() / 4) marks_.assign(size, 0);
   }
 
   void Add(uint64_t hash) { marks_[IndexOf(hash)] = MarkOf(hash); }
 
-  // Whether it is known; forgets it.
+  // Returns true if `hash` was in the table, and removes it.
   bool Take(uint64_t hash) {
     if (marks_.empty() || marks_[IndexOf(hash)] != MarkOf(hash)) return false;
     marks_[IndexOf(hash)] = 0;
@@ -147,7 +148,7 @@ class Ghost {
  private:
   size_t IndexOf(uint64_t hash) const { return (hash >> 15) % marks_.size(); }
   static uint32_t MarkOf(uint64_t hash) {
-    return static_cast<uint32_t>(hash) | 1;  // 0 means empty
+    return static_cast<uint32_t>(hash) | 1;  // Never 0, which means an empty slot.
   }
   std::vector<uint32_t> marks_;
 };
@@ -157,14 +158,14 @@ class S3Fifo final : public Evictor {
   S3Fifo(Eviction policy, PageSource& pool)
       : blocks_(pool), small_(policy, false, blocks_), main_(policy, true, blocks_) {}
 
-  // Keys that were never read go first, the oldest first. The others are equal:
-  // their reads count only against the keys of their own shard, where they fade.
+  // Keys that were never read are evicted first, oldest first. All other keys have the same rank,
+  // because read counts decay per shard and cannot be compared between shards.
   double Rank(const Cell& cell) const override {
     const QueueMark mark = QueueMark::Of(cell);
     return mark.main || mark.reads != 0 ? kRankMin : -static_cast<double>(cell.version());
   }
 
-  // Only cells of the small queue rank above kRankMin.
+  // Searches only the small queue, because all keys of the main queue have the lowest rank.
   double RankNext(const HashTable& table, size_t count) const override {
     for (size_t i = 0; i < std::min(count, small_.size()); ++i) {
       const Cell* const cell = small_.At(i, table);
@@ -183,7 +184,7 @@ class S3Fifo final : public Evictor {
 
   void Accessed(Cell& cell) override {
     QueueMark mark = QueueMark::Of(cell);
-    // Most reads of hot keys write nothing.
+    // The count saturates, so most reads of hot keys write nothing.
     if (mark.reads >= kReadsMax) return;
     ++mark.reads;
     mark.WriteTo(cell);
@@ -193,10 +194,10 @@ class S3Fifo final : public Evictor {
     const bool main = QueueMark::Of(cell).main;
     (main ? main_ : small_).Left();
     if (!evicted || main) return;
-    // One position for each key that is present. More of them remember too much:
-    // a loop that is longer than the cache then replaces everything. The ghost's
-    // memory counts, and taking it at once would evict many keys. So it grows
-    // with the evictions, and seldom, because it forgets each time.
+    // The ghost table gets at most one slot for each stored key. With more slots, a loop over more
+    // keys than the cache holds would replace the whole cache. The table counts towards max_memory,
+    // and allocating it at once would evict many keys. So the table grows with the number of
+    // evictions. It grows rarely, because growing clears it.
     if (std::has_single_bit(++evictions_))
       ghost_.Grow(std::min(main_.live() + small_.live() + 1, 2 * evictions_));
     ghost_.Add(hash);
@@ -225,8 +226,8 @@ class S3Fifo final : public Evictor {
   size_t bytes() const override { return blocks_.used_bytes() + ghost_.bytes(); }
 
  private:
-  // nullptr: small_ is empty, or searching(), or all keys that were checked had
-  // been read and are in main_ now.
+  // Returns a victim from small_. Returns nullptr if small_ is empty, if searching() is true, or if
+  // all checked keys had been read and were promoted to main_.
   const Cell* FromSmall(const HashTable& table) {
     size_t second_chances = 0;
     while (small_.size() > 0 && second_chances < kSecondChancesMax && !searching()) {
@@ -245,7 +246,7 @@ class S3Fifo final : public Evictor {
     return nullptr;
   }
 
-  // nullptr: main_ is empty, or searching().
+  // Returns a victim from main_. Returns nullptr if main_ is empty or searching() is true.
   const Cell* FromMain(const HashTable& table) {
     size_t second_chances = 0;
     while (main_.size() > 0 && !searching()) {
@@ -266,11 +267,11 @@ class S3Fifo final : public Evictor {
   }
 
   DequeBlocks blocks_;
-  size_t skipped_ = 0;  // positions of deleted keys, in this search
+  size_t skipped_ = 0;  // How many entries of deleted keys the current search has skipped.
   HashQueue small_;
   HashQueue main_;
   Ghost ghost_;
-  size_t evictions_ = 0;  // from small_
+  size_t evictions_ = 0;  // The number of keys evicted from small_.
 };
 
 }  // namespace

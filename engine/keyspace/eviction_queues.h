@@ -1,4 +1,4 @@
-// S3-FIFO: the eviction policy that keeps keys in order of insertion.
+// S3-FIFO is an eviction policy that keeps keys in order of insertion.
 //
 //   S3-FIFO   new ─▶ small (5 %) ─▶ read? ─ yes ─▶ main ─▶ read? again
 //               ▲                     │ no                   │ no
@@ -6,9 +6,9 @@
 //                   (a key that returns goes to main)
 //   Yang et al., "FIFO queues are all you need for cache eviction", SOSP 2023.
 //
-// A read changes a bit or two in the cell and touches no queue. Queues hold
-// hashes. A cell and its position in a queue share a number; where no cell has
-// the number of a position, the key was deleted, and the position is skipped.
+// A read changes a bit or two in the key's cell, and touches no queue. A queue entry holds the hash
+// of a key, and the cell stores the entry's sequence number. If no cell has an entry's sequence
+// number, the key was deleted, and the entry is skipped.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_KEYSPACE_EVICTION_QUEUES_H_
@@ -21,12 +21,11 @@
 
 namespace vigil::engine {
 
-// How many positions of deleted keys one search may skip: each takes a lookup.
-// If keys expire in the order of their insertion, any number of such positions
-// may be in a row.
+// How many queue entries of deleted keys one search may skip. Each costs a lookup. If keys expire
+// in the order of their insertion, any number of such entries may follow each other.
 inline constexpr size_t kSkippedMax = 256;
 
-// The queues hold the cells that `policy` Covers(). `pool` outlives the result.
+// Returns an S3-FIFO evictor for the keys that `policy` may evict. `pool` must outlive it.
 std::unique_ptr<Evictor> MakeS3Fifo(Eviction policy, PageSource& pool);
 
 }  // namespace vigil::engine

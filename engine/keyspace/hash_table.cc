@@ -10,20 +10,20 @@
 namespace vigil::engine {
 namespace {
 
-// The largest segment. A split of it touches some 450 keys.
+// The number of buckets in the largest segment. Splitting such a segment touches about 450 keys.
 constexpr size_t kBucketsMax = 62;
 constexpr size_t kBucketsMin = 2;
-// The buckets that may hold a slot: its home and the next seven. So a segment
-// is about 94 % full before an insertion fails.
+// The number of buckets that may hold a key: its home bucket and the next seven. With this many, a
+// segment is about 94 % full before an insertion fails.
 constexpr size_t kProbes = 8;
 static_assert(kBucketsMax < kCacheLine, "the number stands below an address");
-// Segments of a growing table move to the next size all the time, and
-// leave their pages sparse. There are few segments, so moving them
-// together costs little.
+// Compact() moves a segment if its slab page is less full than this. The segments of a growing
+// table keep changing their size class, which leaves pages sparse. There are few segments, so
+// moving them is cheap.
 constexpr unsigned kSparsePercent = 80;
 
-// For a function that only prefetches. Where g++ sees both it and its caller, as
-// in a unity build, it would drop the call as one without effect.
+// Keeps g++ from removing calls to a function that only prefetches. When g++ sees both the function
+// and its caller, as in a unity build, it concludes that the call has no effect.
 inline void KeepCall() { asm volatile(""); }
 
 }  // namespace
@@ -31,8 +31,8 @@ inline void KeepCall() { asm volatile(""); }
 struct alignas(kCacheLine) HashTable::Segment {
   uint32_t count;  // slots in use
   uint16_t buckets;
-  uint8_t depth;        // number of upper position bits that choose it
-  uint64_t overflowed;  // bit i: a slot whose home is i (mod 64) is elsewhere
+  uint8_t depth;        // How many upper bits of a cursor select this segment.
+  uint64_t overflowed;  // Bit i is set if a key with home bucket i was put in a later bucket.
   Summary summary;
 
   uint64_t* slots() { return reinterpret_cast<uint64_t*>(this + 1); }
@@ -43,8 +43,8 @@ struct alignas(kCacheLine) HashTable::Segment {
   size_t Probe(size_t home, size_t n) const { return ProbeOf(home, n, buckets); }
   size_t probes() const { return std::min<size_t>(kProbes, buckets); }
 
-  // The home bucket of a tag in a segment of `buckets`; the n-th
-  // bucket to look at.
+  // HomeOf() returns the home bucket of `tag` in a segment with `buckets` buckets. ProbeOf()
+  // returns the n-th bucket to probe.
   static size_t HomeOf(uint64_t tag, size_t buckets) {
     return static_cast<size_t>(tag * buckets >> 15);
   }
@@ -55,7 +55,7 @@ struct alignas(kCacheLine) HashTable::Segment {
   static uint64_t OverflowBit(size_t home) { return uint64_t{1} << (home % 64); }
 };
 
-// Inlined into Find(), the hottest function of all.
+// This function is inline because Find(), which every lookup calls, depends on its speed.
 template <typename Visit>
 inline void HashTable::VisitTagged(Link link, uint64_t hash, Visit visit) {
   const Segment& segment = *link.segment();
@@ -64,8 +64,8 @@ inline void HashTable::VisitTagged(Link link, uint64_t hash, Visit visit) {
   const size_t home = Segment::HomeOf(tag, buckets);
   for (size_t n = 0, probe = home;; probe = Segment::ProbeOf(home, n, buckets)) {
     const uint64_t* const bucket = segment.slots() + probe * kBucketSlots;
-    // Compared one by one. With all at once (SSE2) a lookup that misses the
-    // cache took a sixth longer, because it had to wait for the whole bucket.
+    // The slots are compared one by one. Comparing all at once with SSE2 made a lookup that misses
+    // the cache a sixth slower, because it had to wait for the whole bucket.
 #pragma GCC unroll 8
     for (size_t i = 0; i < kBucketSlots; ++i) {
       if (bucket[i] >> kTagShift != tag || bucket[i] == 0) continue;
@@ -103,7 +103,8 @@ uint64_t HashTable::SlotFor(uint64_t hash, const Cell* cell) {
 
 [[gnu::flatten]] Cell* HashTable::Find(uint64_t hash, uint8_t database,
                                        std::string_view key) const {
-  // The first cell with the tag is the one, but once in some thousand lookups.
+  // Try the first cell whose tag (15 bits of the hash) matches. It has the right key, except once
+  // in several thousand lookups.
   Cell* const first = PrefetchCell(hash);
   if (first == nullptr || IsThere(first, database, key)) return first;
   return FindAmongTagged(hash, database, key);
@@ -127,9 +128,8 @@ void HashTable::PrefetchBucket(uint64_t hash) const {
   KeepCall();
   const Link link = LinkAt(hash);
   const size_t home = Segment::HomeOf(hash & kTagMask, link.buckets());
-  // Also prefetches the next bucket, and the head of the segment, which
-  // says whether a key may be in that one. Checking that first would mean
-  // waiting for the head.
+  // Also prefetch the next bucket and the segment's header. The header says whether the next bucket
+  // is needed, but reading the header first would stall on a cache miss.
   __builtin_prefetch(link.segment());
   __builtin_prefetch(link.segment()->slots() + home * kBucketSlots);
   __builtin_prefetch(link.segment()->slots() +
@@ -211,7 +211,7 @@ HashTable::Summary& HashTable::SummaryAt(uint64_t hash) { return SegmentAt(hash)
 
 void HashTable::Grow(uint64_t position) {
   Segment& segment = *directory_[DirectoryIndex(position)].segment();
-  // Clamped, so that RoomFor() cannot overflow.
+  // Estimate this segment's share of the expected keys. The cap keeps RoomFor() from overflowing.
   const size_t expected = std::min(expected_ >> segment.depth, kBucketsMax * kBucketSlots);
   const size_t buckets = std::max<size_t>(segment.buckets + 1u, RoomFor(expected));
   if (buckets <= kBucketsMax) {
@@ -221,7 +221,7 @@ void HashTable::Grow(uint64_t position) {
   }
 }
 
-// Replaces `segment` by a new one with at least `buckets`.
+// Replaces `segment` by a new segment with at least `buckets` buckets.
 void HashTable::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
   Segment* const fresh = Filled({segment.slots(), segment.slot_count()}, buckets, segment);
   if (fresh == nullptr) return Split(segment, position);
@@ -230,9 +230,9 @@ void HashTable::Rebuild(Segment& segment, uint64_t position, size_t buckets) {
   heap_.Free(&segment);
 }
 
-// Returns a segment with these slots and the summary of `old`. It is larger
-// than asked for if they do not fit, which a few equal tags in a row can cause;
-// nullptr if they do not even fit into the largest.
+// Returns a new segment with `slots` and the summary of `old`. The segment has more than `buckets`
+// buckets if the slots do not fit, which a run of similar tags can cause. Returns nullptr if the
+// slots do not even fit into the largest segment.
 HashTable::Segment* HashTable::Filled(absl::Span<const uint64_t> slots, size_t buckets,
                                       const Segment& old) {
   if (buckets > kBucketsMax) return nullptr;
@@ -247,7 +247,7 @@ HashTable::Segment* HashTable::Filled(absl::Span<const uint64_t> slots, size_t b
   return fresh;
 }
 
-// The number of buckets that hold so many keys with a fifth to spare.
+// Returns the number of buckets that hold `keys` keys with a fifth of the slots to spare.
 size_t HashTable::RoomFor(size_t keys) { return std::max(keys * 10 / 64 + 1, kBucketsMin); }
 
 void HashTable::Split(Segment& segment, uint64_t position) {
@@ -280,7 +280,7 @@ void HashTable::Split(Segment& segment, uint64_t position) {
     fresh->depth = static_cast<uint8_t>(depth);
     return fresh;
   };
-  // Both first: the table must stay whole if there is no memory for the second.
+  // Allocate both halves first, so that the table stays intact if the second allocation fails.
   Segment* const lower = segment_of(halves[0]);
   Segment* const upper = segment_of(halves[1]);
   Point(begin, lower);
@@ -288,7 +288,7 @@ void HashTable::Split(Segment& segment, uint64_t position) {
   heap_.Free(&segment);
 }
 
-// A segment as large as `old`, with each of these slots where it was in `old`.
+// Returns a new segment of the same size as `old`, in which each of `slots` keeps its index.
 HashTable::Segment* HashTable::Copied(absl::Span<const uint64_t> slots, const Segment& old) {
   Segment* const fresh = NewSegment(old.buckets);
   fresh->summary = old.summary;

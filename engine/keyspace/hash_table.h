@@ -1,7 +1,7 @@
-// HashTable: the hash table of one shard. It finds cells by their key, and grows
-// without a pause.
+// HashTable is the hash table of one shard. It finds cells (cell.h) by key, and grows
+// incrementally.
 //
-//   directory (top bits of the position)     segment: 2 to 62 buckets of 8 slots
+//   directory (top bits of the cursor)       segment: 2 to 62 buckets of 8 slots
 //   | 00 | 01 | 10 | 11 |
 //     |    |    +----+------------▶  | count, depth, ... | bucket | bucket | ...
 //     |    +-----------▶ ...
@@ -10,18 +10,16 @@
 // The directory also has the number of buckets of each segment. So a lookup
 // waits for memory only twice: for the bucket, and for the cell.
 //
-// Extendible hashing (Fagin et al., TODS 1979), with segments as in Dash (Lu et
-// al., VLDB 2020). A full segment grows by a few buckets, or splits into two if
-// it has the maximum. Both touch a few hundred slots, whatever the size of the
-// table. A slot is in its home bucket or in one of the next seven. The tag is a
-// part of the hash. It tells most other keys apart without a look at the cell.
-// It also determines the home bucket in a segment of any size, so that growing
-// reads no cell.
+// The table uses extendible hashing (Fagin et al., TODS 1979), with segments as in Dash (Lu et al.,
+// VLDB 2020). A full segment grows by a few buckets, or splits in two if it has the maximum size.
+// Either step touches a few hundred slots, whatever the size of the table. A key is in its home
+// bucket or in one of the next seven. The tag is a part of the hash, and rules out most other keys
+// without reading their cells. The tag also determines the home bucket in a segment of any size, so
+// growing a segment reads no cell.
 //
-// A *position* is the lower 48 bits of a hash. A segment holds a range of
-// positions, and a range changes only by being cut in two. So a scan from
-// segment to segment sees every key that exists during the whole scan, whatever
-// else happens meanwhile.
+// A *cursor* is a point in the range of the lower 48 bits of a hash. Each segment covers a range of
+// cursors, and a range changes only by being cut in two. So a scan from segment to segment sees
+// every key that exists during the whole scan, whatever else happens meanwhile.
 //
 // Thread-safety: thread-compatible. Lifetime: the caller owns the cells.
 #ifndef VIGIL_ENGINE_KEYSPACE_HASH_TABLE_H_
@@ -44,18 +42,16 @@ class HashTable {
  public:
   static constexpr uint64_t kPositionEnd = uint64_t{1} << 48;
 
-  // `seed` is that of HashKey(), because a split hashes keys again. `pool`
-  // outlives the table.
+  // `seed` must be the seed that callers pass to HashKey(), because a split hashes keys again.
+  // `pool` must outlive the table.
   HashTable(uint64_t seed, PageSource& pool);
 
   Cell* Find(uint64_t hash, uint8_t database, std::string_view key) const;
-  // Likewise, but finds the cell of this hash for which is_it(cell) returns
-  // true.
+  // Like Find(), but returns the cell with this hash for which is_it(cell) returns true.
   Cell* FindByHash(uint64_t hash, absl::FunctionRef<bool(const Cell&)> is_it) const;
-  // These prefetch what a later lookup needs. Call PrefetchCell() when the
-  // bucket has had the time to arrive. It returns the first cell in the bucket
-  // with the right tag, or nullptr. That is mostly the cell of the key: if
-  // IsThere(cell, ...) confirms it, no Find() is needed.
+  // These methods prefetch what a later lookup needs. Call PrefetchCell() once the bucket has had
+  // time to reach the cache. It returns the first cell with the right tag, or nullptr. This is
+  // usually the key's cell, and if IsThere() confirms that, no Find() is needed.
   void PrefetchBucket(uint64_t hash) const;
   Cell* PrefetchCell(uint64_t hash) const;
   static bool IsThere(const Cell* cell, uint8_t database, std::string_view key) {
@@ -69,14 +65,13 @@ class HashTable {
   void Replace(uint64_t hash, const Cell* old, Cell* cell);
   void Erase(uint64_t hash, const Cell* cell);
 
-  // The table is going to have about `keys`; 0: nobody knows. A segment that is
-  // full then grows to its final size at once, instead of step by step. A number
-  // that is too high costs the memory for so many keys, but no more than one
-  // segment for each dozen of the keys that do come, until Compact().
+  // Hints that the table will hold about `keys` keys. Zero means unknown. A full segment then grows
+  // to its final size at once. An overestimate wastes memory until Compact(), but never more than
+  // one segment for each dozen keys that are actually inserted.
   void Expect(size_t keys) { expected_ = keys; }
 
   size_t size() const { return size_; }
-  size_t bytes() const { return heap_.used_bytes(); }  // of the segments
+  size_t bytes() const { return heap_.used_bytes(); }  // The memory of the segments.
   size_t directory_bytes() const { return directory_.capacity() * sizeof(Link); }
   size_t page_bytes() const { return heap_.page_bytes(); }
 
@@ -91,10 +86,10 @@ class HashTable {
   // only through it.
   class Group {
    public:
-    // Calls visit(cell) for each.
+    // Calls visit(cell) for each cell of the segment.
     template <typename Visit>
     void ForEach(Visit visit) const;
-    // Likewise for those that have an expiry, until visit(cell) returns false.
+    // Calls visit(cell) for each cell that has an expiry, until visit() returns false.
     template <typename Visit>
     void ForEachExpiring(Visit visit) const;
     // Replaces each cell by the one that move(cell) returns.
@@ -104,11 +99,11 @@ class HashTable {
 
    private:
     friend class HashTable;
-    static constexpr size_t kAhead = 16;  // slots whose cells are prefetched
+    static constexpr size_t kAhead = 16;  // How many slots ahead cells are prefetched.
     Group(uint64_t* slots, size_t count, Summary* summary)
         : slots_(slots), slot_count_(count), summary_(summary) {}
-    // The cell of slot i, if there is such a slot and it has one of `bits`.
-    // Unless it is inlined, g++ drops the call as one without effect.
+    // Prefetches the cell of slot i, if the slot exists and has one of `bits` set. The function
+    // must be inlined, or g++ removes the call as having no effect.
     [[gnu::always_inline]] void Prefetch(size_t i, uint64_t bits) const {
       if (i < slot_count_ && (slots_[i] & bits) != 0) __builtin_prefetch(CellIn(slots_[i]));
     }
@@ -116,11 +111,11 @@ class HashTable {
     size_t slot_count_;
     Summary* summary_;
   };
-  // One step of a scan: returns the segment that `position` lies in, and moves
-  // `position` to the next one. REQUIRES: position < kPositionEnd.
+  // Returns the segment that contains `position`, and advances `position` to the next segment.
+  // REQUIRES: `position` < kPositionEnd.
   Group Step(uint64_t& position);
-  // Calls visit(cell) for up to `count` neighbouring cells of the segment at
-  // `position`, from a slot chosen by `random` on.
+  // Calls visit(cell) for up to `count` neighbouring cells of the segment at `position`. `random`
+  // selects the first slot.
   template <typename Visit>
   void Sample(uint64_t position, uint64_t random, size_t count, bool expiring_only,
               Visit visit) const;
@@ -169,7 +164,8 @@ class HashTable {
   Link LinkAt(uint64_t hash) const { return directory_[DirectoryIndex(hash & (kPositionEnd - 1))]; }
   Segment& SegmentAt(uint64_t hash) const { return *LinkAt(hash).segment(); }
   static size_t RoomFor(size_t keys);
-  // A segment with at least `buckets`. REQUIRES: there is such a size.
+  // Returns an empty segment with at least `buckets` buckets. REQUIRES: a size class is large
+  // enough.
   Segment* NewSegment(size_t buckets);
   Segment* Filled(absl::Span<const uint64_t> slots, size_t buckets, const Segment& old);
   Segment* Copied(absl::Span<const uint64_t> slots, const Segment& old);
@@ -179,7 +175,7 @@ class HashTable {
   void Split(Segment& segment, uint64_t position);
   void Point(uint64_t position, Segment* segment);
 
-  // The sizes of segments: a whole number of each fills a page of a slab.
+  // The size classes of segments. They are chosen so that little of a slab page is left over.
   struct SegmentSizes {
     static constexpr size_t kClasses = 12;
     static constexpr size_t kBuckets[kClasses] = {2, 4, 6, 9, 14, 20, 24, 30, 35, 41, 50, 62};
@@ -189,7 +185,7 @@ class HashTable {
   };
 
   uint64_t seed_;
-  Slab<SegmentSizes> heap_;  // it frees the segments with their pages
+  Slab<SegmentSizes> heap_;  // Destroying the slab frees all segments.
   int depth_ = 0;            // the directory has 2^depth_ entries
   std::vector<Link> directory_;
   size_t size_ = 0;

@@ -1,4 +1,4 @@
-// KeyObserver: is told when keys may have changed. Thread-safe.
+// A KeyObserver is notified when keys may have changed. Implementations must be thread-safe.
 #ifndef VIGIL_ENGINE_KEYSPACE_KEY_OBSERVER_H_
 #define VIGIL_ENGINE_KEYSPACE_KEY_OBSERVER_H_
 
@@ -9,8 +9,9 @@ namespace vigil::engine {
 
 class KeyObserver {
  public:
-  // Under the lock of the key's shard. `database` is physical, and may be hidden.
-  // Not `by_command`: the key expires, is evicted, or is rewound.
+  // Called under the lock of the key's shard. `database` is a physical number, and may be an
+  // internal database. `by_command` is false if the key expired, was evicted, or was restored when
+  // this node undid writes that a failover had lost.
   virtual void OnChange(uint8_t database, std::string_view key, bool by_command) = 0;
   virtual void OnAnyChange() = 0;
 
@@ -18,7 +19,7 @@ class KeyObserver {
   ~KeyObserver() = default;
 };
 
-// Spares each write the question whether there is an observer.
+// An observer that does nothing. It saves each write a null check.
 class NoObserver final : public KeyObserver {
  public:
   static KeyObserver* Get() {

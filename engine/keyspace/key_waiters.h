@@ -1,11 +1,12 @@
-// KeyWaiters: the WaitQueues of an engine, behind a lock. A write takes that lock only if
-// its key may have a waiter, which a counting filter tells, or if a listener wants all keys.
+// KeyWaiters wraps the WaitQueues of an engine in a mutex. A write takes the mutex only if a
+// counting filter says that its key may have a waiter, or if a listener for all keys is registered.
 //
-// No wake-up is lost: a waiter is counted before it looks at its key, and a write reads the
-// count under the lock of that key's shard.
+// No wake-up is lost: a waiter is counted before it checks its key, and a write reads the count
+// under the lock of that key's shard.
 //
-// Thread-safety: thread-safe. A Wake or a Listener runs under this lock and those of shards, so
-// it must only signal. It is not called after Leave() or Unlisten() has returned.
+// Thread-safety: thread-safe. Wake and Listener callbacks run under the mutex and under shard
+// locks, so they must only signal another thread. A callback is not called after Leave() or
+// Unlisten() has returned.
 #ifndef VIGIL_ENGINE_KEYSPACE_KEY_WAITERS_H_
 #define VIGIL_ENGINE_KEYSPACE_KEY_WAITERS_H_
 
@@ -30,7 +31,8 @@ namespace vigil::engine {
 class KeyWaiters final : public KeyObserver {
  public:
   using Ticket = WaitQueues::Ticket;
-  // No `key`: any may have changed. `of_cache`: the key is one of kCacheDatabase, or kAnyCacheEntry.
+  // If `key` is nullopt, any key may have changed. If `of_cache` is true, `key` belongs to
+  // kCacheDatabase or is kAnyCacheEntry.
   using Listener =
       std::function<void(std::optional<std::string_view> key, bool by_command, bool of_cache)>;
 
@@ -65,7 +67,8 @@ class KeyWaiters final : public KeyObserver {
 
   void OnChange(uint8_t database, std::string_view key, bool by_command) override {
     if (!anybody_) return;
-    // An external replica notes its position with each write.
+    // After a flush or a swap, notify all waiters and listeners, because any key may have changed.
+    // When replication from an external system changes its phase, wake only the waiters.
     if (database == kOwnDatabase && ConcernsDatabases(key))
       return key == kExternalReplicaKey ? WakeAll() : OnAnyChange();
     if (database == kCacheDatabase) return OnCacheChange(key);

@@ -1,10 +1,9 @@
-// KeyWatches: the keys of one shard that somebody watches (Redis' WATCH). A
-// version cannot tell that a missing key came and went.
+// KeyWatches tracks the keys of one shard that clients watch with Redis' WATCH. Comparing versions
+// is not enough, because it does not reveal that a missing key was created and deleted again.
 //
-// The watchers of a key share a token, which a write of the key revokes. A shard
-// that a full sync has built knows no token. A watcher leaves by dropping its
-// token, without a lock; what that leaves here is purged when the number of
-// entries has doubled.
+// All watchers of a key share a token, which a write of the key revokes. A full sync builds new
+// shards, and so revokes all tokens. A client stops watching by dropping its token, which needs no
+// lock. The entries of dropped tokens are purged whenever the number of entries has doubled.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_KEYSPACE_KEY_WATCHES_H_

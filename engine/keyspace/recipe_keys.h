@@ -1,4 +1,5 @@
-// RecipeKeys: what a shard knows of the recipes' keys in it, so that nobody has to scan for them.
+// RecipeKeys tracks the keys of queues, locks and rate limiters in one shard, so that they can be
+// listed and measured without a scan.
 //
 // Pure. Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_KEYSPACE_RECIPE_KEYS_H_
@@ -14,9 +15,9 @@
 namespace vigil::engine {
 
 struct RecipeKeys {
-  // `key` comes into the protected database, or goes.
+  // Records that `key` was added to the protected database, or removed from it if `comes` is false.
   [[gnu::noinline]] void Count(std::string_view key, bool comes) {
-    constexpr size_t kCounterBytes = 48;  // about: a cell without its key, and its slot
+    constexpr size_t kCounterBytes = 48;  // The approximate memory of a counter, without its key.
     if (key.starts_with(internal::kRatePrefix)) {
       counter_bytes += (comes ? 1 : size_t(-1)) * (key.size() + kCounterBytes);
     } else if (key.starts_with(internal::kQueuePrefix) || key.starts_with(internal::kLockPrefix)) {
@@ -28,8 +29,8 @@ struct RecipeKeys {
     }
   }
 
-  std::set<std::string> names;  // of queues and locks
-  size_t counter_bytes = 0;     // of rate limiters
+  std::set<std::string> names;  // The keys of queues and locks.
+  size_t counter_bytes = 0;     // The approximate memory of the rate limiters' counters.
 };
 
 }  // namespace vigil::engine

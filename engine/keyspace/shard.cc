@@ -12,10 +12,9 @@
 namespace vigil::engine {
 namespace {
 
-// How often the policy is asked again if it chooses a key that must stay.
+// How often VictimExcept() asks the policy again after it has chosen an exempt key.
 constexpr int kRejectedMax = 16;
-// Bytes of large cells that one call of Compact() copies: some tens of
-// microseconds.
+// How many bytes of large cells one call of Compact() copies. This takes tens of microseconds.
 constexpr size_t kMovedBytesMax = 128 << 10;
 
 Cell::Content ContentOf(const RecordView& effect) {
@@ -33,12 +32,13 @@ bool MayOverwriteInPlace(const Cell& cell, const Cell::Content& content) {
   if (cell.value().size() != content.value_bytes()) {
     const size_t before = RoomFor(content.database, cell.bytes());
     const size_t after = RoomFor(content.database, Cell::BytesFor(content));
-    // A slot has room for all sizes of its class.
+    // A small cell may change its size in place if it needs the same allocation size as before.
     return cell.HasLayoutOf(content) && !IsLarge(cell) &&
            (before == after ||
             (!cell.overflow() && CellSizes::ClassOf(before) == CellSizes::ClassOf(after)));
   }
-  // Another large value is not copied here: it has a draft, made without the lock.
+  // Reuse a large cell only if it keeps its value's bytes and no reader has pinned it. A new large
+  // value gets a new cell, which the writer may have built before locking the shard.
   return !IsLarge(cell) || (content.value.data() == cell.value().data() && !IsPinned(cell));
 }
 
@@ -54,7 +54,7 @@ Shard::Shard(const ShardOptions& options, PageSource& pool)
 Shard::Shard(Shard&&) noexcept = default;
 
 Shard::~Shard() {
-  // Cells in the slab are freed with their pages.
+  // Free only the cells outside the slab. The slab frees the others with its pages.
   if (!heap_.has_large()) return;
   for (uint64_t at = 0; at < HashTable::kPositionEnd;) {
     table_.Step(at).Update([this](Cell* cell) {
@@ -137,7 +137,8 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell) {
   if (cell->expires_at() != effect.expires_at || cell->type() != effect.value_type ||
       (IsLarge(*cell) && IsPinned(*cell)))
     return Resize(hash, effect, patch, cell);
-  // The bytes that a head counts for depend on its value.
+  // Update evictable_bytes_ around the edit. A collection's value stores the total size of its
+  // pages, which the edit may change.
   evictable_bytes_ -= EvictableBytes(*cell);
   patch.TakeOverwrites(cell->mutable_value(), cell->value().size());
   evictable_bytes_ += EvictableBytes(*cell);
@@ -165,7 +166,7 @@ Cell* Shard::ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell) {
     content.zeros = 0;
     return Overwrite(hash, *cell, content, /*draft=*/nullptr);
   }
-  // It gets its final size first, and is then edited in place.
+  // The value does not shrink. Grow the cell to its final size, and then apply the edits in place.
   size_t size = content.value.size();
   cell = Overwrite(hash, *cell, content, /*draft=*/nullptr);
   evictable_bytes_ -= EvictableBytes(*cell);
@@ -197,8 +198,8 @@ void Shard::Restore(uint64_t hash, uint8_t database, std::string_view key,
 
 Cell* Shard::Store(uint64_t hash, const RecordView& effect, Cell* cell, bool loaded,
                    CellDraft* draft) {
-  // Not for the entry of a flush, which is stored just before Flush() is
-  // called: otherwise Flush() would look at all cells of the shard.
+  // Internal entries do not raise newest_. The entry of a flush is stored just before Flush() is
+  // called, and would otherwise make Flush() scan all cells of the shard.
   if (effect.database != kOwnDatabase) newest_ = std::max(newest_, effect.index);
   if (cell == nullptr) return Insert(hash, effect, loaded, draft);
   if (effect.index <= cell->version()) return nullptr;
@@ -222,7 +223,7 @@ Cell* Shard::Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content, 
                     {content.database, content.key, content.value, content.version,
                      content.expires_at, content.type, content.zeros},
                     draft);
-  // Of all that Count() counts, only the bytes change in place.
+  // An overwrite in place changes only evictable_bytes_, so Count() is not needed.
   const size_t before = EvictableBytes(cell);
   cell.Replace(content);
   if (content.expires_at != WallTime{}) table_.Replace(hash, &cell, &cell);
@@ -263,8 +264,8 @@ void Shard::Flush(uint8_t number, uint64_t floor) {
   Database& database = Of(number);
   if (floor <= database.floor) return;
   if (digest_ != nullptr) digest_->OnFlush(number, floor);
-  // Keys newer than the flush stay: a replay may apply a flush to a newer
-  // state.
+  // Count the keys that are newer than the flush, which survive it. They exist if a replay applies
+  // the flush to a newer state.
   size_t keys = 0;
   size_t expiring = 0;
   if (database.keys > 0 && newest_ >= floor) {
@@ -302,7 +303,8 @@ const Cell* Shard::VictimExcept(absl::Span<const uint64_t> exempt) {
   };
   const Cell* victim = Victim();
   if (exempt.empty()) return victim;
-  // A key that was just used is usually not chosen again.
+  // If the policy chooses an exempt key, mark that key as just used and ask again. The policy
+  // rarely chooses such a key.
   for (int i = 0; victim != nullptr && stays(*victim); ++i) {
     if (i == kRejectedMax) return AnyVictimExcept(stays);
     Touch(*FindStored(HashOf(*victim), victim->database(), victim->key()));
@@ -314,7 +316,7 @@ const Cell* Shard::VictimExcept(absl::Span<const uint64_t> exempt) {
 Shard::Ranking Shard::RankVictims(size_t keys_max) const {
   Ranking ranking;
   if (evictable_bytes_ == 0) return ranking;
-  // The table may have any number of keys between a few entries of caches.
+  // Use the policy's queue instead of a scan, because cache entries may be rare in the table.
   if (options_.eviction == Eviction::kCacheEntries)
     return {evictor_->RankNext(table_, keys_max), evictable_cells()};
   size_t seen = 0;
@@ -329,7 +331,7 @@ Shard::Ranking Shard::RankVictims(size_t keys_max) const {
   return ranking;
 }
 
-// For when the policy chooses only keys that must stay.
+// Scans for any evictable key. This is the fallback if the policy keeps choosing exempt keys.
 const Cell* Shard::AnyVictimExcept(absl::FunctionRef<bool(const Cell&)> stays) const {
   const Cell* found = nullptr;
   for (uint64_t at = 0; at < HashTable::kPositionEnd && found == nullptr;) {
@@ -381,7 +383,8 @@ bool Shard::VisitExpired(uint64_t& position, WallTime now, size_t max,
 void Shard::EraseSomeFlushed() {
   if (flushed_ == 0) return;
   HashTable::Group group = table_.Step(flushed_at_);
-  // Before an allocation can fail: the next call needs a valid position.
+  // Wrap the cursor around before an allocation can fail, because the next call needs a valid
+  // cursor.
   if (flushed_at_ == HashTable::kPositionEnd) flushed_at_ = 0;
   std::vector<Cell*> flushed;
   group.Update([&](Cell* cell) {

@@ -1,14 +1,14 @@
-// Shard: the keys of one range of hashes.
+// A Shard holds the keys of one range of hashes. Each key is stored in a cell (cell.h).
 //
-// Pure: its content depends only on the effects applied. An effect is skipped
-// if its index is not above the version of the key's cell, or is below the
-// floor of its database; a patch also if that version is not its base. So a log can be replayed over a state that already has
-// some of it.
+// Pure: the content depends only on the effects that were applied. An effect is skipped if its
+// index is not above the key's version, or is below the *floor* of its database, which is the index
+// of the last flush. A patch is also skipped if it was made for another version. So a log can be
+// replayed over a state that already contains some of its records.
 //
-// Work on many keys (expiry, snapshot, scan) goes segment by
-// segment, a few hundred keys at a time, along positions of the HashTable.
+// Work on many keys (expiry, snapshot, scan) proceeds through the HashTable one segment at a time.
+// A segment has a few hundred keys.
 //
-// Time: an argument of reads; applying an effect never looks at a clock.
+// Time: reads take the time as an argument. Applying an effect never reads a clock.
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_ENGINE_KEYSPACE_SHARD_H_
 #define VIGIL_ENGINE_KEYSPACE_SHARD_H_
@@ -45,12 +45,12 @@ namespace vigil::engine {
 struct ShardOptions {
   uint64_t hash_seed = 0;
   Eviction eviction = Eviction::kNoEviction;
-  // For large cells and the log; may be null.
+  // The allocator for large cells and the log. May be null.
   std::shared_ptr<LargeMemory> large_memory = nullptr;
   KeyObserver* observer = NoObserver::Get();  // outlives the shard
 };
 
-// A cell as a kSet record, valid as long as the cell.
+// Returns a view of `cell` as a kSet record. The view is valid as long as the cell.
 inline RecordView RecordOf(const Cell& cell) {
   return {.type = RecordType::kSet,
           .index = cell.version(),
@@ -75,32 +75,33 @@ inline Entry CopyOf(const Cell& cell) {
   return {std::string(cell.value()), cell.version(), cell.expires_at(), cell.type()};
 }
 
-// Of the head of a collection that has pages; otherwise 0.
+// Returns the collection's id if `cell` is the head of a collection with pages (record/head.h), and
+// 0 otherwise.
 inline uint64_t CollectionIdOf(const Cell& cell) {
   return cell.type() == ValueType::kString ? 0 : Head::DecodeId(cell.value());
 }
 inline uint64_t PageBytesOf(const Cell& cell) {
   return cell.type() == ValueType::kString ? 0 : Head::Decode(cell.value()).page_bytes;
 }
-// Whether its expiry or eviction concerns another shard, too: such a head, or a timer.
+// Returns true if expiring or evicting `cell` may involve a second shard. This holds for a
+// collection with pages, and for the timer that expires the fields of a hash.
 inline bool SpansShards(const Cell& cell) {
   return IsPageDatabase(cell.database()) || CollectionIdOf(cell) != 0;
 }
 
-// Cells with more bytes are copied after the shard's lock is released: a copy
-// of 16 MB takes some milliseconds. For smaller ones it is not worth counting
-// another reader.
+// Cells larger than this are pinned, and copied after the shard is unlocked, because copying 16 MB
+// takes milliseconds. For smaller cells, pinning is not worth its cost.
 inline constexpr size_t kCopiedLockedMax = 16 << 10;
 
 class Shard {
  public:
   struct Database {
     uint64_t floor = 0;  // cells with a version below it have been flushed
-    size_t keys = 0;     // including expired ones that are not deleted yet
+    size_t keys = 0;     // The number of keys, including expired keys that are not deleted yet.
     size_t expiring = 0;
   };
 
-  // `pool` outlives it.
+  // `pool` must outlive the shard.
   Shard(const ShardOptions& options, PageSource& pool);
   ~Shard();
   Shard(Shard&&) noexcept;
@@ -140,33 +141,33 @@ class Shard {
   bool Apply(uint64_t hash, const RecordView& effect) {
     return Apply(hash, effect, FindStored(hash, effect.database, effect.key));
   }
-  // `found`: what FindStored() has returned for the key, perhaps null. `draft`: what Draft()
-  // has returned for the same key and value, or null.
+  // Like the overload above, but saves the lookup. `found` is the result of FindStored() for the
+  // key, and may be null. `draft` is null, or the result of Draft() for the same key and value.
   bool Apply(uint64_t hash, const RecordView& effect, Cell* found, CellDraft* draft = nullptr);
-  // The cell for a kSet of a large value, or an empty draft. For callers that
-  // have not locked the shard yet.
+  // Builds the cell for a kSet of a large value before the shard is locked. Returns an empty draft
+  // for any other effect.
   static CellDraft Draft(const RecordView& effect,
                          const std::shared_ptr<LargeMemory>& large_memory);
   const ShardOptions& options() const { return options_; }
   PageSource& pool() const { return pool_; }
-  // So many keys are going to be loaded (HashTable::Expect).
+  // Hints that about `keys` keys will be loaded (see HashTable::Expect).
   void Expect(size_t keys) { table_.Expect(keys); }
-  // Inserts an entry of a snapshot. No observer is told.
+  // Inserts an entry of a snapshot, without notifying the observer.
   void Load(uint64_t hash, const RecordView& entry);
-  // Replaces the cell of a key, even a newer one, by an entry (nullptr: by none).
+  // Replaces the key's cell by `entry`, even if the cell is newer. A null `entry` erases the key.
   void Restore(uint64_t hash, uint8_t database, std::string_view key, const RecordView* entry);
   // Flushes `database`: its keys with a version below `floor` no longer exist.
   void Flush(uint8_t database, uint64_t floor);
 
-  // --- Segment by segment. Each call handles one segment and moves `position`
-  // behind it. Begin at 0, end at HashTable::kPositionEnd.
-  // Calls visit(cell) for each cell, including expired ones.
+  // --- Segment by segment. Each call handles one segment, and advances `position` past it. A scan
+  // starts at 0 and ends at HashTable::kPositionEnd.
+  // Calls visit(cell) for each cell, including expired cells.
   void VisitSome(uint64_t& position, absl::FunctionRef<void(const Cell&)> visit) const;
-  // Calls expire(cell) for up to `max` expired keys. expire() must apply a
-  // delete, or return false to end the visit. `position` stays if the segment
-  // may have more of them. Returns whether any key was checked: usually the
-  // summary of the segment says that none has expired. A cell that SpansShards() may be
-  // left for later, and does not count towards `max`.
+  // Calls expire(cell) for up to `max` expired keys. expire() must apply a delete, or return false
+  // to end the visit. It may defer a cell that SpansShards(), and such a cell does not count
+  // towards `max`. `position` does not advance if the segment may have more expired keys. Returns
+  // false if no key had to be checked, because the segment's earliest expiry is still in the
+  // future.
   bool VisitExpired(uint64_t& position, WallTime now, size_t max,
                     absl::FunctionRef<bool(const Cell&)> expire);
   // Moves cells off sparse pages and shrinks sparse segments. `position` stays
@@ -181,29 +182,29 @@ class Shard {
   // them.
   void EraseSomeFlushed();
 
-  // --- A digest (digest_scan.h). Begin ends an earlier one; so does a null `sink`.
+  // --- Digests (digest_scan.h). BeginDigest() cancels any earlier scan. With a null `sink`, it
+  // starts no new scan.
   void BeginDigest(std::shared_ptr<DigestSink> sink);
   void EndDigest(const DigestSink& sink) {
     if (digest_ != nullptr && digest_->IsFor(sink)) digest_.reset();
   }
   enum class DigestProgress { kMore, kDone, kEnded };
-  // Gives `sink` the cells of the next segment. Those that take long are pinned in `large`
-  // instead, for the caller to add after it has unlocked the shard.
+  // Passes the cells of the next segment to `sink`. Cells that are slow to hash are pinned in
+  // `large` instead, and the caller adds them after unlocking the shard.
   DigestProgress DigestSome(DigestSink& sink, std::vector<CellPin>& large);
 
   // --- Eviction.
-  // A new policy is told of every cell, as if it had just been loaded.
+  // Switches the policy. The new policy treats every cell as if it had just been loaded.
   void SetEviction(Eviction policy);
-  // nullptr: nothing can be evicted.
+  // Returns the cell to evict next, or nullptr if none was found.
   const Cell* Victim() const {
-    // Without keys that expire, a volatile policy would search the whole table.
+    // Skip the search if nothing is evictable. A volatile-* policy would scan the whole table.
     return evictable_bytes_ > 0 ? evictor_->Victim(table_) : nullptr;
   }
-  // The same, but never a key with one of the hashes `exempt`, which are in
-  // ascending order.
+  // Like Victim(), but never returns a key whose hash is in `exempt`. REQUIRES: `exempt` is sorted.
   const Cell* VictimExcept(absl::Span<const uint64_t> exempt);
-  // For choosing among shards that have few keys: the highest Evictor::Rank()
-  // of up to about `keys_max` keys, and how many were looked at.
+  // RankVictims() examines about `keys_max` keys, and returns their highest Evictor::Rank() and the
+  // number of candidates. It is used to choose among shards that have few keys.
   struct Ranking {
     double rank = Evictor::kRankMin;
     size_t keys = 0;
@@ -214,11 +215,10 @@ class Shard {
     return options_.eviction == Eviction::kCacheEntries ? keys(kCacheDatabase)
                                                         : cells() - unevictable_;
   }
-  // After Victim() returned nullptr: whether to call it again
-  // (Evictor::searching).
+  // Returns true if Victim() returned nullptr but should be called again (Evictor::searching).
   bool searching_victim() const { return evictor_ != nullptr && evictor_->searching(); }
-  // The least memory that evicting `cell` frees, 0 if the policy must keep it;
-  // and the sum of that over all cells.
+  // Returns a lower bound of the memory that evicting `cell` frees, or 0 if the policy must keep
+  // the cell. evictable_bytes() returns the sum over all cells.
   size_t EvictableBytes(const Cell& cell) const {
     return MayEvict(cell) ? cell.bytes() + PageBytesOf(cell) : 0;
   }
@@ -234,7 +234,7 @@ class Shard {
     if (evictor_ != nullptr) evictor_->Purge(table_);
   }
 
-  // By physical number, from 0 on. Databases that are not listed are empty.
+  // The result is indexed by physical database number. Databases beyond its end are empty.
   const std::vector<Database>& databases() const { return databases_; }
   size_t keys(uint8_t database) const {
     return database < databases_.size() ? databases_[database].keys : 0;
@@ -242,9 +242,10 @@ class Shard {
   // The cells of all databases, including flushed ones.
   size_t cells() const { return table_.size(); }
   size_t flushed_cells() const { return flushed_; }
-  // Grows whenever a write makes, moves or frees a cell.
+  // Returns a counter that increases whenever a write allocates, moves or frees a cell.
   uint64_t moves() const { return moves_; }
-  // The database and the id of each (record/head.h), including flushed ones.
+  // The database and id of each deleted collection whose pages are still to be freed
+  // (record/head.h). The set includes flushed orphans.
   using Orphans = std::set<std::pair<uint8_t, uint64_t>>;
   const Orphans& orphans() const { return orphans_; }
   const RecipeKeys& recipe_keys() const { return recipe_keys_; }
@@ -259,14 +260,14 @@ class Shard {
     return cell.database() < databases_.size() &&
            cell.version() < databases_[cell.database()].floor;
   }
-  // In these, `cell` is that of the key, even if it was flushed; or null.
-  // Returns the cell, or nullptr for a stale effect.
+  // In the methods below, `cell` is the key's current cell, even if it was flushed, or null.
+  // Store() returns the resulting cell, or nullptr if the effect is stale.
   Cell* Store(uint64_t hash, const RecordView& effect, Cell* cell, bool loaded,
               CellDraft* draft = nullptr);
   Cell* Insert(uint64_t hash, const RecordView& effect, bool loaded, CellDraft* draft);
   Cell* Overwrite(uint64_t hash, Cell& cell, const Cell::Content& content, CellDraft* draft);
   Cell* Relocate(uint64_t hash, Cell& cell, Cell::Content content, CellDraft* draft);
-  // Returns the cell, or nullptr if it is not the one that the patch was made for.
+  // Returns the patched cell, or nullptr if the patch was made for another version.
   Cell* ApplyPatch(uint64_t hash, const RecordView& effect, Cell* cell);
   Cell* Resize(uint64_t hash, const RecordView& effect, Patch patch, Cell* cell);
   bool Erase(uint64_t hash, const RecordView& effect, Cell* cell);
@@ -288,12 +289,12 @@ class Shard {
   uint64_t newest_ = 0;  // highest version of an application's key
   uint64_t moves_ = 0;
   size_t flushed_ = 0;       // flushed cells that are not erased yet
-  uint64_t flushed_at_ = 0;  // where to look for them next
-  size_t compacted_ = 0;     // cells of a segment at which Compact() has stopped
+  uint64_t flushed_at_ = 0;  // The cursor at which EraseSomeFlushed() continues.
+  size_t compacted_ = 0;     // How many cells of an unfinished segment Compact() has handled.
   size_t evictable_bytes_ = 0;
-  size_t unevictable_ = 0;  // hidden and protected cells
+  size_t unevictable_ = 0;  // The number of cells in databases that are not IsEvictable().
   Orphans orphans_;
-  uint32_t tick_ = 0;  // for the next policy
+  uint32_t tick_ = 0;  // The current tick, which SetEviction() passes to a new policy.
   KeyWatches watches_;
   std::unique_ptr<DigestScan> digest_;
   RecipeKeys recipe_keys_;

@@ -1,4 +1,4 @@
-// ShardList: the shards that somebody is going to lock. Pure.
+// ShardList collects the ids of the shards that a thread is about to lock. Pure.
 #ifndef VIGIL_ENGINE_KEYSPACE_SHARD_LIST_H_
 #define VIGIL_ENGINE_KEYSPACE_SHARD_LIST_H_
 
@@ -18,14 +18,15 @@ class ShardList {
     sorted_ &= ids_.empty() || ids_.back() < shard_id;
     ids_.emplace_back(shard_id);
   }
-  // Ascending, and each once. Valid until the next Add().
+  // Returns the ids in ascending order, without duplicates. The result is valid until the next
+  // Add().
   absl::Span<const size_t> Sorted() {
     if (!sorted_) Sort();
     return ids_;
   }
 
  private:
-  // By a bitmap, since there are few shards.
+  // Sorts the ids and removes duplicates with a bitmap, which is fast because there are few shards.
   [[gnu::noinline]] void Sort() {
     SmallVector<uint64_t, 1> bits;
     for (const size_t id : ids_) {

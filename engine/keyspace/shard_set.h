@@ -46,11 +46,12 @@ class ShardSet {
       if (const auto flushed = FlushedBy(effect.key)) Flush(*flushed, effect.index);
     });
   }
-  // So many keys are going to be loaded into all shards; 0: nobody knows.
+  // Hints that about `keys` keys will be loaded into all shards together. Zero means unknown.
   void Expect(size_t keys) {
     for (Shard& shard : shards_) shard.Expect(keys / size());
   }
-  // Inserts an entry of a snapshot. REQUIRES: it is not that of a flush.
+  // Inserts an entry of a snapshot. REQUIRES: the entry does not record a flush
+  // (record/databases.h).
   void Load(const RecordView& entry) {
     const uint64_t hash = HashKey(entry.database, entry.key, seed_);
     shards_[ShardOf(hash, size())].Load(hash, entry);

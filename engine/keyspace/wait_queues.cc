@@ -10,7 +10,7 @@ WaitQueues::Ticket WaitQueues::Join(absl::Span<const KeyName> keys, std::string_
   const uint64_t name = queue.empty() ? ticket.number : std::hash<std::string_view>()(queue);
   Waiter& waiter = waiters_[ticket];
   waiter.wake = std::move(wake);
-  // If memory runs out, the caller gets no ticket with which to leave.
+  // Remove the waiter if an allocation fails, because the caller then has no ticket for Leave().
   absl::Cleanup undo = [&] { Leave(ticket, [](std::string_view) {}); };
   bool is_first = false;
   for (const KeyName& each : keys) {
@@ -29,7 +29,7 @@ void WaitQueues::Leave(const Ticket& ticket, absl::FunctionRef<void(std::string_
   for (const auto& [key, id] : waiter.mapped().places) {
     left(key);
     const auto of_key = queues_.find(key);
-    // A key may have been named twice.
+    // Skip a queue that is already gone, as happens if the waiter named the same key twice.
     if (of_key == queues_.end() || !of_key->second.contains(id)) continue;
     std::set<Ticket>& tickets = of_key->second[id];
     tickets.erase(ticket);

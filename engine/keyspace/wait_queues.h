@@ -1,15 +1,15 @@
-// WaitQueues: who waits for which keys, and whom a change wakes. To be woken means only:
-// look at your keys again.
+// WaitQueues tracks which callers wait for which keys, and decides which of them a change wakes. A
+// wake-up only means that the waiter should check its keys again.
 //
-// Waiters that compete for the same elements stand in one queue. Only its first is woken:
-// when it becomes the first, and at each change of the key. If that one finds nothing,
-// neither would the others. So a push wakes two of a thousand waiters: one that pops and
-// leaves, and the next, which finds nothing.
+// Waiters that compete for the same elements share a queue. Only the first waiter of a queue is
+// woken: when it reaches the front, and at each change of the key. If the first waiter finds
+// nothing, the others would find nothing either. So a push wakes only two of a thousand waiters:
+// the first pops the element and leaves, and the second finds nothing.
 //
-// A change is told by the key's name alone, so swapped databases need no bookkeeping.
+// Changes are matched by key name alone, so swapping databases needs no bookkeeping.
 //
-// Pure. Thread-safety: thread-compatible. A Wake must not call this object.
-// Invariant: the first of each queue was woken after the last change of its key.
+// Pure. Thread-safety: thread-compatible. A Wake callback must not call this object.
+// Invariant: the first waiter of each queue was woken after the last change of its key.
 #ifndef VIGIL_ENGINE_KEYSPACE_WAIT_QUEUES_H_
 #define VIGIL_ENGINE_KEYSPACE_WAIT_QUEUES_H_
 
@@ -39,10 +39,10 @@ class WaitQueues {
     friend auto operator<=>(const Ticket&, const Ticket&) = default;
   };
 
-  // `queue`: its name; empty: a queue of its own. Whoever has waited since earlier stands
-  // further ahead.
+  // Adds a waiter for `keys` to the queue named `queue`. An empty name gives the waiter a private
+  // queue. Waiters are ordered by `since`, earliest first.
   Ticket Join(absl::Span<const KeyName> keys, std::string_view queue, MonoTime since, Wake wake);
-  // Calls `left` with each key that was passed to Join().
+  // Removes a waiter. Calls `left` with each key that was passed to Join().
   void Leave(const Ticket& ticket, absl::FunctionRef<void(std::string_view)> left);
 
   void OnChange(std::string_view key) const;
@@ -51,7 +51,8 @@ class WaitQueues {
   bool empty() const { return waiters_.empty(); }
 
  private:
-  // The database; and the hash of the name, which may be long, or the only waiter's number.
+  // The database, and the hash of the queue's name (which may be long). A private queue has its
+  // waiter's ticket number in place of the hash.
   using QueueId = std::pair<int, uint64_t>;
   struct Waiter {
     Wake wake;
@@ -62,7 +63,7 @@ class WaitQueues {
 
   uint64_t numbers_ = 0;
   std::map<Ticket, Waiter> waiters_;
-  // By key. No queue is empty.
+  // The queues of each key. No queue is empty.
   std::map<std::string, std::map<QueueId, std::set<Ticket>>, std::less<>> queues_;
 };
 

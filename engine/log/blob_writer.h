@@ -1,10 +1,10 @@
-// BlobWriter: persists a master's log, blob by blob.
+// BlobWriter persists a master's log in blobs. A blob is a run of records that is written at once.
 //
-// Two threads share it: the log writer, which lets records gather, and the
-// syncer, which writes at once because a caller waits for the sync.
+// Two threads share the BlobWriter. The LogWriter lets records accumulate first. The Syncer writes
+// immediately, because a caller is waiting for the sync.
 //
-// Thread-safety: thread-safe. Lifetime: `log` and `storage` outlive it.
-// Errors: the first one goes to Log::Fail().
+// Thread-safety: thread-safe. Lifetime: `log` and `storage` must outlive this object.
+// Errors: a storage error is reported to Log::Fail().
 #ifndef VIGIL_ENGINE_LOG_BLOB_WRITER_H_
 #define VIGIL_ENGINE_LOG_BLOB_WRITER_H_
 
@@ -19,21 +19,20 @@ namespace vigil::engine {
 
 class BlobWriter {
  public:
-  // RocksDB writes blobs of 256 KiB and more at disk speed. Larger blobs would
-  // only delay those who wait for their first record, and take memory: each thread
-  // that writes, flushes or reads a blob has several copies of it.
+  // The size limit of a blob, which only a single large record may exceed. RocksDB writes blobs of
+  // this size at disk speed. A larger blob would only delay the writers of its first records. It
+  // would also cost memory, because each thread that handles a blob holds several copies of it.
   static constexpr size_t kBlobBytesMax = 256 << 10;
 
   BlobWriter(Log& log, Storage& storage) : log_(log), storage_(storage) {}
 
-  // Persists the next records of the log. Returns how many bytes they have; 0:
-  // everything was persisted already.
+  // Persists the next blob. Returns its size in bytes, or 0 if there was nothing to persist.
   absl::StatusOr<size_t> WriteNext() {
     MutexLock lock(mu_);
     const LogSlice blob = log_.Unpersisted(kBlobBytesMax);
     if (blob.first == 0) return 0;
-    // Not synced here: a slow disk must not hold back `persisted`, on which the
-    // acknowledgement of a quorum write depends.
+    // Do not sync here. Quorum writes wait for the persisted index, which a slow fsync must not
+    // delay.
     const absl::Status written =
         storage_.AppendLog(blob.first, blob.last, blob.records, /*sync=*/false);
     if (!written.ok()) {
@@ -50,7 +49,7 @@ class BlobWriter {
     while (log_.persisted_index() < last) {
       const absl::StatusOr<size_t> written = WriteNext();
       if (!written.ok()) return written.status();
-      // The log has failed, or has been replaced by a shorter one.
+      // Stop if nothing is left to write: the log has failed, or was replaced by a shorter one.
       if (*written == 0) break;
     }
     return log_.health();

@@ -19,7 +19,7 @@ ChangeKind KindOfDelete(Cause cause) {
   return ChangeKind::kDeleted;
 }
 
-// nullopt when the record flushes nothing.
+// Returns the change for an effect that flushes an application's database, and nullopt otherwise.
 std::optional<ChangeView> FlushOf(const RecordView& effect) {
   if (effect.type != RecordType::kSet) return std::nullopt;
   const std::optional<uint8_t> database = FlushedBy(effect.key);
@@ -27,7 +27,7 @@ std::optional<ChangeView> FlushOf(const RecordView& effect) {
   return ChangeView{.index = effect.index, .kind = ChangeKind::kFlushed, .database = *database};
 }
 
-// nullopt when the effect changes no key of the application.
+// Converts `effect` to a change. Returns nullopt if subscribers do not see the effect.
 std::optional<ChangeView> ChangeOf(const RecordView& effect) {
   if (effect.database == kOwnDatabase) return FlushOf(effect);
   if (IsOfATree(effect) || effect.database == kCacheDatabase) return std::nullopt;
@@ -52,7 +52,7 @@ std::optional<ChangeView> ChangeOf(const RecordView& effect) {
       change.kind = ChangeKind::kPublished;
       change.value = effect.value;
       return change;
-    case RecordType::kBatch:  // ForEachEffect has opened it
+    case RecordType::kBatch:  // ForEachEffect has already unpacked batches.
     case RecordType::kEpoch:
     case RecordType::kConfiguration:
       return std::nullopt;
@@ -60,8 +60,8 @@ std::optional<ChangeView> ChangeOf(const RecordView& effect) {
   return std::nullopt;
 }
 
-// Takes over a new mapping, and reports each number of the application that has
-// another database now.
+// Stores a new database mapping in `numbers`. Adds a kSwapped change for each logical number that
+// now maps to a different physical database.
 void Swap(const RecordView& effect, const ChangeFilter& filter, DatabaseNumbers& numbers,
           std::vector<ChangeView>& changes) {
   const DatabaseNumbers before = numbers;
@@ -79,7 +79,8 @@ void Swap(const RecordView& effect, const ChangeFilter& filter, DatabaseNumbers&
 
 bool ChangeFilter::Passes(const ChangeView& change) const {
   auto wanted_as = static_cast<uint32_t>(change.kind);
-  // Or a subscriber would miss writes of large values and of collections.
+  // A subscriber to kSet also gets kPatched and kElement, or it would miss writes of large values
+  // and collections.
   if (change.kind == ChangeKind::kPatched || change.kind == ChangeKind::kElement)
     wanted_as |= static_cast<uint32_t>(ChangeKind::kSet);
   if ((kinds & wanted_as) == 0) return false;

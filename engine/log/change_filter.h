@@ -21,31 +21,30 @@
 
 namespace vigil::engine {
 
-// The views point into the log slice.
+// One change of a key. The views point into the log slice.
 struct ChangeView {
-  uint64_t index = 0;  // of the record: the version of the changed entry
+  uint64_t index = 0;  // The record's index, which is also the key's new version.
   ChangeKind kind = ChangeKind::kSet;
-  uint8_t database = 0;                 // the application's number
+  uint8_t database = 0;                 // The database number as the application sees it.
   std::string_view key;                 // empty for kFlushed and kSwapped
-  std::string_view value;               // of kSet, kPatched, kPublished and kElement
-  WallTime expires_at;                  // of kSet and kPatched; zero: never
-  uint64_t offset = 0;                  // of kPatched
-  ValueType type = ValueType::kString;  // of kElement
+  std::string_view value;               // Set for kSet, kPatched, kPublished and kElement.
+  WallTime expires_at;                  // Set for kSet and kPatched. Zero if the key never expires.
+  uint64_t offset = 0;                  // For kPatched, the offset at which `value` was written.
+  ValueType type = ValueType::kString;  // For kElement, the type of the collection.
 };
 
 struct ChangeFilter {
-  // A flush and a swap pass any prefix: they concern every key.
+  // Only keys with this prefix pass. Flushes and swaps always match, because they affect every key.
   std::string key_prefix;
   uint32_t kinds = kAllChanges;
-  std::optional<uint8_t> database;  // none: all but the protected one
+  std::optional<uint8_t> database;  // If unset, all databases pass except kProtectedDatabase.
 
   bool Passes(const ChangeView& change) const;
 };
 
-// Returns the changes that pass `filter`, in order, of the records up to index
-// `upto`. `numbers` must be those at the beginning of the slice, and are
-// updated to those at its end, because records can swap databases. kDataLoss:
-// the slice does not hold valid records.
+// Returns the changes in `slice` that pass `filter`, in order, up to and including index `upto`.
+// `numbers` must hold the database mapping at the start of the slice, and is updated when a record
+// swaps databases. Returns kDataLoss if the slice does not hold valid records.
 absl::StatusOr<std::vector<ChangeView>> FilterChanges(const LogSlice& slice, uint64_t upto,
                                                       const ChangeFilter& filter,
                                                       DatabaseNumbers& numbers);

@@ -41,7 +41,7 @@ absl::Status Log::Admit(MonoTime deadline, bool adds) {
     }
     const MonoTime now = SystemClock().Mono();
     if (!wait.has_value() && now < deadline) wait.emplace(delays_);
-    // No signal moves when a shortage begins or ends.
+    // Poll, because no signal is notified when a shortage begins or ends.
     const MonoTime until =
         shortage_ == nullptr ? deadline : std::min(deadline, now + Shortage::kPollInterval);
     if (!persisted_signal_.WaitPast(seen, until) && until == deadline) {
@@ -94,8 +94,8 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
       draft == nullptr ? ring_.Append(record) : ring_.Append(record, std::move(*draft));
   const uint64_t index = ring_.last_index();
   marks_.SetLast(index);
-  // After that, so that a thread which reads the bytes first never gets more
-  // than the records up to its index have.
+  // Update the byte count after the index. A thread that reads the count first then never counts a
+  // record above the index that it reads next.
   appended_bytes_.store(appended_bytes_ + bytes, std::memory_order_release);
   if (memory_only_) {
     marks_.SetAllDurable();
@@ -129,7 +129,7 @@ uint64_t Log::AppendLocked(const RecordView& record, LogRing::Draft* draft) {
   FairLock lock(mu_);
   if (!gate_open_ || (gate != 0 && gate != gate_)) return 0;
   const uint64_t index = AppendLocked(record, draft);
-  // Not left to the log writer: the ring would grow while the disk is busy.
+  // Trim here as well as in the log writer, or the ring would grow while the disk is busy.
   if (ring_.bytes() > kept_bytes_) dropped = ring_.Trim(droppable_index(), kept_bytes_);
   return index;
 }
@@ -162,7 +162,8 @@ void Log::WakeOnPersisted(uint64_t index) {
   uint64_t before = wake_up_to_;
   while (before < index && !wake_up_to_.compare_exchange_weak(before, index)) {
   }
-  // Without a disk nothing else will, and an append may be about to move the index.
+  // Without a storage, always notify. A concurrent append may be about to advance the persisted
+  // index, and MarkPersisted() will never be called.
   if (memory_only_ || persisted_index() >= index) progress_signal_.Notify();
 }
 
@@ -264,7 +265,8 @@ void Log::Shrink(uint64_t index) {
 }
 
 void Log::FitTo(size_t data_bytes) {
-  // For replicas and subscribers that are connected: about a tenth of a second of writes.
+  // However small the data set is, allow this much log in memory. It holds about a tenth of a
+  // second of writes for connected replicas and subscribers.
   constexpr size_t kKeptBytesMin = 16 << 20;
   if (!shrinks_) return;
   FairLock lock(mu_);
@@ -302,7 +304,7 @@ void Log::EndSync(const Mark& mark) {
 void Log::Fail(const absl::Status& cause) {
   {
     FairLock lock(mu_);
-    // First, so that a thread which sees failed_ sees this, too.
+    // Set storage_failed_ first, so that a thread that sees failed_ also sees storage_failed_.
     storage_failed_ = true;
     if (failed_) return;
     health_ = absl::InternalError(absl::StrCat("the storage failed: ", cause.ToString()));
@@ -336,9 +338,8 @@ absl::Status Log::AwaitPersisted(uint64_t index, const Limit& limit) {
   const std::stop_callback wake(limit.stop, [this] { persisted_signal_.Notify(); });
   for (;;) {
     const uint64_t seen = persisted_signal_.Seen();
-    // Under the lock, because `index` may be last_index(), which
-    // AppendPersisted() moves before persisted_index() and without waking
-    // anybody.
+    // Read the persisted index under the lock, through persisted_mark(). Otherwise this thread
+    // could see AppendPersisted() half done, and wait for a notification that it never sends.
     if (persisted_mark().index >= index) return absl::OkStatus();
     if (failed_) return health();
     if (absl::Status s = limit.Check(); !s.ok()) return s;

@@ -1,17 +1,18 @@
-// Log: the sequenced log of one node, its watermarks, and the gate for writers.
+// Log holds the ordered records of one node, their watermarks (watermarks.h), and the write gate.
 //
 //   writers ─▶ Append ─▶ [ ring ] ─▶ LogWriter ─▶ MarkPersisted ─▶ Syncer ─▶ MarkDurable
 //                           └──────▶ Read (replica feeds)
 //
-// While the gate is closed, no writer may append. It is checked under the lock
-// that assigns indexes, so no writer gets one after CloseGate(). While
-// log_memory_bytes of the log are not persisted, writers wait in Admit(),
-// before they lock a shard. So the unpersisted log exceeds that limit by at
-// most one record per writer. They also wait while the log on disk is at its
-// limit (log_quota.h), and during a shortage of the storage (shortage.h).
+// While the *gate* is closed, no writer may append. The gate is checked under the lock that assigns
+// indexes, so no writer gets an index after CloseGate().
 //
-// All writers wait for the lock that assigns indexes. So a large record is
-// copied before it is taken, and old chunks are freed after it is released.
+// While log_memory_bytes of the log are not persisted, writers wait in Admit() before they lock a
+// shard. So the unpersisted log exceeds that limit by at most one record per writer. Writers also
+// wait while the log on disk is at its limit (log_quota.h), and while the storage lacks space or
+// descriptors (shortage.h).
+//
+// All writers contend for the lock that assigns indexes. So a large record is copied before the
+// lock is taken, and old chunks are freed after the lock is released.
 //
 // Thread-safety: thread-safe. Nothing here touches a disk.
 #ifndef VIGIL_ENGINE_LOG_LOG_H_
@@ -52,22 +53,22 @@ class Log {
  public:
   using Mark = Watermarks::Mark;
 
-  // All records in `ring` count as durable. `memory_only`: so does every new
-  // record at once. `continue_in_memory`: writers are still admitted after the
-  // storage has failed; what they write is then in memory only. `memory`: for
-  // the chunks; may be null. `shrinks`: Shrink() and FitTo() have an effect. `shortage` is the
-  // storage's, or null.
+  // All records in `ring` count as durable. If `memory_only` is true, every new record counts as
+  // durable at once. If `continue_in_memory` is true, writers are still admitted after the storage
+  // has failed, and their records stay in memory only. `memory` allocates the ring's chunks, and
+  // may be null. `shrinks` enables Shrink() and FitTo(). `shortage` belongs to the storage, and may
+  // be null.
   Log(LogRing ring, size_t memory_bytes, bool memory_only, bool continue_in_memory = false,
       std::shared_ptr<LargeMemory> memory = nullptr, bool shrinks = false,
       Shortage* shortage = nullptr);
 
   // --- Writers.
-  // Back-pressure: waits until HasCapacity(). kFailedPrecondition: the gate is
-  // closed.
-  // kInternal: the storage failed. kResourceExhausted: `deadline` passed.
-  // kCancelled: EndWaits() was called.
-  // Unless the write `adds` nothing to the data, it also waits while the volume
-  // is low.
+  // Applies back-pressure by waiting until HasCapacity(). A write that `adds` data also waits while
+  // disk space is low. Errors:
+  //   kFailedPrecondition  the gate is closed
+  //   kInternal            the storage has failed
+  //   kResourceExhausted   `deadline` has passed
+  //   kCancelled           EndWaits() was called
   absl::Status Admit(MonoTime deadline, bool adds = true);
   // Whether Admit() is sure to return OK at once.
   bool Admits(bool adds) const { return gate_open_ && !ending_ && accepts() && HasCapacity(adds); }
@@ -79,84 +80,82 @@ class Log {
     return (unpersisted_bytes_ < memory_bytes_ && !quota_.exhausted() && !HeldByShortage(adds)) ||
            failed_;
   }
-  // Memory for the key and value of a large record, for Append(). First drops the old
-  // records that it is going to displace, so that they are not in memory together.
+  // Allocates `bytes` for the key and value of a large record, to be passed to Append(). First
+  // drops the old records that the new record will displace, which keeps the peak memory low.
   LogRing::Draft Draft(size_t bytes);
-  // Appends `record` and returns its index. Returns 0 if the gate is
-  // closed, or if gate() is not `gate`; 0 matches any generation. `draft`: a
-  // copy of the record's key and value, if the caller has made one.
+  // Appends `record` and returns its index. Returns 0 if the gate is closed, or if `gate` is
+  // nonzero and differs from gate(). `draft` is null, or holds a copy of the record's key and
+  // value.
   uint64_t Append(const RecordView& record, uint64_t gate = 0, LogRing::Draft* draft = nullptr);
-  // Likewise, and stores the index in `told` before any later record gets one.
+  // Like Append(), but also stores the index in `told` before any later record is appended. `gate`
+  // must not be 0.
   uint64_t AppendAndTell(const RecordView& record, uint64_t gate, std::atomic<uint64_t>& told);
-  // Wakes the threads that wait for new records. Call it after Append(), when
-  // no shard is locked any more. `manual_flush`: but not the log writer, because the
-  // caller is going to persist them. One locked instruction, unless it wakes a thread.
+  // Wakes the threads that wait for new records. Call it after Append(), once no shard is locked.
+  // If `manual_flush` is true, the caller will persist the records, so the log writer is woken only
+  // if the log is full. Costs one atomic instruction unless it wakes a thread.
   void Announce(bool manual_flush = false);
   // Wakes the log writer before its poll interval ends.
   void PersistNow();
 
-  // --- The follower: the one thread that sleeps on progress().
-  // The next record, or WakeFollower(), moves progress(), once. After this call
-  // the follower must look at appended() again.
+  // --- The follower, which is the single thread that waits on progress().
+  // After ArmFollower(), the next record or WakeFollower() notifies progress() once. The follower
+  // must check appended() again after arming.
   void ArmFollower() { follower_armed_ = true; }
   void WakeFollower() {
     if (follower_armed_ && follower_armed_.exchange(false)) progress_signal_.Notify();
   }
-  // progress() moves with persisted_index until that has reached `index`; at once
-  // if it has.
+  // Makes each advance of persisted_index() notify progress(), until `index` is persisted. Notifies
+  // at once if `index` is already persisted.
   void WakeOnPersisted(uint64_t index);
 
   // --- The gate.
   uint64_t OpenGate(const std::vector<RecordView>& markers);
   uint64_t CloseGate();
   bool gate_open() const { return gate_open_; }
-  // The generation of the gate: it grows whenever the gate opens. Never 0.
+  // Returns the gate's generation, which increases whenever the gate opens. It is never 0.
   uint64_t gate() const { return gate_; }
 
-  // --- The replica's side. REQUIRES: the gate is closed, and the whole
-  // log is persisted.
-  // Call it before records up to `index` are applied that are not in the log
+  // --- The replica's side. REQUIRES: the gate is closed, and the whole log is persisted.
+  // Raises visible_index(). Call it before applying records up to `index` that are not in the log
   // yet.
   void MarkVisible(uint64_t index) { marks_.SetVisible(index); }
-  // Waits while the quota is exhausted, but no longer than `patience`.
+  // Waits while the log on disk is at its size limit, but no longer than `patience`.
   void AwaitQuota(absl::Duration patience);
-  // Appends `records`, which the storage already holds: they are persisted, and
-  // durable if `durable`.
+  // Appends `records`, which the storage already holds. They count as persisted, and also as
+  // durable if `durable` is true.
   void AppendPersisted(const std::vector<EncodedRecord>& records, bool durable);
-  // Starts the log of another data set, which has replaced the present one. All
-  // of it is durable.
+  // Replaces the log after the data set was replaced. All records in `ring` count as durable.
   void Replace(LogRing ring);
-  // The records in memory up to `last`.
+  // Returns a ring with the records in memory up to index `last`.
   LogRing RingUpTo(uint64_t last) const;
 
   // --- Workers.
-  // The next records for the disk; empty if all are persisted or the
-  // storage failed.
+  // Returns the next records to write to disk. The slice is empty if all records are persisted, or
+  // if the storage has failed.
   LogSlice Unpersisted(size_t bytes_max) const;
   void MarkPersisted(const LogSlice& slice);
   // Drops the records up to `index` from memory, as far as they are persisted.
   void Shrink(uint64_t index);
   bool is_on_disk() const { return !memory_only_ && !failed_; }
-  // Keeps no more in memory from now on than twice the data. A replica that needs more reads it
-  // from disk, or gets a full sync, which is then the shorter way.
+  // Limits the log in memory to twice `data_bytes` from now on. A replica that needs older records
+  // reads them from disk, or gets a full sync, which is then cheaper anyway.
   void FitTo(size_t data_bytes);
   Mark persisted_mark() const;
   void MarkDurable(const Mark& mark);
-  // Like persisted_mark() and MarkDurable(), around a sync. But of the threads
-  // in sync_waiters(), EndSync() wakes only those that wait for this sync.
+  // Call these before and after a sync. They act like persisted_mark() and MarkDurable(), except
+  // that EndSync() wakes only the threads in sync_waiters() that wait for this sync.
   Mark BeginSync();
   void EndSync(const Mark& mark);
-  // LogQuota::Grant(), and wakes the writers that wait for it.
+  // Calls LogQuota::Grant(), and wakes the writers that are waiting for quota.
   void GrantQuota(int64_t warning, int64_t end);
   LogQuota& quota() { return quota_; }
-  // The storage has failed. Only the first failure is kept. Wakes all
-  // waiting threads. From now on writers are refused or, with
-  // `continue_in_memory`, write to memory only.
+  // Records that the storage has failed, and wakes all waiting threads. Only the first failure is
+  // kept. From now on writers are refused or, with `continue_in_memory`, write to memory only.
   void Fail(const absl::Status& cause);
-  // Likewise, and returns health().
+  // Calls Fail(), and returns health().
   absl::Status FailWith(const absl::Status& cause);
-  // An allocation has failed where nothing can be taken back. As Fail(), but no writer is admitted
-  // again. It allocates nothing.
+  // Records that an allocation failed during a change that cannot be undone. Acts like Fail(), but
+  // never admits a writer again. Does not allocate.
   void FailForLackOfMemory();
 
   // Waits until `index` is persisted, the storage fails, or `limit` is reached.
@@ -173,45 +172,47 @@ class Log {
   // ones included.
   uint64_t appended_bytes() const { return appended_bytes_; }
   bool healthy() const { return !failed_; }
-  // Whether Fail() was called. A lack of memory is no failure of the storage.
+  // Returns true if Fail() was called. FailForLackOfMemory() does not count as a storage failure.
   bool storage_failed() const { return storage_failed_; }
   // Whether the state of the storage allows writes.
   bool accepts() const { return !failed_ || continue_in_memory_; }
-  // OK, or why the storage failed.
+  // Returns OK, or the cause of the failure.
   absl::Status health() const;
-  // OK, or what the storage lacks for the time being.
+  // Returns OK, or an error that names the resource that the storage temporarily lacks.
   absl::Status shortage() const;
-  BackPressureStatus back_pressure() const;  // of Admit
-  // The records from `from` on, about `bytes_max`; empty if `from` is
-  // not in memory.
+  BackPressureStatus back_pressure() const;  // Returns statistics on the waits in Admit().
+  // Returns about `bytes_max` of records, starting at index `from`. The slice is empty if that
+  // record is not in memory.
   LogSlice Read(uint64_t from, size_t bytes_max) const;
-  // Likewise, but nullopt if record `from` has left memory or is larger than
-  // `bytes_max`, and empty if it does not exist yet.
+  // Like Read(), but returns nullopt if record `from` has left memory or is larger than
+  // `bytes_max`. Returns an empty slice if the record does not exist yet.
   std::optional<LogSlice> ReadRecent(uint64_t from, size_t bytes_max) const;
 
   Signal& appended() const { return appended_; }
-  // Who is woken when there are records to persist; may be null. Not by
-  // AppendPersisted(), so a replica has no such thread.
+  // Sets the worker to wake when there are records to persist. `writer` may be null.
+  // AppendPersisted() does not wake the worker, so its thread never starts on a replica.
   // REQUIRES: no other thread appends meanwhile.
   void set_writer(Worker* writer) { writer_ = writer; }
-  // Announce() wakes it only once after each call of this, which it makes before
-  // it looks for records.
+  // Lets Announce() wake the log writer once more. The log writer calls this before it checks for
+  // new records.
   void RearmWriter() { writer_armed_ = true; }
   Signal& persist_requested() const { return persist_requested_; }
-  // Moves when persisted_index, durable_index or health changes, and when the
-  // gate closes. Does not move in AppendPersisted(), whose caller knows of the
-  // change, nor without a storage, where nobody waits for it.
+  // Notified when persisted_index, durable_index or health changes, and when the gate closes.
+  // AppendPersisted() does not notify it, because its caller knows of the change. Appends without a
+  // storage do not notify it either, because no thread waits for them.
   Signal& persisted() const { return persisted_signal_; }
-  // Likewise, for the follower. It moves with persisted_index only on request.
+  // Like persisted(), but for the follower. A change of persisted_index notifies this signal only
+  // after WakeOnPersisted().
   Signal& progress() const { return progress_signal_; }
-  // Moves with durable_index and health, but not with persisted_index, so that
-  // threads which wait for a sync are not woken in vain.
+  // Notified when durable_index or health changes. It ignores persisted_index, so that threads that
+  // wait for a sync are not woken needlessly.
   Signal& durable() const { return durable_signal_; }
-  // For writers that each wait until their own index is durable.
+  // Lets each writer wait until its own index is durable.
   SyncWaiters& sync_waiters() const { return sync_waiters_; }
 
  private:
-  // With continue_in_memory_, writers use the log in memory to its end.
+  // Returns true if a shortage of the storage blocks the write. With continue_in_memory_, writers
+  // proceed until the log in memory is full.
   bool HeldByShortage(bool adds) const {
     return shortage_ != nullptr && !continue_in_memory_ &&
            (adds ? shortage_->any() : shortage_->blocked());
@@ -220,7 +221,7 @@ class Log {
   void WakeWriter();
   void NotifyAll();
   void AnnounceFailure();
-  // Records up to here need not stay in memory for the disk.
+  // Returns the last index that may leave memory, because it no longer has to be written to disk.
   uint64_t droppable_index() const { return failed_ ? last_index() : persisted_index(); }
   bool SetDurable(const Mark& mark);
   uint64_t AppendLarge(const RecordView& record, uint64_t gate);
@@ -237,7 +238,8 @@ class Log {
 
   mutable FairMutex mu_;
   LogRing ring_ ABSL_GUARDED_BY(mu_);
-  size_t kept_bytes_ ABSL_GUARDED_BY(mu_) = memory_bytes_;  // of persisted records
+  // Persisted records are dropped from memory while the ring is larger than this.
+  size_t kept_bytes_ ABSL_GUARDED_BY(mu_) = memory_bytes_;
   absl::Status health_ ABSL_GUARDED_BY(mu_);
 
   // Written under mu_, read without it.
@@ -249,10 +251,10 @@ class Log {
   std::atomic<size_t> unpersisted_bytes_{0};
   std::atomic<uint64_t> appended_bytes_{0};
   LogQuota quota_;
-  // Also written without mu_.
+  // The fields below may also be written without holding mu_.
   std::atomic<bool> writer_armed_{true};
   std::atomic<bool> follower_armed_{false};
-  std::atomic<uint64_t> wake_up_to_{0};  // of WakeOnPersisted()
+  std::atomic<uint64_t> wake_up_to_{0};  // The highest index passed to WakeOnPersisted().
   std::atomic<bool> ending_{false};
   std::atomic<uint64_t> refused_{0};
   WaitMeter delays_;

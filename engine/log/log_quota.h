@@ -1,5 +1,5 @@
-// LogQuota: how far the log may grow before its older part on disk must have
-// been dropped. Positions count the bytes of all records since the start.
+// LogQuota limits how far the log may grow before its older part must be dropped from disk. Its
+// thresholds are byte offsets that count all records since the start.
 //
 //     ──────────────┬───────────────┬──────────▶ taken()
 //                warning           end
@@ -25,7 +25,8 @@ class LogQuota {
     taken_.store(taken_.load(std::memory_order_relaxed) + static_cast<int64_t>(bytes),
                  std::memory_order_release);
   }
-  // Call it some time after Take(), without a lock.
+  // Wakes the checkpointer if the warning threshold is reached. Call it after Take(), without a
+  // lock.
   void Announce() {
     if (taken_ >= warning_) Want();
   }
@@ -37,8 +38,8 @@ class LogQuota {
 
   int64_t taken() const { return taken_; }
   bool exhausted() const { return taken_ >= end_; }
-  // `wake` is called when the log grows beyond the warning, and by Want().
-  // REQUIRES: before the first Grant().
+  // `wake` is called when the log reaches the warning threshold, and by Want().
+  // REQUIRES: Grant() has not been called yet.
   void OnWanted(std::function<void()> wake) { wake_ = std::move(wake); }
   void Want() const {
     if (wake_) wake_();

@@ -72,7 +72,7 @@ size_t LogRing::Append(const RecordView& record) {
   RecordView next = record;
   next.index = last_ + 1;
   const size_t offset = FinishDraft(next, chunk.bytes.data());
-  bytes_ += offset;  // in front of the record: held, but no part of it
+  bytes_ += offset;  // The unused headroom before the record takes memory, too.
   return Appended(chunk, offset);
 }
 
@@ -93,7 +93,7 @@ LogRing LogRing::UpTo(uint64_t last) const {
     if (chunk->last() < end) {
       prefix.chunks_.push_back(chunk);
     } else {
-      // Copied, because this chunk may be read, or appended to.
+      // The last chunk is copied, because the original may still be read or appended to.
       const size_t records = end + 1 - chunk->first;
       const size_t bytes = chunk->End(records - 1);
       auto begin = std::make_shared<Chunk>(std::max(bytes, kChunkBytes), memory_);
@@ -127,7 +127,7 @@ LogRing::View LogRing::Read(uint64_t from, size_t bytes_max) const {
     const size_t nth = view.last_ + 1 - chunk.first;
     const size_t begin = chunk.offsets[nth];
     const bool first_part = view.parts_.empty();
-    // The last record that ends within what is left of bytes_max.
+    // Find the last record that fits into the remainder of bytes_max.
     size_t taken = nth;
     if (bytes_max >= chunk.bytes.size() - begin) {
       taken = chunk.offsets.size();

@@ -32,17 +32,18 @@ class LogRing {
   struct Chunk;
 
  public:
-  // Large enough that beginning one is rare (every 1700 records of 150 bytes),
-  // small enough that the chunk kept beyond the limit does not matter.
+  // Chunks are large enough that a new chunk is rarely needed (every 1700 records of 150 bytes).
+  // They are small enough that keeping one chunk beyond the limit does not matter.
   static constexpr size_t kChunkBytes = 256 << 10;
 
   // Keeps the bytes of a chunk alive while somebody may still read them.
   using Keep = std::shared_ptr<const void>;
 
-  // A run of records and what keeps its bytes alive.
+  // A run of records, with references that keep their chunks alive.
   class View {
    public:
-    // Shares the bytes of a large record, and copies others.
+    // Returns the records as a slice. A single large record is shared, and other records are
+    // copied.
     LogSlice Slice() const;
     size_t bytes() const;
 
@@ -54,12 +55,12 @@ class LogRing {
     std::vector<Keep> keep_;
   };
 
-  // A copy of a large record, made before the owner's lock is taken: the first
-  // use of much memory takes the system long. It becomes a chunk of the ring.
+  // A copy of a large record, which later becomes a chunk of the ring. It is made before the
+  // owner's lock is taken, because the page faults of a large allocation are slow.
   class Draft {
    public:
-    Draft() = default;  // empty
-    // With room for so many bytes of key and value, which the caller writes to data().
+    Draft() = default;
+    // Allocates room for `capacity` bytes of key and value, which the caller writes to data().
     Draft(size_t capacity, std::shared_ptr<LargeMemory> memory);
     bool empty() const { return chunk_ == nullptr; }
     size_t capacity() const { return empty() ? 0 : chunk_->bytes.capacity() - kHeadroom; }
@@ -70,13 +71,13 @@ class LogRing {
     static constexpr size_t kHeadroom = EncodedSizeMax(0, 0);
     std::shared_ptr<Chunk> chunk_;
   };
-  // Whether a record is worth a Draft: it gets a chunk of its own in any case.
+  // Returns true if `record` needs a chunk of its own, and so should be appended through a Draft.
   static bool IsLarge(const RecordView& record) { return record.value.size() >= kChunkBytes; }
 
-  // Empty; the first record will be last_index + 1.
+  // Creates an empty ring, whose first record will have the index last_index + 1.
   explicit LogRing(uint64_t last_index) : last_(last_index) {}
 
-  // Where new chunks get their memory. Null, as at first: from `new`.
+  // Sets the allocator for new chunks. If it is null, which is the default, chunks come from `new`.
   void AllocateFrom(std::shared_ptr<LargeMemory> memory) { memory_ = std::move(memory); }
 
   // Trim() appends a copy of what it removes to `trimmed`, unless that is null.
@@ -89,21 +90,19 @@ class LogRing {
   // chunks.
   size_t bytes() const { return bytes_; }
 
-  // Encodes `record` with the next index, ignoring its own. Returns
-  // the encoded size.
+  // Appends `record` under the next index, ignoring record.index. Returns the encoded size.
   size_t Append(const RecordView& record);
-  // Likewise; `draft` is that of a record with the same key and value.
+  // Like the overload above, but `draft` already holds the record's key and value.
   // REQUIRES: !draft.empty().
   size_t Append(const RecordView& record, Draft draft);
   // Appends one encoded record, which must be the next one.
   size_t AppendEncoded(std::string_view record);
 
-  // A ring with the records up to `last`. It shares with this one the chunks
-  // that lie wholly below `last`.
+  // Returns a ring with the records up to `last`. The two rings share the chunks that lie wholly
+  // below `last`.
   LogRing UpTo(uint64_t last) const;
 
-  // Whole records from `from` on: as many as fit into `bytes_max`,
-  // but at least one.
+  // Returns as many whole records as fit into `bytes_max`, but at least one, starting at `from`.
   // REQUIRES: first_index() <= from <= last_index().
   View Read(uint64_t from, size_t bytes_max) const;
 
@@ -111,18 +110,18 @@ class LogRing {
   // the newest chunk, nor one with a record above `upto`. The caller frees the
   // removed chunks when it holds no lock.
   //
-  // A large record counts as little more than half of `bytes_max` at most.
-  // Otherwise it would push out the records before it, and the next would push
-  // it out, before any replica could read them.
+  // A large record is counted as at most just over half of `bytes_max`. Otherwise it would evict
+  // the records before it, and the next record would evict it, before any replica could read them.
   //
-  // `coming`: trims as if a large record of this size had been appended.
+  // If `coming` is nonzero, trims as if a large record of that size had been appended.
   [[nodiscard]] std::vector<Keep> Trim(uint64_t upto, size_t bytes_max, size_t coming = 0);
 
  private:
   struct Chunk {
     Chunk(size_t capacity, std::shared_ptr<LargeMemory> memory)
         : bytes(capacity, std::move(memory)) {
-      offsets.reserve(1);  // so that no chunk is left without a record
+      // Reserve now, so that adding the first record cannot fail and leave the chunk empty.
+      offsets.reserve(1);
     }
 
     uint64_t first = 0;
@@ -131,7 +130,7 @@ class LogRing {
 
     uint64_t last() const { return first + offsets.size() - 1; }
     bool large() const { return bytes.capacity() > kChunkBytes; }
-    size_t unused = 0;  // bytes at its end, once the next chunk has begun
+    size_t unused = 0;  // The unused capacity of this chunk. Set when the next chunk begins.
     size_t held() const { return bytes.size() + unused + offsets.size() * sizeof(offsets[0]); }
     size_t record_bytes() const { return bytes.size() - offsets[0]; }
     size_t End(size_t nth) const {
@@ -139,16 +138,16 @@ class LogRing {
     }
   };
 
-  // The chunk for the next record, which has up to `bytes`.
+  // Returns a chunk with room for a record of up to `bytes` bytes.
   Chunk& Reserve(size_t bytes);
   // Makes `chunk` the newest one.
   Chunk& Begin(std::shared_ptr<Chunk> chunk);
-  Chunk& Begin(size_t bytes);  // a new one
+  Chunk& Begin(size_t bytes);  // Allocates a chunk with room for `bytes`, and makes it the newest.
   size_t Appended(Chunk& chunk, size_t offset);
 
   uint64_t last_;
   size_t bytes_ = 0;
-  size_t largest_ = 0;  // capacity of any chunk so far
+  size_t largest_ = 0;  // The largest capacity of any chunk so far.
   std::deque<std::shared_ptr<Chunk>> chunks_;
   std::shared_ptr<LargeMemory> memory_;
   std::vector<LogSlice>* trimmed_ = nullptr;

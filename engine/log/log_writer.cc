@@ -21,12 +21,12 @@ void LogWriter::Stop() {
   log_.PersistNow();
   worker_.Stop();
   log_.set_writer(nullptr);
-  blobs_.WriteAll().IgnoreError();  // the log reports a failure
+  blobs_.WriteAll().IgnoreError();  // Log::health() reports any failure.
 }
 
 MonoTime LogWriter::Run() {
   const SystemClock clock;
-  int polls = 0;  // left before it sleeps until the next record
+  int polls = 0;  // The number of polls left before the thread sleeps until the next record.
   for (;;) {
     const uint64_t requested = log_.persist_requested().Seen();
     if (stopping_) return Worker::kIdle;
@@ -42,7 +42,7 @@ MonoTime LogWriter::Run() {
     } else if (*written == 0) {
       return Worker::kIdle;
     }
-    // After a large blob the next one is probably waiting already.
+    // Pause to let records accumulate, except after a large write, when more are probably waiting.
     if (*written < BlobWriter::kBlobBytesMax / 2)
       log_.persist_requested().WaitPast(requested, clock.Mono() + kPollInterval);
   }

@@ -1,17 +1,16 @@
-// LogWriter: the thread that persists a master's log: hands it to the operating
+// LogWriter is the thread that persists a master's log, which means handing it to the operating
 // system.
 //
-// Group commit: while one blob is written, the next one gathers in the ring. A
-// thread that waits for `persisted` calls Log::PersistNow(), and the log writer
-// writes at once. Otherwise it polls once a millisecond. So blobs are larger,
-// and writers do not have to wake the log writer, which would cost them more
-// than the write itself. After a few polls without a new record it sleeps until
-// the next one, and soon ends (worker.h). Records that their writers persist themselves
-// (Log::Announce) neither wake it nor keep it polling.
+// It uses group commit: while one blob of records is written, the next accumulates in memory. A
+// thread that waits for its record calls Log::PersistNow(), and the LogWriter then writes at once.
+// Otherwise the LogWriter polls once a millisecond. Polling makes blobs larger, and saves appending
+// threads a wake-up that would cost more than their write. After a few polls without a new record,
+// the thread sleeps until the next record, and soon exits (worker.h). Records with `manual_flush`
+// (Log::Announce) neither wake the thread nor keep it polling.
 //
-// Thread-safety: the constructor and Stop() from one thread.
-// Lifetime: `log`, `blobs` and `syncer` outlive it, with all that they use.
-// Errors: they go to Log::Fail().
+// Thread-safety: the same thread must call the constructor and Stop().
+// Lifetime: `log`, `blobs`, `syncer` and everything that they use must outlive this object.
+// Errors: storage errors are reported to Log::Fail().
 #ifndef VIGIL_ENGINE_LOG_LOG_WRITER_H_
 #define VIGIL_ENGINE_LOG_LOG_WRITER_H_
 
@@ -27,13 +26,13 @@ namespace vigil::engine {
 
 class LogWriter {
  public:
-  // `sync_each`: every blob is synced at once (Fsync::kAlways).
+  // If `sync_each` is true, every blob is synced at once (Fsync::kAlways).
   LogWriter(Log& log, BlobWriter& blobs, Syncer& syncer, bool sync_each);
 
   ~LogWriter() { Stop(); }
 
-  // To be called regularly. Wakes the thread for records that have waited since the last
-  // call, and does its work while the system refuses it.
+  // Must be called regularly. Wakes the thread if records have been waiting since the last call. If
+  // the thread cannot be started, writes the records on the caller's thread.
   void Tick();
 
   // Writes what is in the log now, and ends the thread.
@@ -43,8 +42,8 @@ class LogWriter {
   // How long a record waits for others to share its blob, unless a thread waits
   // for the record.
   static constexpr absl::Duration kPollInterval = absl::Milliseconds(1);
-  // Polls without a new record before the log writer sleeps until there is one. To wake it
-  // costs about as much as one poll, but it is the writer who pays: 10 microseconds.
+  // The number of empty polls before the thread sleeps. A wake-up costs about as much as one poll
+  // (10 microseconds), but the appending thread pays for it.
   static constexpr int kIdlePolls = 4;
 
   MonoTime Run();
@@ -54,9 +53,9 @@ class LogWriter {
   Syncer& syncer_;
   const bool sync_each_;
   uint64_t ticked_index_ = 0;    // the end of the log at the last Tick()
-  uint64_t polled_wakeups_ = 0;  // of the worker, at the last poll
+  uint64_t polled_wakeups_ = 0;  // The value of worker_.wakeups() at the last poll.
   std::atomic<bool> stopping_{false};
-  // Last: it uses all of the above.
+  // Declared last, because the thread uses all members above.
   Worker worker_{"vigil-flush", [this] { return Run(); }};
 };
 

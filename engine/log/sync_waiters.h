@@ -24,8 +24,7 @@ namespace vigil::engine {
 
 class SyncWaiters {
  public:
-  // The sync that a writer waits for. Get it before you check whether
-  // you have to wait.
+  // Identifies the sync that a writer waits for. Get the ticket before checking whether to wait.
   class Ticket {
    private:
     friend class SyncWaiters;
@@ -34,8 +33,7 @@ class SyncWaiters {
   };
   // The ticket of a writer that waits until `index` is durable.
   Ticket TicketFor(uint64_t index) const {
-    // Read the signals first: from here on the end of either sync is not
-    // missed.
+    // Read the signals first, so that the end of the running or the next sync cannot be missed.
     const std::array<uint64_t, 2> seen = {signals_[0].Seen(), signals_[1].Seen()};
     const uint64_t running = running_;
     Ticket ticket;
@@ -43,20 +41,20 @@ class SyncWaiters {
     ticket.seen = seen[ticket.parity];
     return ticket;
   }
-  // Returns true as soon as the ticket's sync has ended, or WakeAll() was
-  // called; false if `deadline`, of SystemClock, passed first.
+  // Returns true as soon as the ticket's sync has ended or WakeAll() was called. Returns false if
+  // `deadline` (on SystemClock) passes first.
   bool Await(const Ticket& ticket, MonoTime deadline) {
     return signals_[ticket.parity].WaitPast(ticket.seen, deadline);
   }
 
-  // A sync of all records up to `index` begins. REQUIRES: the one
-  // before has ended.
+  // Records the start of a sync of all records up to `index`. REQUIRES: the previous sync has
+  // ended.
   void Begin(uint64_t index) {
     assert(running_ >> 1 == 0);
     running_ = index << 1 | ((running_ & 1) ^ 1);
   }
   void End() {
-    // Index 0: while no sync runs, every writer waits for the next one.
+    // Reset the index to 0, so that every new writer waits for the next sync.
     const uint64_t parity = running_ & 1;
     running_ = parity;
     signals_[parity].Notify();
@@ -66,7 +64,8 @@ class SyncWaiters {
   }
 
  private:
-  //  index 63 | the lowest bit of the sync's number |, changed in one piece.
+  // The upper 63 bits hold the last index that the running sync covers. The lowest bit holds the
+  // parity of the sync's number. They share one word so that they change atomically.
   std::atomic<uint64_t> running_{0};
   std::array<Signal, 2> signals_;
 };

@@ -62,15 +62,14 @@ void Syncer::Tick() {
     second_ = now + kEverySecond;
     if (const uint64_t last = log_.last_index(); last > log_.durable_index()) Request(last);
   }
-  // The log reports a failure.
+  // The error can be ignored here, because Log::health() reports it.
   if (!worker_.Retry() && requested_ > log_.durable_index()) SyncNow().IgnoreError();
 }
 
 MonoTime Syncer::Run() {
   while (background_ && log_.healthy()) {
-    // A request above last_index() was for a longer log, which the present one
-    // has replaced. It may have hidden a request for the present log, so sync
-    // as if there was one.
+    // A request above last_index() was meant for a longer log that has since been replaced. It may
+    // have masked a lower request for the current log, so sync to be safe.
     uint64_t requested = requested_;
     const bool outdated =
         requested > log_.last_index() && requested_.compare_exchange_strong(requested, 0);

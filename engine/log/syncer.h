@@ -8,10 +8,11 @@
 // for the same reason).
 //
 // Time: the machine's monotonic clock.
-// Thread-safety: Request() from any thread.
-// Lifetime: `log`, `blobs` and `storage` outlive it.
-// Errors: the first one goes to Log::Fail(); no sync runs after it. After any failure of the
-// storage, the thread tries to set its failure mark until the disk works again.
+// Thread-safety: any thread may call Request().
+// Lifetime: `log`, `blobs` and `storage` must outlive this object.
+// Errors: the first error is reported to Log::Fail(), and no sync runs afterwards. After any
+// failure of the storage, the thread keeps trying to write the failure mark (storage.h) until it
+// succeeds.
 #ifndef VIGIL_ENGINE_LOG_SYNCER_H_
 #define VIGIL_ENGINE_LOG_SYNCER_H_
 
@@ -37,23 +38,23 @@ class Syncer {
 
   void SetPolicy(Fsync policy) { every_second_ = policy != Fsync::kNever; }
 
-  // Asks for `index` to become durable as soon as the disk can. Does not wait.
+  // Requests that `index` becomes durable as soon as possible. Does not wait.
   void Request(uint64_t index);
 
-  // Syncs on the caller's thread. OK: everything that was in the log
-  // before is durable.
+  // Syncs on the caller's thread. On success, all records appended before the call are durable.
   absl::Status SyncNow();
 
-  // Whether the storage has failed, and its failure mark is not on the disk yet.
+  // Returns true if the storage has failed, but the flag that records this on disk (the failure
+  // mark) is not written yet.
   bool owes_failure_mark() const { return log_.storage_failed() && !marked_; }
-  // If so, tries once to set the mark, on the caller's thread.
+  // If owes_failure_mark(), tries once to write the mark on the caller's thread.
   void TryFailureMark();
 
-  // Between these, there is a thread while there is something to sync.
+  // Between Start() and Stop(), a thread runs whenever there is something to sync.
   void Start();
   void Stop();
-  // To be called regularly in between, by one thread. Asks for the sync of each
-  // second, and does the thread's work while the system refuses it.
+  // One thread must call this regularly between Start() and Stop(). It requests the once-a-second
+  // sync. If the sync thread cannot be started, it syncs on the caller's thread.
   void Tick();
 
  private:
@@ -66,9 +67,9 @@ class Syncer {
   std::atomic<bool> every_second_;
   std::atomic<uint64_t> requested_{0};
   MonoTime second_;                      // when Tick() asks for the next sync
-  std::atomic<bool> background_{false};  // started, and not stopped
+  std::atomic<bool> background_{false};  // True between Start() and Stop().
   std::atomic<bool> marked_{false};
-  // Last: it uses all of the above.
+  // Declared last, because the thread uses all members above.
   Worker worker_{"vigil-sync", [this] { return Run(); }};
 };
 

@@ -1,4 +1,4 @@
-// Watermarks: how far a log has come, each the index of a record.
+// Watermarks track the progress of a log. Each watermark is the index of a record.
 //
 //   visible    no read that has returned has seen a later record; above `last`
 //              while a replica applies records that are not in its log yet
@@ -6,10 +6,9 @@
 //   persisted  handed to the operating system: survives a killed process
 //   durable    synced: survives a crash of the machine
 //
-// Thread-safety: the indexes can be read from any thread. The Log's lock
-// serialises all else but SetVisible(), which has one caller at a time.
-// Invariants: durable <= persisted <= last <= visible. They fall only in
-// Reset().
+// Thread-safety: any thread may read the indexes. SetVisible() has one caller at a time. The Log's
+// lock serialises all other methods.
+// Invariants: durable <= persisted <= last <= visible. The watermarks decrease only in Reset().
 #ifndef VIGIL_ENGINE_LOG_WATERMARKS_H_
 #define VIGIL_ENGINE_LOG_WATERMARKS_H_
 
@@ -22,8 +21,8 @@ namespace vigil::engine {
 
 class Watermarks {
  public:
-  // The persisted index at some moment, and the data set that it belongs to: a
-  // sync says nothing about a data set that has replaced the synced one since.
+  // The persisted index at some moment, and the generation of the data set at that moment. If the
+  // data set is replaced during a sync, that sync must not advance the new durable index.
   struct Mark {
     uint64_t index = 0;
     uint64_t data_set = 0;
@@ -53,7 +52,7 @@ class Watermarks {
     durable_ = mark.index;
     return true;
   }
-  // The whole log is durable.
+  // Marks the whole log as persisted and durable.
   void SetAllDurable() {
     const uint64_t index = last_;
     persisted_.store(index, kRelease);
@@ -68,8 +67,8 @@ class Watermarks {
   }
 
  private:
-  // For the stores of every write. A sequentially consistent one would be a locked
-  // instruction, and the Signal that wakes a sleeper orders them anyway.
+  // The memory order for the stores that every write makes. A sequentially consistent store would
+  // be a locked instruction, and the Signal that wakes a waiter orders the stores anyway.
   static constexpr std::memory_order kRelease = std::memory_order_release;
 
   std::atomic<uint64_t> applying_{0};

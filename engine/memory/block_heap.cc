@@ -12,15 +12,15 @@
 namespace vigil::engine {
 namespace {
 
-// Regions double, so that a small store takes little address space and a large
-// one few mappings.
+// The size limits of a region that is mapped from the system. Each region doubles the heap, so a
+// small store takes little address space, and a large store needs few mappings.
 constexpr size_t kRegionBytesMin = 1 << 20;
 constexpr size_t kRegionBytesMax = 64 << 20;
-// Clean memory becomes dirty in runs of this size, not for each block.
+// Memory that is not resident ("clean") is put to use in runs of this size, not block by block.
 constexpr size_t kRunBytes = 64 << 10;
-// The most that one system call returns: about a quarter of a millisecond.
+// The most memory that one system call releases. This takes about a quarter of a millisecond.
 constexpr size_t kReturnedBytesMax = 4 << 20;
-// More than what a block's owner may keep at its ends, such as a reference count.
+// An upper bound of the metadata, such as a reference count, that an owner keeps at a block's ends.
 constexpr size_t kHeaderBytesMax = 128;
 
 size_t BlockBytes(size_t bytes) {
@@ -65,7 +65,8 @@ void* BlockHeap::Allocate(size_t bytes) {
   void* block = nullptr;
   while ((block = TryAllocate(BlockBytes(bytes), was_clean)) == nullptr) Grow(bytes);
   ASAN_UNPOISON_MEMORY_REGION(block, bytes);
-  // This takes less time than the page faults that the caller is about to get.
+  // If the block adds resident memory while too much is idle, release as much idle memory to the
+  // system. This takes less time than the page faults of the new block will.
   for (size_t returned = 0; was_clean && returned < bytes && over_idle_max();)
     returned += ReturnSome(WholePages(std::max(bytes - returned, kRunBytes)));
   return block;
@@ -77,7 +78,8 @@ void* BlockHeap::TryAllocate(size_t bytes, bool& was_clean) {
   if (block.empty()) {
     const Extent run = clean_.Take(bytes, WholePages(std::max(bytes, kRunBytes)));
     if (run.empty()) return nullptr;
-    // It coalesces with what the last run has left, so blocks lie end to end.
+    // Add the run to the free list and allocate from there. The run then coalesces with the
+    // remainder of the previous run, so that blocks stay contiguous.
     dirty_.Add(run);
     block = dirty_.Take(bytes, bytes);
     if (block.empty()) return nullptr;
@@ -98,8 +100,8 @@ void BlockHeap::Grow(size_t bytes) {
   void* const memory = mmap(nullptr, bytes, PROT_READ | PROT_WRITE,
                             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (memory == MAP_FAILED) throw std::bad_alloc();
-  // A huge page would make clean memory resident again. (Only a hint: the system
-  // may not know huge pages.)
+  // Disable huge pages, which would make released memory resident again. Errors are ignored,
+  // because the system may not support huge pages.
   madvise(memory, bytes, MADV_NOHUGEPAGE);
   MutexLock lock(mu_);
   regions_.push_back(ExtentAt(memory, bytes));
@@ -130,7 +132,7 @@ size_t BlockHeap::ReturnSome(size_t bytes_max) {
 }
 
 void BlockHeap::ReturnIdle(size_t bytes_kept) {
-  // Not what is freed meanwhile: the caller has other things to do.
+  // Ignore memory that becomes idle during the loop, so that the call takes a bounded time.
   const size_t idle = idle_bytes_;
   for (size_t returned = 0; returned + bytes_kept < idle;) {
     const size_t bytes = ReturnSome(WholePages(idle - bytes_kept - returned));

@@ -7,14 +7,14 @@
 //               └───────┘  └────── Free ──────┘
 //              ReturnIdle
 //
-// As in jemalloc, free memory is *dirty* while it is resident, and *clean* once
-// the system has it back. A block is the best fit among the dirty extents, so
-// the heap grows only if none is large enough. Whole dirty pages are *idle*.
-// The rest of the dirty memory shares its pages with blocks in use; only moving
-// those frees it (SparseAt).
+// As in jemalloc, free memory is *dirty* while it is resident, and *clean* once it has been
+// returned to the system. Allocate() picks the best fit among the dirty extents, so the heap grows
+// only if no dirty extent is large enough. Pages that are entirely dirty are *idle*. The remaining
+// dirty memory shares pages with live blocks, and can be returned only by moving those blocks
+// (SparseAt).
 //
-// Thread-safety: thread-safe. No system call is made under its lock.
-// Lifetime: its destructor unmaps everything, also blocks in use.
+// Thread-safety: thread-safe. No system call is made under the heap's lock.
+// Lifetime: the destructor unmaps all memory, including blocks that are still in use.
 #ifndef VIGIL_ENGINE_MEMORY_BLOCK_HEAP_H_
 #define VIGIL_ENGINE_MEMORY_BLOCK_HEAP_H_
 
@@ -29,25 +29,25 @@ namespace vigil::engine {
 
 class BlockHeap {
  public:
-  // While more than `idle_bytes_max` are idle the heap does not grow: for the
-  // clean memory that Allocate() takes, it returns as much idle memory.
+  // While more than `idle_bytes_max` are idle, the resident size does not grow: whenever Allocate()
+  // takes clean memory, it returns the same amount of idle memory to the system.
   explicit BlockHeap(size_t idle_bytes_max);
   ~BlockHeap();
   BlockHeap(const BlockHeap&) = delete;
   BlockHeap& operator=(const BlockHeap&) = delete;
 
-  // Aligned like `new`, and like it throws std::bad_alloc if the system has no
+  // Returns a block with the same alignment as `new`. Throws std::bad_alloc if the system has no
   // memory. REQUIRES: bytes > 0.
   void* Allocate(size_t bytes);
-  // Takes well under a microsecond, whatever the size. `bytes`: as allocated.
+  // Frees a block of any size in well under a microsecond. `bytes` must be the allocated size.
   void Free(void* block, size_t bytes);
   // Returns idle memory to the system, until at most `bytes_kept` are left.
   void ReturnIdle(size_t bytes_kept);
 
-  // Whether a block is worth moving, because it lies beside a hole. `inner` and
-  // `bytes` may leave out a header at either end.
+  // Returns true if a block is worth moving, because it is next to a hole. The range given by
+  // `inner` and `bytes` may omit a small header at either end of the block.
   bool SparseAt(const void* inner, size_t bytes) const;
-  // Dirty memory that is not idle, for each byte in use.
+  // Returns the dirty bytes that are not idle, divided by the bytes in use.
   double fragmentation() const { return fragmentation_; }
   size_t idle_bytes() const { return idle_bytes_; }
   size_t dirty_bytes() const;
@@ -55,10 +55,10 @@ class BlockHeap {
   bool over_idle_max() const { return idle_bytes_ > idle_bytes_max_; }
 
  private:
-  // nullptr: the heap must grow first.
+  // Returns nullptr if the heap must grow first.
   void* TryAllocate(size_t bytes, bool& was_clean);
   void Grow(size_t bytes);
-  // Returns one run of idle pages, and says how many bytes it had.
+  // Releases one run of idle pages to the system, and returns its size in bytes.
   size_t ReturnSome(size_t bytes_max);
   size_t WholePages(size_t bytes) const;
   void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -66,7 +66,7 @@ class BlockHeap {
   const size_t idle_bytes_max_;
   const size_t page_bytes_;
   mutable Mutex mu_;
-  std::vector<Extent> regions_ ABSL_GUARDED_BY(mu_);  // as the system gave them
+  std::vector<Extent> regions_ ABSL_GUARDED_BY(mu_);  // The ranges that mmap returned.
   FreeExtents dirty_ ABSL_GUARDED_BY(mu_);
   FreeExtents clean_ ABSL_GUARDED_BY(mu_);  // whole pages only
   size_t used_bytes_ ABSL_GUARDED_BY(mu_) = 0;

@@ -1,4 +1,4 @@
-// Buffer: bytes that are only appended to, and never move.
+// Buffer is an append-only byte array of fixed capacity. Its bytes never move.
 //
 // Thread-safety: thread-compatible. What has been appended may be read while
 // more is appended.

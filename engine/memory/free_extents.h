@@ -1,7 +1,8 @@
 // FreeExtents: a set of free ranges of addresses, for a best-fit allocator.
 //
 // Pure: it never touches the memory. Every call takes logarithmic time.
-// Errors: none, since destructors call it. An extent that it has no memory to note is lost.
+// Errors: no method throws, because destructors call them. If there is no memory to record an
+// extent, the extent is leaked.
 // Thread-safety: thread-compatible.
 // Invariant: no two extents are adjacent; Add() coalesces them.
 #ifndef VIGIL_ENGINE_MEMORY_FREE_EXTENTS_H_
@@ -31,10 +32,10 @@ class FreeExtents {
 
   // REQUIRES: no part of `extent` is in the set.
   void Add(Extent extent);
-  // Removes up to `bytes_max` from the beginning of the smallest extent that
-  // has `bytes_min`. Empty: there is none.
+  // Finds the smallest extent of at least `bytes_min`, and removes and returns up to `bytes_max`
+  // from its start. Returns an empty extent if no extent is large enough.
   Extent Take(size_t bytes_min, size_t bytes_max);
-  // Removes whole pages, up to `bytes_max`. Empty: there are none.
+  // Removes and returns up to `bytes_max` of whole pages. The result is empty if no page is free.
   // REQUIRES: `bytes_max` is a multiple of the size of a page.
   Extent TakePages(size_t bytes_max);
 
@@ -50,11 +51,12 @@ class FreeExtents {
   void Erase(Extent extent);
 
   const uintptr_t page_mask_;
-  // So that taking and adding an extent does not call malloc.
+  // A pool for the containers' nodes, so that taking or adding an extent does not call malloc.
   std::pmr::unsynchronized_pool_resource nodes_{std::pmr::new_delete_resource()};
-  std::pmr::map<uintptr_t, uintptr_t> ends_{&nodes_};             // by begin
-  std::pmr::set<std::pair<size_t, uintptr_t>> by_size_{&nodes_};  // size, begin
-  std::pmr::set<uintptr_t> with_pages_{&nodes_};  // begins of those with a whole page
+  std::pmr::map<uintptr_t, uintptr_t> ends_{&nodes_};  // Maps each extent's begin to its end.
+  std::pmr::set<std::pair<size_t, uintptr_t>> by_size_{&nodes_};  // Each extent's size and begin.
+  // The begin of each extent that contains a whole page.
+  std::pmr::set<uintptr_t> with_pages_{&nodes_};
   size_t bytes_ = 0;
   size_t page_bytes_ = 0;
 };

@@ -14,17 +14,17 @@ namespace {
 constexpr size_t kHugePage = 2 << 20;
 constexpr size_t kFirstRegion = 256 << 10;
 constexpr size_t kLargestRegion = 64 << 20;
-// Huge pages prepared in advance: enough for 30 milliseconds at 200 MB/s of new
-// keys. They may never be used, so a small store has fewer: the first from
-// kUsedForFirst bytes in use on, and one more for each kUsedPerAhead.
+// Up to kAheadMax huge pages are prepared in advance, which lasts 30 milliseconds at 200 MB/s of
+// new keys. They may never be used, so a small store prepares fewer: one once kUsedForFirst bytes
+// are in use, and one more for each kUsedPerAhead bytes.
 constexpr size_t kAheadMax = 3;
 constexpr size_t kUsedForFirst = 8 << 20;
 constexpr size_t kUsedPerAhead = 64 << 20;
-// Pages kept for reuse, so that a store that shrinks and grows does not ask the
-// system each time.
+// The pool keeps kIdlePagesMin free pages, plus one for each kUsedPerIdle pages in use. So a store
+// that shrinks and grows again does not need a system call each time.
 constexpr size_t kIdlePagesMin = 64;
-constexpr size_t kUsedPerIdle = 1024;  // and one more for so many in use
-// Pages whose memory returns to the system in one go.
+constexpr size_t kUsedPerIdle = 1024;
+// The number of pages that are returned to the system in one batch.
 constexpr size_t kReturnedAtOnce = 64;
 
 char* AlignUp(char* p, size_t to) {
@@ -40,12 +40,11 @@ void Touch(char* begin, char* end) {
   for (volatile char* at = begin; at < end; at += kSystemPage) *at = 0;
 }
 
-// Only hints: if the system ignores them, the first use of a page is slower.
+// Faults in a huge page at `begin`. If the system ignores the madvise hints, only speed suffers.
 void TouchAsHugePage(char* begin) {
   madvise(begin, kHugePage, MADV_HUGEPAGE);
   Touch(begin, begin + kHugePage);
-  // Otherwise the system would make it whole again after most of its pages have
-  // been given back.
+  // Disable huge pages again, or the kernel would rebuild this one after most of it was released.
   madvise(begin, kHugePage, MADV_NOHUGEPAGE);
 }
 
@@ -66,8 +65,8 @@ void PagePool::Grow() {
                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (memory == MAP_FAILED) throw std::bad_alloc();
   char* const begin = static_cast<char*>(memory);
-  // The first touch of a page gets a huge page while a data set is loaded, and
-  // never otherwise. (Only a hint: the system may not know huge pages.)
+  // Page faults get huge pages only while a data set is being loaded. Errors are ignored, because
+  // the system may not support huge pages.
   madvise(begin, mapped, loading_ ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
   regions_.push_back({begin, begin + mapped});
   front_ = AlignUp(begin, alignment);
@@ -77,13 +76,13 @@ void PagePool::Grow() {
 void PagePool::BeginLoading() {
   MutexLock lock(mu_);
   loading_ = true;
-  // A small region has no room for a huge page.
+  // Enable huge pages for the unused part of the newest region, if a huge page fits there.
   if (static_cast<size_t>(back_ - front_) >= kHugePage)
     madvise(front_, static_cast<size_t>(back_ - front_), MADV_HUGEPAGE);
 }
 
-// Turns huge pages off: for touched memory as in Prepare(), for untouched
-// memory as in Grow().
+// Disables huge pages for all regions. This is the state in which Prepare() and Grow() leave memory
+// outside of a load.
 void PagePool::EndLoading() {
   MutexLock lock(mu_);
   loading_ = false;
@@ -115,8 +114,8 @@ void PagePool::Prepare() {
       front_ = chunk.end;
     }
     if (loading) {
-      // The region has the advice already. To repeat it would wait for the huge
-      // page that the loading thread is getting, and a core would be idle.
+      // Only touch the memory, because during a load the region already has MADV_HUGEPAGE. Another
+      // madvise() would block until the loading thread's page fault has finished.
       Touch(chunk.begin, chunk.end);
     } else {
       TouchAsHugePage(chunk.begin);
@@ -168,7 +167,7 @@ void PagePool::Give(void* page) {
     try {
       idle_.push_back(page);
     } catch (const std::bad_alloc&) {
-      // Destructors call this. Better to lose the page.
+      // Leak the page instead of throwing, because destructors call Give().
     }
     many = idle_.size() == IdleMax() + kReturnedAtOnce;
   }
@@ -182,7 +181,8 @@ void PagePool::ReturnIdle() {
     std::vector<void*> pages;
     {
       MutexLock lock(mu_);
-      // The store has shrunk, and will use its cold pages first.
+      // Release surplus prepared pages. The store has shrunk, and will reuse the pages in cold_
+      // first.
       if (ready_.size() > AheadMax() && !cold_.empty()) {
         const Chunk chunk = ready_.back();
         ready_.pop_back();
@@ -194,7 +194,8 @@ void PagePool::ReturnIdle() {
       pages.assign(idle_.begin(), end);
       idle_.erase(idle_.begin(), end);
     }
-    // Where the system's pages are larger than ours, it would zero the neighbours, too.
+    // Release the pages only if the system's pages are no larger than ours. Otherwise madvise()
+    // would also zero neighbouring pages.
     if (static_cast<size_t>(sysconf(_SC_PAGESIZE)) <= kPageBytes) {
       for (void* page : pages) madvise(page, kPageBytes, MADV_DONTNEED);
     }

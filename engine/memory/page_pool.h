@@ -15,11 +15,11 @@
 // While a data set is loaded, nobody waits for a single key, so all pages are
 // huge from the first touch on.
 //
-// A page that is given back is kept for reuse, up to a limit. Memory beyond the
-// limit returns to the system, also in the background: that interrupts other
-// processors, and the thread that gives a page back holds a lock.
+// A freed page is kept for reuse, up to a limit. Memory beyond the limit is returned to the system
+// in the background, because returning it interrupts other processors, and the thread that frees a
+// page holds a lock.
 //
-// Thread-safety: thread-safe. Lifetime: outlives the slabs that use it.
+// Thread-safety: thread-safe. Lifetime: the pool must outlive the slabs that use it.
 #ifndef VIGIL_ENGINE_MEMORY_PAGE_POOL_H_
 #define VIGIL_ENGINE_MEMORY_PAGE_POOL_H_
 
@@ -35,7 +35,7 @@ namespace vigil::engine {
 
 class PagePool final : public PageSource {
  public:
-  // `max_memory`: it prepares no pages that this limit has no use for; 0: none.
+  // The pool prepares no pages beyond `max_memory`. Zero means no limit.
   explicit PagePool(size_t max_memory = 0) : max_memory_(max_memory) {}
   ~PagePool() override;
   PagePool(const PagePool&) = delete;
@@ -49,24 +49,23 @@ class PagePool final : public PageSource {
     max_memory_ = max_memory;
   }
 
-  // A data set is being loaded, from disk or from a master, between
-  // these two calls.
+  // Call these before and after loading a data set from disk or from a master.
   void BeginLoading();
   void EndLoading();
 
   // Prepares huge pages for the next calls of Take(). Call it when wakeup() was
   // notified, from one thread at a time.
   void Prepare();
-  // Returns the memory of idle pages beyond the limit. Called like Prepare().
+  // Returns idle pages beyond the limit to the system. Call it in the same way as Prepare().
   void ReturnIdle();
   // Notified when Prepare() or ReturnIdle() has something to do. Other parts of
   // the data set may notify it, too, if the same thread works for them.
   Signal& wakeup() { return wakeup_; }
 
-  // Pages in use, and pages kept for reuse.
+  // Return the bytes of the pages in use, and of the free pages that are kept for reuse.
   size_t used_bytes() const;
   size_t idle_bytes() const;
-  size_t ready_bytes() const;  // prepared, not taken yet
+  size_t ready_bytes() const;  // Returns the bytes of prepared huge pages not yet in use.
 
  private:
   // A range of memory.
@@ -87,15 +86,15 @@ class PagePool final : public PageSource {
   mutable Mutex mu_;
   size_t max_memory_ ABSL_GUARDED_BY(mu_);
   bool loading_ ABSL_GUARDED_BY(mu_) = false;
-  std::vector<Chunk> regions_ ABSL_GUARDED_BY(mu_);  // as the system gave them
+  std::vector<Chunk> regions_ ABSL_GUARDED_BY(mu_);  // The ranges that mmap returned.
   // The free part of the newest region.
   char* front_ ABSL_GUARDED_BY(mu_) = nullptr;
   char* back_ ABSL_GUARDED_BY(mu_) = nullptr;
-  std::deque<Chunk> ready_ ABSL_GUARDED_BY(mu_);  // prepared, none taken yet
-  Chunk present_ ABSL_GUARDED_BY(mu_);            // pages are taken from here
-  std::deque<void*> idle_ ABSL_GUARDED_BY(mu_);   // given back, memory kept
-  std::deque<void*> cold_ ABSL_GUARDED_BY(mu_);   // given back to the system, too
-  size_t used_ ABSL_GUARDED_BY(mu_) = 0;          // pages
+  std::deque<Chunk> ready_ ABSL_GUARDED_BY(mu_);  // Prepared huge pages that are still unused.
+  Chunk present_ ABSL_GUARDED_BY(mu_);            // The chunk from which new pages are taken.
+  std::deque<void*> idle_ ABSL_GUARDED_BY(mu_);   // Freed pages that are still resident.
+  std::deque<void*> cold_ ABSL_GUARDED_BY(mu_);   // Freed pages that were returned to the system.
+  size_t used_ ABSL_GUARDED_BY(mu_) = 0;          // The number of pages in use.
   Signal wakeup_;
 };
 

@@ -1,4 +1,4 @@
-// PageSource: the port through which slabs get their pages, and give them back.
+// PageSource is the interface through which slabs allocate and free their pages.
 #ifndef VIGIL_ENGINE_MEMORY_PAGE_SOURCE_H_
 #define VIGIL_ENGINE_MEMORY_PAGE_SOURCE_H_
 
@@ -8,10 +8,9 @@ namespace vigil::engine {
 
 class PageSource {
  public:
-  // Pages are aligned to their size, so an address tells its page. They are
-  // large enough that their unused ends are below 1 %, and small enough that a
-  // shard with a single slot of some size wastes little (untouched memory
-  // costs nothing).
+  // Pages are aligned to their size, so masking an address yields its page. Pages are large enough
+  // that their unused ends are below 1 %. They are small enough that a size class with a single
+  // object wastes little, since untouched memory costs nothing.
   static constexpr size_t kPageBytes = 16 << 10;
 
   virtual ~PageSource() = default;

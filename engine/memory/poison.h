@@ -1,4 +1,4 @@
-// Our allocators poison free memory for AddressSanitizer, as its malloc does.
+// Macros that let our allocators poison free memory, as AddressSanitizer's own malloc does.
 #ifndef VIGIL_ENGINE_MEMORY_POISON_H_
 #define VIGIL_ENGINE_MEMORY_POISON_H_
 

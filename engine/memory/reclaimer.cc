@@ -10,11 +10,11 @@
 namespace vigil::engine {
 namespace {
 
-// Idle memory saves writers page faults, which take longer than their copies.
-// This much is always kept: a few chunks of the log.
+// The idle memory that is always kept, enough for a few chunks of the log. Reusing idle memory
+// avoids page faults, which take longer than copying the data.
 constexpr size_t kIdleBytesMin = 1 << 20;
 
-// And this much between two calls of Trim().
+// Returns how much idle memory may accumulate between two calls of Trim().
 size_t IdleBytesMax(size_t max_memory) {
   constexpr size_t kMost = 64 << 20;
   if (max_memory == 0) return kMost;
@@ -53,7 +53,7 @@ void Reclaimer::RequestDrain(uint64_t values, size_t bytes) {
       given_bytes_ += bytes;
       waiting_ += values;
       waiting_bytes_ += bytes;
-      // Under the lock, because wakeup_ may be destroyed after Close().
+      // Notify under the lock, because wakeup_ may be destroyed after Close().
       wakeup_.Notify();
       return;
     }
@@ -69,7 +69,7 @@ void Reclaimer::Drain() {
     given = std::exchange(given_, 0);
     given_bytes = std::exchange(given_bytes_, 0);
   }
-  // Well below the maximum, or each further Free() would wake the caller.
+  // Shrink to well below the maximum, or each further Free() would wake the housekeeper again.
   if (heap_.over_idle_max()) heap_.ReturnIdle(heap_.idle_bytes_max() / 2);
   if (given == 0) return;
   waiting_ -= given;

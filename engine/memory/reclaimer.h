@@ -3,8 +3,8 @@
 //
 //   writer, eviction, reader's pin ─▶ Give, Free ─▶ idle in the BlockHeap ─▶ Drain
 //
-// What is given can be allocated again at once. The housekeeper calls Drain(),
-// and writes wait in AwaitCapacity() while it is more than kWaitingMax behind.
+// Freed memory can be allocated again at once. The housekeeper calls Drain(). Writes wait in
+// AwaitCapacity() while kWaitingMax bytes or more are waiting to be drained.
 //
 // Thread-safety: thread-safe.
 // Lifetime: shared with the cells, because a reader's pin may outlive the
@@ -30,11 +30,12 @@ namespace vigil::engine {
 
 class Reclaimer final : public LargeMemory {
  public:
-  // Four of the largest values.
+  // Writes wait while this many freed bytes are not drained yet. The limit is four times the
+  // highest allowed max_value_bytes.
   static constexpr size_t kWaitingMax = 256 << 20;
 
-  // `wakeup` is notified when there is something to drain. It must live until
-  // Close() returns. `max_memory`: of the engine; 0: no limit.
+  // `wakeup` is notified when there is something to drain, and must live until Close() returns.
+  // `max_memory` is the engine's memory limit, or 0 if there is none.
   explicit Reclaimer(Signal& wakeup, size_t max_memory = 0);
   ~Reclaimer() override { Close(); }
 
@@ -46,10 +47,10 @@ class Reclaimer final : public LargeMemory {
   }
   double fragmentation() const override { return heap_.fragmentation(); }
 
-  // Frees what was given, on the caller's thread. Keeps what busy writers are
-  // likely to allocate again.
+  // Returns freed memory to the system on the caller's thread. Keeps a reserve that busy writers
+  // are likely to allocate again.
   void Drain();
-  // Returns that to the system, too. Call it some times a second.
+  // Also returns most of the reserve that Drain() keeps. Call it several times a second.
   void Trim();
   // Frees everything, and makes Give() free memory itself from now on.
   void Close();
@@ -59,29 +60,30 @@ class Reclaimer final : public LargeMemory {
   absl::Status AwaitCapacity(MonoTime deadline);
 
   struct Counts {
-    uint64_t waiting = 0;        // given, to be freed
-    uint64_t waiting_bytes = 0;  // of them
-    uint64_t freed = 0;          // given, and freed by Drain
-    size_t free_bytes = 0;       // resident in the heap, but not in use
-    uint64_t refused = 0;        // by AwaitCapacity
-    Waits delays;                // in AwaitCapacity
+    uint64_t waiting = 0;        // Very large values that are waiting for Drain().
+    uint64_t waiting_bytes = 0;  // The total size of the waiting values.
+    uint64_t freed = 0;          // Very large values that Drain() has handled.
+    size_t free_bytes = 0;       // Memory that is resident in the heap but not in use.
+    uint64_t refused = 0;        // Calls of AwaitCapacity() that timed out.
+    Waits delays;                // The waits in AwaitCapacity().
   };
   Counts counts() const;
 
  private:
-  // Pages of collections move from size to size as they grow, and the heap takes 3,000
-  // instructions for that. So the last block of each of their sizes is kept. Null: not such a size.
+  // Returns the slot that caches one free block of size `bytes`, or null if that size is not
+  // cached. The pages of collections are reallocated often as they grow, and each reallocation in
+  // the heap takes 3,000 instructions.
   std::atomic<void*>* SpareOf(size_t bytes) {
     return bytes % 64 == 0 && bytes / 64 < spares_.size() ? &spares_[bytes / 64] : nullptr;
   }
-  // `values` with `bytes` were given.
+  // Records that `values` values with a total size of `bytes` were freed, and notifies wakeup_.
   void RequestDrain(uint64_t values, size_t bytes);
 
   Signal& wakeup_;
   BlockHeap heap_;
   std::array<std::atomic<void*>, 33> spares_{};
   Mutex mu_;
-  // Very large values that were given since the last Drain().
+  // The number and size of the very large values passed to Give() since the last Drain().
   uint64_t given_ ABSL_GUARDED_BY(mu_) = 0;
   size_t given_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   bool closed_ ABSL_GUARDED_BY(mu_) = false;

@@ -10,16 +10,16 @@
 
 namespace vigil::engine {
 
-// A free slot holds the offset of the next free one.
+// The header of a page. Freed slots form a list, in which each slot holds the offset of the next.
 struct SlabPage {
   SlabPage* previous;
   SlabPage* next;
   uint16_t size_class;
-  uint16_t live;      // slots in use
-  uint16_t capacity;  // slots
-  uint16_t fresh;     // slots from here on were never used
+  uint16_t live;      // The number of slots in use.
+  uint16_t capacity;  // The total number of slots.
+  uint16_t fresh;     // The index of the first slot that was never used.
   uint16_t slot_bytes;
-  uint32_t free_slot;  // offset of a freed slot, 0: none
+  uint32_t free_slot;  // The offset of the first freed slot, or 0 if there is none.
 
   char* At(size_t offset) { return reinterpret_cast<char*>(this) + offset; }
 };
@@ -111,9 +111,9 @@ void SlabPages::Free(void* slot) {
   std::memcpy(slot, &page->free_slot, sizeof page->free_slot);
   ASAN_POISON_MEMORY_REGION(slot, slot_bytes);
   page->free_slot = static_cast<uint32_t>(static_cast<char*>(slot) - page->At(0));
-  // The last page of a class with a free slot is kept until the next
-  // OrderPages(). Otherwise a key that is set and deleted in turn would take a
-  // page and give it back each time.
+  // An empty page is kept until the next OrderPages() if no other page of its class has a free
+  // slot. Otherwise setting and deleting one key in turn would allocate and release a page each
+  // time.
   if (--page->live == 0 && (page->next != nullptr || page->previous != nullptr)) {
     Unlink(page);
     GiveBack(page);
@@ -127,7 +127,8 @@ void SlabPages::GiveBack(Page* page) {
 }
 
 void SlabPages::OrderPages() {
-  std::vector<std::pair<uint16_t, Page*>> pages;  // each head is read once
+  // The counts are copied, so that sorting does not read the page headers repeatedly.
+  std::vector<std::pair<uint16_t, Page*>> pages;
   for (size_t i = 0; i < classes_; ++i) {
     pages.clear();
     for (Page* page = partial_[i]; page != nullptr; page = page->next)

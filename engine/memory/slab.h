@@ -1,5 +1,4 @@
-// Slab: an allocator for objects of some sizes, without a header for each of
-// them.
+// Slab is an allocator with fixed size classes and no per-object header.
 //
 // A page holds slots of one size. Compared with malloc this saves a header of 8
 // bytes and half of the rounding for each object. Sparse pages can be emptied
@@ -7,8 +6,8 @@
 // from the PageSource's huge pages.
 //
 // Thread-safety: thread-compatible.
-// Lifetime: `pool` outlives the slab. Its destructor gives back all pages, also
-// those with objects on them.
+// Lifetime: `pool` must outlive the slab. The destructor releases all pages, including pages that
+// still hold objects.
 #ifndef VIGIL_ENGINE_MEMORY_SLAB_H_
 #define VIGIL_ENGINE_MEMORY_SLAB_H_
 
@@ -25,27 +24,27 @@ struct SlabPage;
 // lists of pages.
 class SlabPages {
  public:
-  size_t used_bytes() const { return used_bytes_; }  // slots in use
+  size_t used_bytes() const { return used_bytes_; }  // The total size of the slots in use.
   size_t page_bytes() const { return pages_ * PageSource::kPageBytes; }
   // The size of a slot in use.
   static size_t SlotBytesAt(const void* slot);
   void Free(void* slot);
 
-  // Sorts the partial pages, the fullest first, so that Allocate() fills
-  // those while the others can become empty. Gives empty pages back.
+  // Sorts the partly filled pages, fullest first, so that Allocate() fills the fullest pages and
+  // the others can drain. Releases empty pages.
   void OrderPages();
   // Whether the object in `slot` is worth moving: less than `percent` of its
   // page is in use, and another page, which will be filled first, has a free
   // slot.
   bool SparseAt(const void* slot, unsigned percent) const;
 
-  // The head of a page. The slots follow it, on a cache line of their own.
+  // The size of a page's header. The slots start at the next cache line.
   static constexpr size_t kHeadBytes = 64;
 
  protected:
   using Page = SlabPage;
 
-  // `partial`: for each size class, the first page with a free slot.
+  // `partial` holds, for each size class, the list of pages that have a free slot.
   SlabPages(PageSource& pool, Page** partial, size_t classes)
       : pool_(&pool), partial_(partial), classes_(classes) {}
   ~SlabPages();
@@ -57,14 +56,14 @@ class SlabPages {
  private:
   static Page* PageOf(const void* slot);
   Page* NewPage(size_t size_class, size_t slot_bytes);
-  static void Link(Page* page, Page*& first);  // as the first of that list
-  void Unlink(Page* page);                     // from the list that it is on
+  static void Link(Page* page, Page*& first);  // Inserts `page` at the front of a list.
+  void Unlink(Page* page);                     // Removes `page` from its list.
   void GiveBack(Page* page);
 
   PageSource* pool_;
   Page** partial_;
   size_t classes_;
-  Page* full_ = nullptr;  // full pages, for the destructor
+  Page* full_ = nullptr;  // The list of full pages, which the destructor must release.
   size_t used_bytes_ = 0;
   size_t pages_ = 0;
 };
@@ -74,9 +73,9 @@ class SlabPages {
 //   kClasses        the number of classes
 //   ClassOf(bytes)  the class for objects of `bytes`, from 0
 //   BytesOf(class)  the size of its slots, at least 4
+// The private base array holds each size class's list of partly filled pages.
 template <typename Sizes>
-class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // partial pages
-             public SlabPages {
+class Slab : private std::array<SlabPage*, Sizes::kClasses>, public SlabPages {
   using Lists = std::array<SlabPage*, Sizes::kClasses>;
 
  public:
@@ -91,16 +90,15 @@ class Slab : private std::array<SlabPage*, Sizes::kClasses>,  // partial pages
   // The size of the best slot for an object of `bytes`.
   // REQUIRES: 0 < bytes <= kBytesMax.
   static size_t SlotBytes(size_t bytes) { return Sizes::BytesOf(Sizes::ClassOf(bytes)); }
-  // Objects of many sizes would take a page for each size, most of it empty. So
-  // an object rather takes a free slot that is up to a sixteenth too large than
-  // a new page. Not in a large slab: there the pages fill, and the larger slots
-  // would cost more than they save.
+  // Allocates a slot. Objects of many sizes would each start a mostly empty page. So a small slab
+  // prefers a free slot that is up to a sixteenth too large over a new page. A large slab does not,
+  // because its pages fill up, and oversized slots would cost more than they save.
   void* Allocate(size_t bytes) {
     if (void* const slot = TryAllocate(bytes)) return slot;
     const size_t best = Sizes::ClassOf(bytes);
     return SlabPages::Allocate(best, Sizes::BytesOf(best));
   }
-  // Likewise, but returns nullptr instead of taking a new page.
+  // Like Allocate(), but returns nullptr instead of taking a new page.
   void* TryAllocate(size_t bytes) {
     const size_t best = Sizes::ClassOf(bytes);
     const bool small = page_bytes() < Sizes::kClasses * PageSource::kPageBytes;

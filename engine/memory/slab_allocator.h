@@ -1,9 +1,9 @@
-// SlabAllocator: takes the blocks of a std::deque from pages of the data set.
+// SlabAllocator allocates the blocks of a std::deque from a slab.
 //
 // A queue may allocate and free a million blocks of a few hundred bytes. malloc
 // would keep that memory in fragments, and never return it to the system.
 //
-// Thread-safety: as the slab's. Lifetime: `blocks` outlives the container.
+// Thread-safety: thread-compatible, like the slab. Lifetime: `blocks` must outlive the container.
 #ifndef VIGIL_ENGINE_MEMORY_SLAB_ALLOCATOR_H_
 #define VIGIL_ENGINE_MEMORY_SLAB_ALLOCATOR_H_
 

@@ -1,9 +1,10 @@
-// CacheEntry: a value of a cache (vigil/cache.h), as a cell of kCacheDatabase stores it.
+// CacheEntry is the stored form of a cached value (vigil/cache.h) in kCacheDatabase.
 //
 //   key     the cache's name | CacheScope::kEntry | the application's key
 //   value   | kind u8 | number of tags u8 | position u64 | fresh_until i64 | tags u64 ... | value |
 //
-// The cell expires with the entry. Integers are little-endian. A later format must use another kind.
+// The stored key expires with the entry. Integers are little-endian. A later format must use a new
+// Kind.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_RECORD_CACHE_ENTRY_H_
@@ -21,35 +22,37 @@
 
 namespace vigil::engine {
 
-// The group's protocol from which on entries and marks may be written.
+// The lowest group protocol version that allows cache entries and invalidations to be written.
 inline constexpr uint32_t kProtocolWithCaches = 8;
 
-// Stands for the index of the record that stores the cell, which a write does not know yet.
+// A placeholder for the index of the record that stores the value. A write does not know its own
+// index yet, so readers substitute the key's version.
 inline constexpr uint64_t kOwnIndex = UINT64_MAX;
 
 struct CacheEntry {
-  // The numbers are stored.
+  // The numbers are stored on disk, and must not change.
   enum class Kind : uint8_t {
     kValue = 1,
     kNotFound = 2,   // `value` is the message of the loader's error
-    kTombstone = 3,  // it is never served, and only takes the place of a stale value
+    kTombstone = 3,  // Replaces a stale value, and is never served.
   };
   static constexpr WallTime kNever{INT64_MAX};
 
-  // Decodes all but the value, which is returned. Returns nullopt if `cell` is missing, or has
-  // another format.
+  // Decodes every field except `value` into this object, and returns a view of the value. Returns
+  // nullopt if the key does not exist or has an unknown format.
   std::optional<std::string_view> DecodeHeader(const KeyState& cell);
   std::string Encode() const;
   size_t encoded_bytes() const;
-  // As a cell has it: zero means never.
+  // Returns the expiry in the form that the keyspace stores, where zero means never.
   WallTime cell_expiry() const { return expires_at == kNever ? WallTime{} : expires_at; }
 
   Kind kind = Kind::kValue;
-  // The log index that was noted before the load began. A later mark invalidates the entry.
+  // The log index just before the value began to be loaded from its source. An invalidation with a
+  // higher index outdates the entry.
   uint64_t position = 0;
   WallTime fresh_until;
-  WallTime expires_at;         // the end of the time in which it may be served stale
-  std::vector<uint64_t> tags;  // their MarkId::hash; at most 255
+  WallTime expires_at;         // Until this time, the entry may be served even if it is stale.
+  std::vector<uint64_t> tags;  // The MarkId::hash of each tag. There are at most 255 tags.
   std::string value;
 };
 

@@ -15,10 +15,11 @@ constexpr size_t kMarkBytes = 16;
 
 struct MarkTable {
   size_t buckets;
-  size_t marks;  // in each bucket
+  size_t marks;  // The maximum number of marks in one bucket.
 };
 
-// The mark of a key only has to outlast the loads that are running. The other marks are compared
+// Returns the size of a scope's table of marks. A mark is the log index of an invalidation. The
+// mark of a key only has to outlast the loads in flight. The marks of tags and caches are compared
 // with stored entries, so they should last longer. All tables together take less than 500 KB.
 MarkTable TableOf(CacheScope scope) {
   if (scope == CacheScope::kTag) return {1024, 16};
@@ -26,8 +27,9 @@ MarkTable TableOf(CacheScope scope) {
   return {1024, 4};
 }
 
-// Calls visit(hash, index) for each listed mark, and returns the floor. A bucket of another format
-// counts as a floor at its version, which no mark in it can exceed.
+// Calls visit(hash, index) for each listed mark. Returns the floor, which is the mark of all
+// unlisted hashes. For a bucket of an unknown format, returns the bucket's version, because no mark
+// in the bucket can be higher.
 template <typename Visit>
 uint64_t VisitBucket(const KeyState& bucket, Visit visit) {
   const std::string_view bytes = bucket.value;
@@ -84,7 +86,9 @@ uint64_t FindMark(const KeyState& bucket, uint64_t hash) {
   return std::max(listed, floor);
 }
 
-// If the same write has changed the bucket already, its version is kOwnIndex, too.
+// The new mark is stored as kOwnIndex, a placeholder for the index that this write will get. The
+// placeholders of earlier writes are replaced by bucket.version. Those of this write stay, because
+// a bucket that this write has already changed has the version kOwnIndex.
 std::string WithMark(const KeyState& bucket, const MarkId& mark) {
   std::string bytes(kFloorBytes, '\0');
   uint64_t floor = VisitBucket(bucket, [&](uint64_t hash, uint64_t index) {

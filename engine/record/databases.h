@@ -35,32 +35,34 @@
 
 namespace vigil::engine {
 
-// Higher than any number of the application.
+// The database for the engine's internal entries. Its number is above all of the application's.
 inline constexpr uint8_t kOwnDatabase = 255;
 inline constexpr int kDatabasesMax = 127;
 
-// The last one exists however few the options ask for. The layer above neither flushes
-// nor swaps it, so this is its physical number, too.
+// The protected database holds keys that are never evicted, such as those of locks and queues. It
+// exists however few databases the options ask for. It is never flushed or swapped, so its logical
+// and physical numbers are equal.
 static_assert(kProtectedDatabase == kDatabasesMax - 1);
 inline bool IsDatabase(int64_t number, int databases) {
   return (number >= 0 && number < databases) || number == kProtectedDatabase;
 }
-// The entries of all caches (cache_entry.h). Only the rules of caches can name this database. It
-// is never swapped, and it has no pages.
+// This database holds the entries of all caches (cache_entry.h). Only cache operations can access
+// it. It is never swapped, and holds no collections.
 using internal::kCacheDatabase;
 static_assert(kCacheDatabase == kDatabasesMax);
 
-// Whether a policy may choose its cells. Pages go with their head.
+// Returns true if an eviction policy may choose keys of this database. A collection's pages are not
+// chosen, but are freed when the collection's key is evicted.
 inline bool IsEvictable(uint8_t physical) {
   return physical < kProtectedDatabase || physical == kCacheDatabase;
 }
 
-// The pages of a database's collections (record/head.h) are in a hidden one, which is
-// flushed with it.
+// Each database has a hidden companion that holds the pages of its collections (record/head.h). The
+// companion's number has this bit set. The two databases are flushed together.
 inline constexpr uint8_t kPageDatabaseBit = 128;
 inline uint8_t PageDatabaseOf(uint8_t physical) { return physical | kPageDatabaseBit; }
 inline uint8_t HeadDatabaseOf(uint8_t pages) { return pages ^ kPageDatabaseBit; }
-// Whether its cells are not keys of the application.
+// Returns true if the database holds internal entries rather than keys of the application.
 inline bool IsHidden(uint8_t physical) { return physical >= kCacheDatabase; }
 inline bool IsPageDatabase(uint8_t physical) {
   return physical >= kPageDatabaseBit && physical != kOwnDatabase;
@@ -74,8 +76,8 @@ inline constexpr std::string_view kFlushPrefix = "flush/";
 // Whether the data are a copy of another system's. See vigil::ExternalReplicaState.
 enum class ExternalReplicaPhase : uint8_t { kOff = 0, kLoading = 1, kFollowing = 2 };
 inline constexpr std::string_view kExternalReplicaKey = "mirror";
-// Apart from the phase, because it changes with every record, and so must be cheap to
-// apply and to rewind.
+// This key stores how far the other system has been copied. It is separate from the phase, whose
+// changes lock all shards, because it changes with every record.
 inline constexpr std::string_view kExternalReplicaPositionKey = "mirror/position";
 
 inline ExternalReplicaPhase ExternalReplicaPhaseOf(std::string_view value) {
@@ -91,13 +93,13 @@ inline std::optional<uint8_t> FlushedBy(std::string_view own_key) {
   if (own_key.size() != kFlushPrefix.size() + 1 || !own_key.starts_with(kFlushPrefix))
     return std::nullopt;
   const auto physical = static_cast<uint8_t>(own_key.back());
-  // Other databases, above all the engine's own, are never flushed.
+  // Page databases and kOwnDatabase cannot be the target of a flush entry.
   if (physical > kCacheDatabase) return std::nullopt;
   return physical;
 }
 
-// Whether a key of kOwnDatabase concerns whole databases, so that it is no
-// dedup entry.
+// Returns true if this key of kOwnDatabase affects whole databases: the mapping, the phase of an
+// external replica, or a flush.
 inline bool ConcernsDatabases(std::string_view own_key) {
   return own_key == kMapKey || own_key == kExternalReplicaKey || FlushedBy(own_key).has_value();
 }
@@ -105,8 +107,7 @@ inline bool ConcernsDatabases(std::string_view own_key) {
 // Maps physical databases back to the application's numbers.
 class DatabaseNumbers {
  public:
-  // `map`: the value of kMapKey. Databases that it does not cover keep their
-  // number.
+  // `map` is the value of kMapKey. Databases that `map` does not cover keep their number.
   explicit DatabaseNumbers(std::string_view map = {}) { Set(map); }
 
   void Set(std::string_view map) {

@@ -9,7 +9,8 @@
 namespace vigil::engine {
 namespace {
 
-// More would only slow a scan down.
+// The maximum number of hash prefixes that a digest request may select. Further prefixes are
+// ignored, because every scanned key is compared with each prefix.
 constexpr size_t kPrefixesMax = 64;
 
 uint64_t HashBytes(std::string_view bytes, uint64_t seed) { return HashKey(0, bytes, seed); }

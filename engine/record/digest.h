@@ -1,18 +1,18 @@
-// Digests: what nodes compare to learn whether they have the same keys.
+// Nodes compare digests to learn whether they have the same data.
 //
 // A digest is a sum of the hashes of entries (database, key, type, value, version, expiry), so the
-// order of the entries does not matter. Each key has a *position*, a hash that is the same on all
-// nodes; the pages of a collection have that of its key. A digest has a bucket for each prefix of
-// the positions. To find the keys that differ, ask again for longer prefixes of the buckets that do,
-// as in a Merkle tree.
+// order of the entries does not matter. Each key has a *location*, which is a hash that is the same
+// on all nodes. The pages of a collection share the location of the collection's key. A digest has
+// one bucket for each prefix of the locations. To find the keys that differ, request longer
+// prefixes within the buckets that differ, as in a Merkle tree.
 //
-// The request is a record of the log, so all nodes take the digest at exactly the same index
-// (as CockroachDB and pt-table-checksum do). It is a *note*: a batch without effects, with a key.
-// Versions that know no notes see an empty batch.
+// The request is a log record, so all nodes compute the digest at exactly the same index, as in
+// CockroachDB and pt-table-checksum. The record is a *note*: a batch that has a key but no effects.
+// Older versions treat a note as an empty batch.
 //
-// A difference replaces a node's data, so only digests of one algorithm may be compared. A request
-// names the algorithm, and so does each digest. A node takes no digest by an algorithm that it does
-// not know. A change of PositionOf or DigestOf needs a new algorithm.
+// A mismatch causes a node's data to be replaced, so only digests of the same algorithm may be
+// compared. Each request and each digest names its algorithm. A node ignores a request for an
+// unknown algorithm. Any change to PositionOf or DigestOf needs a new algorithm number.
 //
 // Pure. Any bytes decode to some request or digest.
 #ifndef VIGIL_ENGINE_RECORD_DIGEST_H_
@@ -30,7 +30,8 @@
 
 namespace vigil::engine {
 
-// The first byte of a note's key. The engine carries a verdict without reading it.
+// The first byte of a note's key. A kVerdict note holds the result of comparing the digests, which
+// the engine passes on without reading it.
 enum class NoteKind : char { kDigestRequest = 'd', kVerdict = 'v' };
 
 inline bool IsNote(const RecordView& record) {
@@ -38,12 +39,12 @@ inline bool IsNote(const RecordView& record) {
 }
 
 enum class DigestAlgorithm : int64_t {
-  kUnknown = -1,  // of bytes that have more than this version can read
+  kUnknown = -1,  // The encoding has fields that this version cannot read.
   kSumOfHashes = 0,
 };
 
 struct DigestRequest {
-  // With this depth each key has a bucket of its own, which names it.
+  // At this depth each key has its own bucket, and the bucket includes the key's name.
   static constexpr int kKeyDepth = 64;
 
   static auto Members(auto& s) {
@@ -52,17 +53,18 @@ struct DigestRequest {
   }
   bool Covers(uint64_t position) const;
 
-  uint64_t round = 0;   // the asker's number for it
-  bool urgent = false;  // somebody waits for it
-  int depth = 8;        // bits in the prefix of a bucket: 1 to 64
-  // Only the keys whose positions begin with one of `prefixes`, of so many bits. 0: all keys.
+  uint64_t round = 0;   // A number by which the requester identifies the request.
+  bool urgent = false;  // True if a caller is waiting for the result.
+  int depth = 8;        // The length of a bucket's prefix, from 1 to 64 bits.
+  // Restricts the digest to keys whose location starts with one of `prefixes`, each of which is
+  // `bits` bits long. If `bits` is 0, the digest covers all keys.
   int bits = 0;
   std::vector<uint64_t> prefixes = {};
   DigestAlgorithm algorithm = DigestAlgorithm::kSumOfHashes;
 };
 
 struct Digest {
-  // A digest that would have more is not taken.
+  // A digest that needs more buckets than this is abandoned.
   static constexpr size_t kBucketsMax = 4096;
   static constexpr size_t kKeyBytesMax = 128;
 
@@ -70,8 +72,9 @@ struct Digest {
     static auto Members(auto& s) { return std::tie(s.prefix, s.sum, s.keys, s.database, s.key); }
     uint64_t prefix = 0;
     uint64_t sum = 0;
-    uint64_t keys = 0;  // of the application
-    // With kKeyDepth, if `keys` is not 0: the application's number, and how the key begins.
+    uint64_t keys = 0;  // The number of application keys in the bucket.
+    // The key's logical database and its first kKeyBytesMax bytes. These fields are set only at
+    // kKeyDepth, and only if `keys` is nonzero.
     int database = 0;
     std::string key = {};
   };
@@ -82,18 +85,18 @@ struct Digest {
   uint64_t sum() const;
   uint64_t keys() const;
 
-  std::vector<Bucket> buckets;  // those that are not empty, by prefix
+  std::vector<Bucket> buckets;  // The non-empty buckets, sorted by prefix.
   DigestAlgorithm algorithm = DigestAlgorithm::kSumOfHashes;
 };
 
-// The end of a request on one node.
+// The result of a digest request on one node.
 struct TakenDigest {
   DigestRequest request;
-  uint64_t index = 0;  // of the request's record; 0: no digest could be taken
+  uint64_t index = 0;  // The log index of the request, or 0 if no digest could be computed.
   Digest digest = {};
 };
 
-// Both of an entry, as a kSet.
+// Return the location and the content hash of `entry`, which must be a kSet record.
 uint64_t PositionOf(const RecordView& entry);
 uint64_t DigestOf(const RecordView& entry);
 

@@ -1,8 +1,8 @@
-// ElementEffect: the value of a kElement effect. Patches of pages mean nothing to a
-// subscriber, so each write of a collection also says what it did. These effects change
-// no cell. They precede the changes of keys in their record, in the order of the writes.
+// ElementEffect is the value of a kElement effect. A subscriber cannot interpret patches of pages,
+// so each write to a collection also logs which elements it changed. These effects change no stored
+// data. In a record they come before the changes of keys, in the order of the writes.
 //
-// Pure. Lifetime: it does not own its bytes.
+// Pure. Lifetime: an ElementEffect does not own the bytes that its views point to.
 #ifndef VIGIL_ENGINE_RECORD_ELEMENT_EFFECT_H_
 #define VIGIL_ENGINE_RECORD_ELEMENT_EFFECT_H_
 
@@ -14,7 +14,7 @@
 
 namespace vigil::engine {
 
-// The members mean what those of an ElementChange do, except:
+// The members have the same meaning as in ElementChange, except for these kinds:
 //   kPut in a stream  `value` is a list (tuple.h) of pairs of strings
 //   kFieldExpiry      `position` is the time in Unix milliseconds; 0: never
 struct ElementEffect {
@@ -34,7 +34,7 @@ struct ElementEffect {
     tuple.Add(kind, name, value, position, count);
     if (score != 0) tuple.Add(score);
   }
-  // What a newer version has written becomes kReplaced.
+  // A kind that only a newer version knows is decoded as kReplaced.
   static ElementEffect Decode(std::string_view bytes) {
     TupleReader in(bytes);
     const uint64_t number = in.Unsigned();

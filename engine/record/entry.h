@@ -13,12 +13,12 @@ namespace vigil::engine {
 
 struct Entry {
   std::string value;
-  uint64_t version = 0;  // index of the record that last changed it
-  WallTime expires_at;   // zero: never
+  uint64_t version = 0;  // The index of the record that last changed the key.
+  WallTime expires_at;   // Zero if the key never expires.
   ValueType type = ValueType::kString;
 };
 
-// A key as a write finds it. It does not own its value.
+// The state of a key as a write sees it. `value` points to bytes that are owned elsewhere.
 struct KeyState {
   bool exists = false;
   std::string_view value;

@@ -31,7 +31,8 @@ ByteSet TakeClass(std::string_view& pattern) {
   return negated ? ~bytes : bytes;
 }
 
-// Removes an atom from the front of `pattern`. Returns the bytes that match it.
+// Removes one atom (a literal byte, '?' or a class) from the front of `pattern`. Returns the bytes
+// that match it.
 ByteSet TakeAtom(std::string_view& pattern) {
   char first = pattern[0];
   pattern.remove_prefix(1);
@@ -53,7 +54,7 @@ Glob::Glob(std::string_view pattern, size_t text_bytes_max)
       advancing_(256 * words_),
       starred_(words_),
       states_(words_) {
-  // With more atoms than a text has bytes, nothing matches whatever follows.
+  // Once there are more atoms than any text has bytes, nothing can match, so the rest is ignored.
   while (!pattern.empty() && atoms_ <= text_bytes_max) {
     if (pattern[0] == '*') {
       pattern.remove_prefix(1);

@@ -7,7 +7,7 @@
 namespace vigil::engine {
 
 uint64_t HashKey(uint8_t database, std::string_view key, uint64_t seed) {
-  // An odd constant spreads the databases over all seeds.
+  // Multiplying by a large odd constant gives each database a very different seed.
   seed += database * 0x9E3779B97F4A7C15u;
   const uint64_t hash = XXH3_64bits_withSeed(key.data(), key.size(), seed);
   if (!IsPageDatabase(database) || key.size() < kCollectionIdBytes) return hash;

@@ -1,10 +1,10 @@
 // The hash of a key. It determines the shard, the segment and the slot in which the key lives.
 //
 //     63                 48 47                      15 14        0
-//     | shard, from above  |  segment, from above     |   tag     |
+//     | shard (top bits)   |  segment (top bits)      |   tag     |
 //
-// XXH3 with a secret seed, so that nobody can choose keys that collide. The storage keeps the
-// seed, so that a snapshot is loaded in the order of the tables.
+// The hash is XXH3 with a secret seed, so that an attacker cannot choose keys that collide. The
+// storage keeps the seed, so that a snapshot is loaded in hash table order.
 #ifndef VIGIL_ENGINE_RECORD_HASH_H_
 #define VIGIL_ENGINE_RECORD_HASH_H_
 
@@ -14,8 +14,8 @@
 
 namespace vigil::engine {
 
-// The same key has different hashes in different databases. All pages of a collection
-// have the same shard.
+// The same key has different hashes in different databases. All pages of one collection get the
+// same shard bits, so that one lock covers them.
 uint64_t HashKey(uint8_t database, std::string_view key, uint64_t seed);
 
 // `shards` is a power of two, up to 2^16.

@@ -16,7 +16,8 @@ namespace vigil::engine {
             in.String(),
             {root()}};
   if (!in.done()) {
-    // The second root is stored only if its tree has elements.
+    // Decode the second tree's root. It is stored only if that tree has elements, so an empty root
+    // here means an unknown format.
     const Root& second = head.roots[1] = root();
     head.known = second.count != 0 && (second.page != 0 || !second.leaf.empty());
   }

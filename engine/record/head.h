@@ -1,20 +1,21 @@
-// Head: the value of a collection's own key. A collection has up to two B+ trees. The
-// only leaf of a small tree is in the head; all other pages are ordinary cells in a
-// hidden database. So checkpoints, syncs and backups need not know about collections.
+// A Head is the value that is stored under a collection's key. A collection has up to two B+ trees.
+// A tree with a single small leaf is stored inside the head. All other pages are ordinary keys in a
+// hidden database, so checkpoints, syncs and backups need not know about collections.
 //
 //   "cart" ─▶ head: id, roots ─▶ id·3 inner ─┬▶ id·4 leaf ─▶ id·6 a large value
 //                                            └▶ id·5 leaf
 //
-// Page 0 is in no tree. With an expiry it is a *timer*: its value is the key of a hash,
-// and it is due with the first field that expires. Without one it is an *orphan*: the
-// head is gone, and its value lists the subtrees that are still to be freed, as varints.
+// Page 0 belongs to no tree. If it has an expiry, it is a *timer*: its value is the key of a hash,
+// and it expires together with the hash's earliest field. If it has no expiry, it is an *orphan*:
+// the head was deleted, and the orphan's value lists the subtrees still to be freed, as varints.
 //
-// A head is a tuple, and a later version extends it by an added field (base/tuple.h). No rule
-// reads, changes, replaces or deletes such a head. Expiry, eviction and a flush still remove it,
-// so a later version must keep the meaning of `id`, `page_bytes` and the roots.
+// A head is encoded as a tuple, which a later version may extend by an added field (base/tuple.h).
+// No command reads, changes, replaces or deletes a head with unknown fields. Expiry, eviction and a
+// flush still remove it, so a later version must keep the meaning of `id`, `page_bytes` and the
+// roots.
 //
-// Pure. Lifetime: a view of the encoding.
-// Invariant: every other page is reachable from exactly one head or orphan.
+// Pure. Lifetime: a decoded Head points into the encoded bytes.
+// Invariant: every page except page 0 is reachable from exactly one head or orphan.
 #ifndef VIGIL_ENGINE_RECORD_HEAD_H_
 #define VIGIL_ENGINE_RECORD_HEAD_H_
 
@@ -30,31 +31,32 @@
 namespace vigil::engine {
 
 struct Head {
-  // 1 and 2 stand for the leaves in the head.
+  // The page numbers 1 and 2 are reserved for the leaves that are stored inside the head.
   static constexpr uint64_t kFirstPage = 3;
 
   struct Root {
-    uint64_t count = 0;  // of the tree's elements
-    uint64_t page = 0;   // 0: `leaf` is the whole tree
+    uint64_t count = 0;  // The number of elements in the tree.
+    uint64_t page = 0;   // The root's page number, or 0 if `leaf` holds the whole tree.
     std::string_view leaf = {};
   };
 
-  // Never fails: see `known`.
+  // Decoding never fails. An unknown format sets `known` to false.
   static Head Decode(std::string_view bytes);
   static uint64_t DecodeId(std::string_view bytes) { return TupleReader(bytes).Unsigned(); }
   void EncodeTo(ByteBuffer& bytes) const;
-  // The value of the orphan that this head leaves.
+  // Returns the value of the orphan to store when this head is deleted.
   std::string Orphan() const;
 
-  // Random. 0: it has no page, and the next three are not stored.
+  // The collection's random id, or 0 if it has no pages. If the id is 0, the next three fields are
+  // not stored.
   uint64_t id = 0;
   uint64_t next_page = kFirstPage;
-  uint64_t page_bytes = 0;  // of the values of all pages but page 0
-  WallTime due = {};        // of the timer; zero: there is none
-  uint64_t salt = 0;        // of a tree in hash order, once it has been split
+  uint64_t page_bytes = 0;  // The total size of all pages except page 0.
+  WallTime due = {};        // When the timer expires, or zero if there is no timer.
+  uint64_t salt = 0;        // The hash seed of a tree in hash order. Set at the tree's first split.
   std::string_view metadata = {};
   std::array<Root, 2> roots = {};
-  // False if the bytes had more than this version knows, which EncodeTo() would drop.
+  // False if the encoding had fields that this version does not know. EncodeTo() would drop them.
   bool known = true;
 };
 
@@ -71,7 +73,7 @@ class PageKey {
   size_t size_;
 };
 
-// Of a page's key, if that is page 0; otherwise 0.
+// Returns the collection's id if `key` is the key of a page 0. Returns 0 for any other page.
 uint64_t IdOfPageZero(std::string_view key);
 
 }  // namespace vigil::engine

@@ -48,7 +48,7 @@ InnerPage::Children InnerPage::Decode() const {
   for (size_t high = size_; high - low > 1;) {
     const size_t middle = (low + high) / 2;
     const size_t begin = SeparatorEnd(middle - 1);
-    // The first eight bytes nearly always decide.
+    // Compare the first eight bytes as integers, which nearly always settles the order.
     const uint64_t there =
         begin + 8 <= all.size() ? prefix(&all[begin], SeparatorEnd(middle) - begin) : wanted;
     ((wanted != there ? wanted < there : key < separator(middle)) ? high : low) = middle;

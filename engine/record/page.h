@@ -1,15 +1,15 @@
-// The pages of a tree, as bytes. The first byte is the PageKind.
+// The encoding of the pages of a B+ tree. The first byte of a page is its PageKind.
 //
-//   leaf      elements, packed. Each has one or two parts: a varint, 4 * size + form,
-//             and so many bytes. An empty key or value takes none.
+//   leaf      packed elements. An element has a key, a value or both. Each part is the varint
+//             4 * size + form, followed by `size` bytes. An empty part is omitted.
 //   inner     | children u16 | each: page u64, count u32, end of separator u32 | separators |
 //   overflow  one large value
 //
-// A separator is above all keys of the children before it, and not above any of its own;
-// that of the first child is empty. A leaf does not hold its count, so that an insertion
-// changes it in one place.
+// A child's separator is greater than all keys of earlier children, and not greater than any key of
+// the child itself. The first child's separator is empty. A leaf does not store its element count,
+// so that an insertion changes the leaf in only one place.
 //
-// Pure. Errors: damaged bytes read as nonsense, but never beyond their end.
+// Pure. Errors: a damaged page decodes to garbage, but is never read out of bounds.
 #ifndef VIGIL_ENGINE_RECORD_PAGE_H_
 #define VIGIL_ENGINE_RECORD_PAGE_H_
 
@@ -29,7 +29,7 @@ namespace vigil::engine {
 enum PageKind : char { kLeafPage = 'L', kInnerPage = 'I', kOverflowPage = 'O' };
 inline constexpr std::string_view kEmptyLeaf = "L";
 
-// a < b. The first bytes nearly always decide, and are compared without a call.
+// Returns a < b. The first bytes nearly always differ, and are compared without calling memcmp.
 inline bool KeyLess(std::string_view a, std::string_view b) {
   if (a.size() >= 8 && b.size() >= 8) {
     const uint64_t x = LoadBigEndian64(a.data()), y = LoadBigEndian64(b.data());
@@ -40,7 +40,7 @@ inline bool KeyLess(std::string_view a, std::string_view b) {
   return a < b;
 }
 
-// An element as its leaf has it.
+// An element in the form in which a leaf stores it.
 struct LeafEntry {
   enum Form { kKeyAlone = 0, kKey = 1, kValue = 2, kOverflow = 3 };
 
@@ -48,7 +48,7 @@ struct LeafEntry {
 
   std::string_view key = {};
   std::string_view value = {};
-  uint64_t overflow = 0;  // not 0: the page that has the value
+  uint64_t overflow = 0;  // The number of the page that holds the value, or 0 if it is inline.
 };
 
 class LeafReader {
@@ -57,8 +57,8 @@ class LeafReader {
   explicit LeafReader(std::string_view leaf) : leaf_(leaf) {}
 
   bool done() const { return at_ == leaf_.size(); }
-  size_t offset() const { return at_; }  // of the next entry
-  // The inner loop of every search: a call would cost as much as the work.
+  size_t offset() const { return at_; }  // Returns the offset of the next entry.
+  // Decodes the next entry. It is always inlined, because it is the inner loop of every search.
   [[gnu::always_inline]] LeafEntry Next() {
     LeafEntry entry;
     uint64_t tag = Tag();
@@ -74,9 +74,9 @@ class LeafReader {
     }
     return entry;
   }
-  // Skips entries while skips(key), as long as their parts have less than 32 bytes, so that
-  // each tag is one byte. Returns how many. It takes half the time of Next(). The 31 bytes from
-  // the start of `key` on may be read.
+  // Skips entries while skips(key) returns true, and returns how many it skipped. It also stops
+  // near the end of the leaf, and at a key or value of 32 bytes or more, whose tag needs a second
+  // byte. It is twice as fast as Next(). skips() may read 31 bytes from the start of `key`.
   template <typename Skips>
   [[gnu::always_inline]] uint64_t SkipShortWhile(Skips skips) {
     constexpr size_t kKeyBytesMax = 31;
@@ -125,16 +125,16 @@ class InnerPage {
  public:
   struct Child {
     uint64_t page = 0;
-    uint64_t count = 0;  // of the elements below it
+    uint64_t count = 0;  // The number of elements in the child's subtree.
     std::string_view separator = {};
   };
-  // So many fit into a page of the default size.
+  // The inline capacity covers all children of a page of the default size.
   using Children = absl::InlinedVector<Child, 128>;
 
-  // A page of another kind has no children.
+  // If `bytes` is not an inner page, size() is 0.
   explicit InnerPage(std::string_view bytes);
   static std::string Encode(absl::Span<const Child> children);
-  Children Decode() const;  // views of this page
+  Children Decode() const;  // The returned separators point into this page.
 
   size_t size() const { return size_; }
   // These REQUIRE: i < size().
@@ -149,7 +149,7 @@ class InnerPage {
   static constexpr size_t kCountBytes = 4;
   static constexpr size_t CountOffset(size_t i) { return Slot(i) + 8; }
 
-  // The child in whose range `key` is.
+  // Returns the index of the child whose range contains `key`.
   size_t Find(std::string_view key) const;
 
  private:
@@ -160,7 +160,7 @@ class InnerPage {
   size_t size_ = 0;
 };
 
-// The pages to which a page of any kind refers.
+// Calls visit() with the number of each page to which `page` refers. `page` may be of any kind.
 void ForEachChild(std::string_view page, absl::FunctionRef<void(uint64_t)> visit);
 
 }  // namespace vigil::engine

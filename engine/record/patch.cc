@@ -9,14 +9,15 @@
 namespace vigil::engine {
 namespace {
 
-// No write makes a longer value or page.
+// No write produces a value or a page that is longer than this.
 constexpr size_t kPatchedBytesMax = kRecordBytesMax / 2;
 
-// A difference ends where so many bytes are equal. Compilers compare them without a call.
+// An edit ends where this many consecutive bytes are equal. Compilers inline a memcmp of this size.
 constexpr size_t kCompared = 16;
 bool SameBlock(const char* a, const char* b) { return std::memcmp(a, b, kCompared) == 0; }
 
-// How many of `size` bytes are equal: from the front, or back from the end.
+// CommonPrefix() and CommonSuffix() return how many leading or trailing bytes are equal in two
+// arrays of `size` bytes.
 size_t CommonPrefix(const char* a, const char* b, size_t size) {
   size_t i = 0;
   while (i + kCompared <= size && SameBlock(a + i, b + i)) i += kCompared;

@@ -1,5 +1,5 @@
-// Patch: the value of a kPatch effect. It says what changes in a large value, so that
-// the log and the replicas need not get the rest again.
+// A Patch is the value of a kPatch effect. It describes only the changed parts of a large value, so
+// that the unchanged parts need not be logged and replicated again.
 //
 //   | base varint | each edit: offset, 2 * size + is a splice, [removed], bytes |
 //
@@ -7,11 +7,11 @@
 // can be replayed over a state that has some of them already: each is either skipped
 // or finds exactly the value for which it was made.
 //
-// The edits are made in order. Each writes its bytes at its offset, and zero bytes
-// fill a gap before it. A splice takes the place of `removed` bytes, and moves the rest.
-// A patch without edits only brings a new expiry.
+// The edits are applied in order. Each edit writes its bytes at its offset, and pads the value with
+// zeros if the offset is past the end. A *splice* is an edit that replaces `removed` bytes and
+// shifts the rest of the value. A patch without edits only changes the expiry.
 //
-// Pure. Lifetime: a view of the encoding.
+// Pure. Lifetime: a Patch points into the encoded bytes.
 #ifndef VIGIL_ENGINE_RECORD_PATCH_H_
 #define VIGIL_ENGINE_RECORD_PATCH_H_
 
@@ -24,7 +24,7 @@
 #include "absl/functional/function_ref.h"
 #include "engine/base/coding.h"
 
-// g++ 12 takes an empty std::optional for uninitialized (GCC bug 80635).
+// g++ 12 wrongly warns that an empty std::optional is uninitialized (GCC bug 80635).
 #pragma GCC diagnostic push
 #ifndef __clang__
 #pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
@@ -38,14 +38,15 @@ class Patch {
     static constexpr size_t kHeadBytesMax = 3 * kVarintBytesMax;
 
     bool empty() const { return bytes.empty() && !removed; }
-    // Stores what precedes the bytes, and returns its end.
+    // Encodes the fields that precede the edit's bytes to `out`. Returns the end of the output.
     char* StoreHead(char* out) const {
       if (empty()) return out;
       out = StoreVarint(offset, out);
       out = StoreVarint(2 * bytes.size() + removed.has_value(), out);
       return removed ? StoreVarint(*removed, out) : out;
     }
-    // Of a value of `size` bytes: those that follow the edit and stay; and the new size.
+    // For a value of `size` bytes, BytesBehind() returns how many bytes remain after the edited
+    // range, and SizeAfter() returns the value's new size.
     size_t BytesBehind(size_t size) const {
       size -= std::min<size_t>(size, offset);
       return size - std::min<size_t>(size, removed.value_or(bytes.size()));
@@ -59,30 +60,33 @@ class Patch {
 
     uint64_t offset = 0;
     std::string_view bytes;
-    // Of a splice. No string has one, but that of a lock.
+    // For a splice, the number of bytes that it replaces. The only strings that get splices are the
+    // values of locks.
     std::optional<uint64_t> removed = {};
   };
   using Visitor = absl::FunctionRef<void(const Edit&)>;
 
-  // The edits that turn `from` into `to`: at least one, which may be empty. They are short
-  // if some numbers have changed in place, and behind them something was inserted or removed.
-  // `visit` may make each in `from`.
+  // Calls `visit` with the edits that turn `from` into `to`. There is at least one edit, which may
+  // be empty. The edits are short if a few bytes changed in place, followed by one insertion or
+  // removal. `visit` may apply each edit to the memory of `from`.
   static void ForEachDifference(std::string_view from, std::string_view to, Visitor visit);
-  // False also if it would make a value that no record can hold.
+  // Returns false if `encoded` is malformed, or would produce a value too large for a record.
   static bool IsValid(std::string_view encoded);
 
   // REQUIRES: IsValid(encoded).
   explicit Patch(std::string_view encoded) : edits_(encoded) { TakeVarint(edits_, base_); }
 
   uint64_t base() const { return base_; }
-  // Still encoded. Appended to the patch that made `base`, they merge the two.
+  // Returns the encoded edits. Appending them to the patch that produced `base` merges the two
+  // patches.
   std::string_view edits() const { return edits_; }
   template <typename Visit>
   void ForEachEdit(Visit visit) const {
     std::string_view rest = edits_;
     for (Edit edit; !rest.empty() && Take(rest, edit);) visit(edit);
   }
-  // Likewise, for reports: a patch without edits has one empty one.
+  // Like ForEachEdit(), but visits one empty edit if there are none, so that the change is
+  // reported.
   void ForEachChange(Visitor visit) const {
     if (edits_.empty()) {
       visit({});
@@ -98,7 +102,8 @@ class Patch {
   void ApplyTo(Bytes& value) const {
     ForEachEdit([&](const Edit& edit) { edit.ApplyTo(value); });
   }
-  // Makes the first edits, as far as they keep the size of the value, and removes them.
+  // Applies the leading edits that do not change the size of `value`, and removes them from this
+  // patch.
   void TakeOverwrites(char* value, size_t size) {
     Edit edit;
     for (std::string_view rest = edits_;
@@ -109,7 +114,7 @@ class Patch {
   }
 
  private:
-  // Removes the first edit from `in`; false if there is none.
+  // Decodes and removes the first edit of `in`. Returns false if there is no valid edit.
   static bool Take(std::string_view& in, Edit& edit) {
     uint64_t size = 0;
     if (!TakeVarint(in, edit.offset) || !TakeVarint(in, size) || size == 0) return false;

@@ -23,10 +23,10 @@ constexpr uint8_t kFlagCauseMask = 3 << kFlagCauseShift;
 constexpr uint8_t kFlagTypeShift = 4;
 constexpr uint8_t kFlagTypeMask = 7 << kFlagTypeShift;
 constexpr uint8_t kFlagsKnown = kFlagExpires | kFlagDatabase | kFlagCauseMask | kFlagTypeMask;
-// The most that precedes the key in a record or an effect, without
-// size and checksum.
+// The maximum size of the fields before the key of a record or an effect, without size and
+// checksum.
 constexpr size_t kFieldBytesMax = 2 + 4 * kVarintBytesMax + 1;
-// The same, with them.
+// The maximum size of everything before the key, including size and checksum.
 constexpr size_t kHeadroomBytes = kHeadBytes + kFieldBytesMax;
 static_assert(kHeadroomBytes == EncodedSizeMax(0, 0));
 
@@ -58,7 +58,7 @@ uint8_t FlagsOf(const RecordView& record) {
   return flags;
 }
 
-// The optional fields that the flags announce.
+// Writes the expiry and the database if they are nonzero. Returns the end of the output.
 char* StoreOptional(const RecordView& record, char* end) {
   if (record.expires_at != WallTime{})
     end = StoreVarint(static_cast<uint64_t>(record.expires_at.ms), end);
@@ -70,7 +70,7 @@ bool TakeOptional(uint8_t flags, std::string_view& in, RecordView& record) {
   uint64_t expires_ms = 0;
   if ((flags & kFlagExpires) != 0 && !TakeVarint(in, expires_ms)) return false;
   record.expires_at = {static_cast<int64_t>(expires_ms)};
-  record.database = 0;  // the effect before this one may have had another
+  record.database = 0;  // Reset it, because `record` may still hold the previous effect.
   if ((flags & kFlagDatabase) != 0) {
     if (in.empty()) return false;
     record.database = static_cast<uint8_t>(in[0]);
@@ -81,7 +81,7 @@ bool TakeOptional(uint8_t flags, std::string_view& in, RecordView& record) {
   return record.cause <= Cause::kEvicted && record.value_type <= ValueType::kStream;
 }
 
-// Stores what stands between the checksum and the key. Returns its end.
+// Writes the fields between the checksum and the key. Returns the end of the output.
 char* StoreFields(const RecordView& record, uint64_t index, char* end) {
   *end++ = static_cast<char>(record.type);
   *end++ = static_cast<char>(FlagsOf(record));
@@ -90,7 +90,7 @@ char* StoreFields(const RecordView& record, uint64_t index, char* end) {
   return StoreVarint(record.key.size(), end);
 }
 
-// Stores the size and the checksum of the record that has `bytes` from `start`.
+// Fills in the size and the checksum of the record that occupies `bytes` bytes at `start`.
 void StoreHead(char* start, size_t bytes) {
   const std::string_view body(start + kHeadBytes, bytes - kHeadBytes);
   const auto size = static_cast<uint32_t>(body.size());
@@ -99,12 +99,12 @@ void StoreHead(char* start, size_t bytes) {
   StoreLittleEndian<4>(checksum, start + 4);
 }
 
-// Returns the end of what it has stored.
+// Returns the end of the output.
 char* StoreKeyAndValue(const RecordView& record, char* end) {
   return CopyBytes(record.value, CopyBytes(record.key, end));
 }
 
-// Stores what stands before the key of an effect. Returns its end.
+// Writes the fields that precede the key of an effect. Returns the end of the output.
 char* StoreEffectFields(const RecordView& effect, char* end) {
   *end++ = static_cast<char>(effect.type);
   *end++ = static_cast<char>(FlagsOf(effect));
@@ -113,13 +113,13 @@ char* StoreEffectFields(const RecordView& effect, char* end) {
   return StoreVarint(effect.value.size(), end);
 }
 
-// Returns its end. It takes less than EncodedSizeMax().
+// Writes `effect` in fewer than EncodedSizeMax() bytes. Returns the end of the output.
 char* StoreEffect(const RecordView& effect, char* end) {
   return StoreKeyAndValue(effect, StoreEffectFields(effect, end));
 }
 
-// Removes the first effect from the value of a batch; false if it is
-// not an effect.
+// Decodes and removes the first effect of a batch's value. Returns false if the effect is
+// malformed.
 bool TakeEffect(std::string_view& in, RecordView& effect) {
   if (in.size() < 2) return false;
   const auto type = static_cast<uint8_t>(in[0]);
@@ -137,7 +137,8 @@ bool TakeEffect(std::string_view& in, RecordView& effect) {
       value_bytes > in.size() - key_bytes) {
     return false;
   }
-  // Or it could be taken for an entry of the engine's own database.
+  // Reject a published message with a database, and an element change in an internal database.
+  // Readers could mistake either for an internal entry.
   if (effect.type == RecordType::kPublish && effect.database != 0) return false;
   if (effect.type == RecordType::kElement && IsHidden(effect.database)) return false;
   effect.key = in.substr(0, key_bytes);
@@ -146,7 +147,8 @@ bool TakeEffect(std::string_view& in, RecordView& effect) {
   return true;
 }
 
-// Whoever reads the engine's own entries expects them whole.
+// Returns true for a malformed patch, and for any patch in kOwnDatabase. The code that reads
+// internal entries from the log expects complete values.
 bool IsBadPatch(const RecordView& effect) {
   return effect.type == RecordType::kPatch &&
          (effect.database == kOwnDatabase || !Patch::IsValid(effect.value));
@@ -160,8 +162,8 @@ bool IsRunOfEffects(std::string_view bytes) {
   return true;
 }
 
-// REQUIRES: the checksum of `body` was right. So an error here means a writer
-// of another format, not a damaged disk; the caller must stop all the same.
+// REQUIRES: the checksum of `body` was correct. An error here therefore means an unknown format,
+// not a damaged disk. The caller must stop in either case.
 absl::StatusOr<RecordView> DecodeBody(std::string_view body) {
   const auto type = static_cast<uint8_t>(body[0]);
   const auto flags = static_cast<uint8_t>(body[1]);

@@ -3,16 +3,17 @@
 // A record is encoded once; the same bytes go to the log in memory, to disk and
 // to the replicas. Records hold the result of a write (final value, absolute
 // expiry) and not the command, so applying one needs no clock and no condition.
-// Of a large value, a record may hold only what has changed (patch.h).
+// For a large value, a record may hold only the changed parts (patch.h).
 //
 //   | size u32 | checksum u32 | type u8 | flags u8 | index varint |
 //   | [expires_at varint] | [database u8] | key size varint | key | value |
 //
-// `size` counts what follows the checksum; the checksum (XXH3, low 32 bits)
-// covers it. Integers are little-endian. Flags: 1: has expires_at; 2: has a
-// database (else it is 0); 4 and 8: the cause; 16, 32 and 64: the ValueType.
-// In the log, indexes follow each
-// other without a gap. In a snapshot each entry is a kSet whose index is the
+// `size` and the checksum (XXH3, low 32 bits) both cover the bytes after the checksum. Integers are
+// little-endian. Flag 1 means that expires_at is present. Flag 2 means that the database is
+// present, and otherwise the database is 0. Flags 4 and 8 hold the Cause, and flags 16, 32 and 64
+// hold the ValueType.
+//
+// In the log, indexes are consecutive. In a snapshot, each entry is a kSet whose index is the
 // entry's version.
 //
 // A batch is one record, so the log, the disk and a replica have all of it or
@@ -42,11 +43,11 @@ enum class RecordType : uint8_t {
   kSet = 1,
   kDelete = 2,
   kBatch = 3,    // `value` is a run of effects
-  kPublish = 4,  // only in a batch: the message `value` on the channel `key`
-  kPatch = 5,    // `value` is a Patch; the expiry is the key's new one
-  kElement = 6,  // only in a batch: `value` is an ElementEffect of the key
-  // Markers: part of the log, but no key changes. The engine carries `value`
-  // without reading it; replication gives it meaning.
+  kPublish = 4,  // Publishes `value` on the channel `key`. Occurs only in a batch.
+  kPatch = 5,    // `value` is a Patch, and `expires_at` is the key's new expiry.
+  kElement = 6,  // `value` is an ElementEffect of the key. Occurs only in a batch.
+  // The remaining types are *markers*, which change no key. Only replication interprets their
+  // `value`.
   kEpoch = 16,
   kConfiguration = 17,
 };
@@ -54,15 +55,14 @@ enum class RecordType : uint8_t {
 // Why a key changed, as reported to subscribers.
 enum class Cause : uint8_t { kCommand = 0, kExpired = 1, kEvicted = 2 };
 
-// No record is larger. So a larger size means damage, not a record that
-// is incomplete.
+// The maximum size of a record. A larger size field indicates damage, not an incomplete record.
 inline constexpr size_t kRecordBytesMax = size_t{1} << 30;
 
 // A decoded record; the views point into the encoded bytes.
 struct RecordView {
   RecordType type = RecordType::kSet;
   uint64_t index = 0;
-  WallTime expires_at;  // zero: never
+  WallTime expires_at;  // Zero if the key never expires.
   std::string_view key;
   std::string_view value;
   uint8_t database = 0;
@@ -70,13 +70,14 @@ struct RecordView {
   ValueType value_type = ValueType::kString;
 };
 
-// Markers, messages and kElement do not, whatever they name.
+// Returns true if `effect` changes a stored key. Markers, kPublish and kElement never do.
 inline bool ChangesKey(const RecordView& effect) {
   return effect.type == RecordType::kSet || effect.type == RecordType::kDelete ||
          effect.type == RecordType::kPatch;
 }
 
-// Whether it writes the bytes of a head or a page, for which kElement effects speak.
+// Returns true if `effect` writes the internal encoding of a collection (record/head.h).
+// Subscribers receive kElement effects instead of such effects.
 inline bool IsOfATree(const RecordView& effect) {
   return ChangesKey(effect) &&
          (IsPageDatabase(effect.database) || effect.value_type != ValueType::kString);
@@ -84,7 +85,8 @@ inline bool IsOfATree(const RecordView& effect) {
 
 // Appends the encoding of `record` to `out`. Returns the bytes added.
 size_t EncodeRecord(const RecordView& record, std::string& out);
-// Likewise, with another index, into memory with room for EncodedSizeMax().
+// Like the overload above, but uses `index` instead of record.index. `out` must have room for
+// EncodedSizeMax() bytes.
 size_t EncodeRecord(const RecordView& record, uint64_t index, char* out);
 
 // An upper bound of the bytes that EncodeRecord() adds.
@@ -93,16 +95,16 @@ constexpr size_t EncodedSizeMax(size_t key_bytes, size_t value_bytes) {
   return kOtherBytesMax + key_bytes + value_bytes;
 }
 
-// EncodeRecord() in two steps, for a large record whose index is not known yet.
-// The caller writes its key and value to the end of exactly EncodedSizeMax() bytes.
-// FinishDraft() adds the rest, and returns where the record begins in them.
+// Completes the encoding of a large record that was copied before its index was known. `draft` has
+// exactly EncodedSizeMax() bytes, and ends with the key and the value. Adds the header, and returns
+// the offset in `draft` at which the record begins.
 size_t FinishDraft(const RecordView& record, char* draft);
 
-// Appends `effect` (its type, expiry, database, cause, key and value) to the
-// value of a batch that is being built. REQUIRES: neither a batch nor a marker.
+// Appends `effect` (its type, expiry, database, cause, key and value) to the value of a batch that
+// is being built. REQUIRES: `effect` is neither a batch nor a marker.
 void AppendEffect(const RecordView& effect, ByteBuffer& batch);
 void AppendEffect(const RecordView& effect, std::string& batch);
-// Likewise, but without the bytes of its value, which must follow.
+// Like AppendEffect(), but omits the bytes of the value. The caller must add them.
 void AppendEffectHead(const RecordView& effect, ByteBuffer& batch);
 
 // Calls visit(effect) for each effect of a decoded record, in order. The
@@ -113,7 +115,7 @@ void ForEachEffect(const RecordView& record, absl::FunctionRef<void(const Record
 // checksums of the records themselves, it reveals a missing record. It covers
 // only their sizes and checksums, which DecodeRecord() compares with the rest.
 uint64_t ChecksumOf(std::string_view records);
-// Their number. It checks nothing.
+// Returns the number of records in `records`, without validating them.
 size_t CountRecords(std::string_view records);
 
 // Decodes the first record of `bytes`, and removes it from there. Errors:
@@ -129,18 +131,19 @@ struct EncodedRecord {
   std::string_view bytes;
 };
 
-// Decodes all of `bytes`. kDataLoss: they are not a run of whole records.
+// Decodes all of `bytes`. Returns kDataLoss if `bytes` is not a run of whole records.
 absl::StatusOr<std::vector<EncodedRecord>> DecodeRecords(std::string_view bytes);
 
-// Likewise, and the indexes must be first, first + 1, ... kOutOfRange if not.
+// Like DecodeRecords(), but returns kOutOfRange unless the indexes are first, first + 1, and so on.
 absl::StatusOr<std::vector<EncodedRecord>> DecodeRun(std::string_view bytes, uint64_t first);
 
-// Calls visit(record) for each record of `type`, and reads only the head of the
-// others. Stops where the bytes are not a whole record.
+// Calls visit(record) for each record of `type`. Reads only the headers of other records. Stops at
+// the first bytes that are not a whole record.
 void ForEachOfType(std::string_view bytes, RecordType type,
                    absl::FunctionRef<void(const RecordView&)> visit);
 
-// The part of `records` up to index `last`. kDataLoss: they are not records.
+// Returns the prefix of `records` up to and including index `last`, or kDataLoss for invalid
+// records.
 absl::StatusOr<std::string_view> PrefixUpTo(std::string_view records, uint64_t last);
 
 }  // namespace vigil::engine

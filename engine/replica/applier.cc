@@ -20,8 +20,10 @@ bool IsSwapOrNote(const EncodedRecord& each) {
 
 }  // namespace
 
-// The visible index runs ahead of the shards, but never past a swap: a master takes
-// versions that were read at an index for those of the databases at that index.
+// The visible index (the highest index that a read may have seen) is raised before records are
+// applied, but never past a database swap that is not applied yet. The reason is that a replica
+// reports this index with the versions that it has read, and the master interprets those versions
+// with the database mapping at that index.
 bool Applier::ApplyVisibly(absl::Span<const EncodedRecord> records) {
   bool found_bases = true;
   for (;;) {
@@ -46,19 +48,19 @@ bool Applier::ApplyVisibly(absl::Span<const EncodedRecord> records) {
 
 absl::Status Applier::Apply(std::string_view records) {
   if (absl::Status s = data_.CheckLoaded(); !s.ok()) return s;
-  // What this node wrote as a master may still be on its way to the disk.
+  // First persist any records that remain from this node's time as master.
   if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
   const uint64_t first = log_.last_index() + 1;
   const auto decoded = DecodeRun(records, first);
   if (!decoded.ok()) return decoded.status();
   if (decoded->empty()) return absl::OkStatus();
   if (!log_.healthy()) return log_.health();
-  // Wait a moment if too much memory of large values is still to be freed. No
-  // longer, because this thread has other messages to answer, too; the master
-  // does not wait for the memory of its replicas.
+  // Wait briefly if too much memory of large values is still to be freed. The wait is bounded,
+  // because this thread must answer other messages, and the master does not slow down for a
+  // replica's memory.
   if (!reclaimer_.HasCapacity())
     reclaimer_.AwaitCapacity(clock_.Mono() + absl::Milliseconds(100)).IgnoreError();
-  // Likewise if the log on disk is at its limit.
+  // Also wait briefly if the log on disk is at its limit.
   log_.AwaitQuota(absl::Milliseconds(100));
 
   const uint64_t last = decoded->back().record.index;
@@ -72,7 +74,8 @@ absl::Status Applier::Apply(std::string_view records) {
   const bool found_bases = ApplyVisibly(*decoded);
   log_.AppendPersisted(*decoded, sync);
   if (found_bases) return absl::OkStatus();
-  // To go on would hide that this node has other data than its master.
+  // A patch did not find the value that it was made for. Fail the node, because continuing would
+  // hide that its data differ from the master's.
   return log_.FailWith(
       absl::DataLossError(absl::StrCat("a patch in the records ", first, " to ", last,
                                        " is for another value than this node has. Empty its "

@@ -3,7 +3,7 @@
 //   records ─▶ storage (persisted) ─▶ shards (visible) ─▶ log in memory
 //
 // Thread-safety: one caller at a time.
-// Lifetime: what the constructor gets outlives it.
+// Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_REPLICA_APPLIER_H_
 #define VIGIL_ENGINE_REPLICA_APPLIER_H_
 
@@ -30,15 +30,15 @@ class Applier {
         digester_(digester),
         clock_(clock) {}
 
-  // Appends and applies whole, consecutive records, of which the first follows
-  // the last one of the log. When it returns OK they are persisted, too.
-  // Nothing was applied on kDataLoss (not valid records), kOutOfRange (a gap)
-  // and kFailedPrecondition (the data set is unloaded).
-  // REQUIRES: the gate is closed.
+  // Persists, applies and appends `records`, which must be whole records that continue the log
+  // without a gap. Applies nothing and returns kDataLoss if the records are invalid, kOutOfRange if
+  // there is a gap, and kFailedPrecondition if the data set is unloaded.
+  // REQUIRES: this node accepts no writes of its own (Log::CloseGate).
   absl::Status Apply(std::string_view records);
 
  private:
-  // As DataSet::ApplyAll, and moves the visible index.
+  // Like DataSet::ApplyAll, but also raises Log::visible_index(), the highest index that a read may
+  // have seen.
   bool ApplyVisibly(absl::Span<const EncodedRecord> records);
 
   DataSet& data_;

@@ -13,8 +13,8 @@
 namespace vigil::engine {
 namespace {
 
-// How much of the tail is read at a time: it takes memory beside what is kept
-// of it.
+// How much of the log a rewind reads at a time. A rewind undoes the records that only this node
+// has, by fetching their keys from the master.
 constexpr size_t kTailReadBytes = 1 << 20;
 
 absl::Status NothingIsStaged() { return absl::FailedPreconditionError("nothing is staged"); }
@@ -50,9 +50,9 @@ absl::Status Resyncer::SetDamagedAside() {
   return storage->KeepAsDamaged();
 }
 
-// A rewind is applied in one go, while readers wait. So it is limited; if it
-// needs more, there is a full sync instead, which holds the whole data set a
-// second time.
+// Returns the size limit of a rewind. There is a limit because readers wait while a rewind is
+// applied. Above the limit the replica takes a full sync, which needs a second copy of the data
+// set.
 size_t Resyncer::RewindBytesMax() const {
   constexpr size_t kMost = 1 << 30;
   size_t present = 0;
@@ -69,8 +69,8 @@ absl::StatusOr<std::vector<std::string>> Resyncer::BeginRewind(uint64_t common, 
   Storage* const storage = persistence_.storage();
   if (storage != nullptr && storage->snapshot().end_index > common)
     return absl::OutOfRangeError("the snapshot on disk may have writes that are to be dropped");
-  // What this node wrote as a master may still be on its way to the disk, where
-  // the new records will follow the common ones.
+  // Persist any records that remain from this node's time as master. The disk needs all records up
+  // to `common`, because the new records will follow them.
   if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
   Rewind rewind(log_.RingUpTo(common), options_.log_memory_bytes, RewindBytesMax());
   for (uint64_t next = common + 1; next <= log_.last_index();) {
@@ -100,14 +100,13 @@ absl::Status Resyncer::AddEntries(std::string records, uint64_t floor) {
 absl::Status Resyncer::AddLog(std::string_view records) {
   if (resync_ == nullptr) return NothingIsStaged();
   const absl::Status added = resync_->AddLog(records);
-  // Only bytes: the estimate of keys does not include what is written during
-  // the sync.
+  // Report only bytes as progress. The key estimate excludes keys that are written during the sync.
   if (added.ok()) task_->Add(0, records.size());
   return AfterAdding(added);
 }
 
-// Errors of the input are returned as they are; any other error means that the
-// storage has failed.
+// Handles the result of staging more data. Errors for invalid input or a lack of space are returned
+// unchanged. Any other error is recorded as a failure of the storage.
 absl::Status Resyncer::AfterAdding(const absl::Status& added) {
   bytes_ = resync_->bytes();
   if (added.ok() && full_sync_) return UnloadIfOverLimit();
@@ -161,7 +160,7 @@ absl::Status Resyncer::Unload() {
   if (data_.unloaded()) return absl::OkStatus();
   if (absl::Status s = persistence_.Persist(); !s.ok()) return s;
   ShardSet empty = data_.NewShardSet(pool_);
-  // Subscribers to changes may still ask for the numbers of the databases.
+  // Keep the database mapping, because subscribers to changes may still ask for it.
   const std::string map = data_.MapBytes();
   empty.Load({.type = RecordType::kSet,
               .index = data_.MapVersion(),
@@ -185,7 +184,8 @@ void Resyncer::Reload(Storage& storage) {
   stop_load_ = std::stop_source();
   const auto load = [this, &storage, limit = Limit{.stop = stop_load_.get_token()}] {
     const absl::Status loaded = CatchOutOfMemory([&] { return Load(storage, limit); });
-    // Cancelled: by the next full sync, or because the engine ends.
+    // Cancellation is not a failure. It comes from the next full sync or from the engine's
+    // shutdown.
     if (!loaded.ok() && !absl::IsCancelled(loaded)) log_.Fail(loaded);
   };
   if (options_.background) {

@@ -1,5 +1,4 @@
-// Resyncer: replaces a replica's data set and log by its master's, with a full
-// sync or a rewind.
+// Resyncer replaces a replica's data set and log by the master's, through a full sync or a rewind.
 //
 //   BeginFullSync ─┬─▶ AddEntries, AddLog, ... ─┬─▶ Commit
 //   BeginRewind ───┘                            └─▶ Drop, or another Begin
@@ -12,10 +11,10 @@
 //
 // If the sync is dropped, the old data set is loaded again.
 //
-// Thread-safety: one caller at a time; bytes() from any thread.
-// Lifetime: what the constructor gets outlives it.
-// Errors: those of the input are the sender's fault (resync.h); kInternal means
-// that the storage has failed. A load that fails goes to Log::Fail().
+// Thread-safety: one caller at a time, except that any thread may call bytes().
+// Lifetime: the constructor's arguments must outlive this object.
+// Errors: resync.h lists the errors for invalid input from the sender. kInternal means that the
+// storage has failed. A failed reload is reported to Log::Fail().
 #ifndef VIGIL_ENGINE_REPLICA_RESYNCER_H_
 #define VIGIL_ENGINE_REPLICA_RESYNCER_H_
 
@@ -60,47 +59,46 @@ class Resyncer {
         memory_(memory) {}
   ~Resyncer() { CancelLoad(); }
 
-  // Begins to build a second data set from a snapshot that began at
-  // `begin_index`. `keys_estimate`: about how many entries will come; 0:
-  // unknown. `hash_seed`: that of the SnapshotIterator; 0: unknown, which costs
-  // time.
+  // Begins to build a second data set from a snapshot that began at `begin_index`. `keys_estimate`
+  // is the approximate number of entries, or 0 if unknown. `hash_seed` is the seed of the sender's
+  // SnapshotIterator, or 0 if unknown, which makes loading slower.
   absl::Status BeginFullSync(uint64_t begin_index, uint64_t keys_estimate, uint64_t hash_seed);
-  // Call it after that if the present data set is damaged. The data set is unloaded, and its
-  // files are kept (Storage::KeepAsDamaged). The sync may go on after an error.
+  // Call this after BeginFullSync() if the current data set is damaged. Unloads the data set, and
+  // preserves its files (Storage::KeepAsDamaged). The sync may continue even if this call fails.
   absl::Status SetDamagedAside();
-  // Begins a rewind (rewind.h), which replaces only what the records above
-  // `common` have changed, and the log from there on. Returns the keys whose
-  // entries must be fetched from the master, each as an encoded kDelete, in
-  // pieces of about `bytes_max`.
+  // Begins a rewind (rewind.h), which replaces only the *tail* (the records above `common`) and the
+  // keys that the tail changed. Returns the keys whose entries must be fetched from the master,
+  // each as an encoded kDelete, in chunks of about `bytes_max`. Errors:
   //   kUnimplemented       the tail flushes or swaps databases (rewind.h)
   //   kResourceExhausted   the tail is too long (rewind.h)
   //   kOutOfRange          the snapshot on disk was taken during the tail or after it
   //   kFailedPrecondition  the data set is unloaded
   absl::StatusOr<std::vector<std::string>> BeginRewind(uint64_t common, size_t bytes_max);
-  // See Resync. kFailedPrecondition: nothing was begun.
+  // These methods forward to Resync (resync.h). They return kFailedPrecondition if no full sync or
+  // rewind is in progress.
   absl::Status AddEntries(std::string records, uint64_t floor);
   absl::Status AddLog(std::string_view records);
-  // Switches to the staged data, on disk (with `values` for `meta`, in one
-  // atomic write) and in memory, where readers see one moment. On error
-  // everything stays as it was.
-  // REQUIRES: the gate is closed; no SnapshotIterator exists; no reader
-  // continues from an earlier ReadLog(), because this begins another log.
+  // Switches to the staged data, atomically on disk and atomically for readers in memory. The same
+  // disk write stores `values`, which are then added to `meta`. On error, nothing changes.
+  // REQUIRES: this node accepts no writes, and no SnapshotIterator exists. No reader may continue
+  // from an earlier ReadLog(), because the log is replaced.
   absl::Status Commit(const MetaMap& values, MetaTable& meta);
-  // The old data set stays. If it was unloaded, it is loaded again.
+  // Discards the staged data and keeps the old data set. Reloads the old data set if it was
+  // unloaded.
   void Drop();
 
-  // Ends the load that Drop() may have begun; the data set may stay unloaded.
+  // Cancels a reload that Drop() has started. The data set may then stay unloaded.
   void CancelLoad() {
     stop_load_.request_stop();
     loader_.Join();
   }
-  size_t bytes() const { return bytes_; }  // of memory, for what is staged
+  size_t bytes() const { return bytes_; }  // Returns the memory that the staged data take.
 
  private:
   size_t RewindBytesMax() const;
   absl::Status AfterAdding(const absl::Status& added);
   void Reset();
-  // REQUIRES, for both: checkpoints are suspended, and no load is running.
+  // The next two methods REQUIRE that checkpoints are suspended and that no load is running.
   absl::Status UnloadIfOverLimit();
   absl::Status Unload();
   void Unhide();
@@ -117,12 +115,12 @@ class Resyncer {
   TaskRegistry& tasks_;
   const MemoryLimit& memory_;
 
-  std::unique_ptr<Resync> resync_;       // null: nothing is staged
-  Checkpointer::Suspension suspension_;  // as long as something is
+  std::unique_ptr<Resync> resync_;       // Null if nothing is staged.
+  Checkpointer::Suspension suspension_;  // Suspends checkpoints while data are staged.
   bool full_sync_ = false;
   std::optional<TaskRegistry::Task> task_;
   std::atomic<size_t> bytes_{0};
-  std::optional<ShardSet> hidden_;  // the unloaded data set, without a storage
+  std::optional<ShardSet> hidden_;  // Holds the unloaded data set if there is no storage.
   std::stop_source stop_load_;
   Thread loader_;
 };

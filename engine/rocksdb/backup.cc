@@ -49,7 +49,8 @@ absl::Status RequireAbsent(const std::string& dir) {
   const std::filesystem::path parent = std::filesystem::path(dir).parent_path();
   if (!parent.empty() && !std::filesystem::is_directory(parent, error))
     return Refused(dir, "cannot be created: its parent does not exist");
-  // Removing it would remove the link, and the files would go to another disk.
+  // Refuse a symbolic link. It would be replaced by a directory, and the files would not go to the
+  // disk that it points to.
   if (std::filesystem::is_symlink(dir, error))
     return Refused(dir, "is a symbolic link: name the directory itself");
   if (!std::filesystem::exists(dir, error) && !error) return absl::OkStatus();
@@ -74,7 +75,8 @@ absl::StatusOr<uint64_t> ReadPosition(const std::string& dir, BackupManifest& ma
   return superblock->snapshot_generation;
 }
 
-// A checksum of ours would only confirm damage that a table has already.
+// Verifies RocksDB's checksums if `path` is a table. The backup's own checksum cannot detect damage
+// that the table had before the backup.
 absl::Status CheckIfTable(const std::string& path) {
   if (!path.ends_with(".sst")) return absl::OkStatus();
   return schema::ToStatus(
@@ -156,7 +158,8 @@ absl::Status CopyAll(const BackupManifest& manifest, const RestoreRequest& reque
     const auto copied = CopyFile(request.backup_dir, to, file.name, limit, task);
     if (absl::Status s = CheckFile(request.backup_dir, file, copied); !s.ok()) return s;
   }
-  // The log of a backup that was made during writes may have a torn end.
+  // Create a file SYNCED that declares nothing as synced, so that opening may truncate the
+  // write-ahead log. The log of a backup that was made during writes may have a torn end.
   if (absl::Status s = SyncedMark::Create(to); !s.ok()) return s;
   if (absl::Status s = DropMeta(to, request.dropped_meta); !s.ok()) return s;
   return SyncDirectory(to);
@@ -164,7 +167,7 @@ absl::Status CopyAll(const BackupManifest& manifest, const RestoreRequest& reque
 
 }  // namespace
 
-// RocksDB makes it readable for all, so it works in a private folder.
+// RocksDB makes a checkpoint world-readable, so the checkpoint is built in a private folder.
 absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
   const std::string folder = dir + ".tmp";
   std::error_code error;
@@ -183,7 +186,7 @@ absl::Status CopyDatabase(const RocksDb& db, const std::string& dir) {
   const rocksdb::Status copied = checkpoint->CreateCheckpoint(copy);
   if (!copied.ok()) return schema::ToStatus(copied);
   std::filesystem::permissions(copy, std::filesystem::perms::owner_all, error);
-  // Not every file system has permissions, so only an error of this counts.
+  // Not every file system has permissions, so only an error of the rename is reported.
   std::filesystem::rename(copy, dir, error);
   return error ? Refused(dir, error.message()) : absl::OkStatus();
 }
@@ -203,8 +206,8 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db, const std::string
   const auto copied_generation = ReadPosition(dir, manifest);
   if (!copied_generation.ok()) return copied_generation.status();
   if (*copied_generation != before->snapshot_generation) {
-    // A snapshot was committed meanwhile. Its tables are not in the write-ahead
-    // log, so the copy may lack some of them.
+    // Start over, because a new snapshot was committed during the copy. Its tables bypass the
+    // write-ahead log, so the copy may lack some of them.
     std::move(remove).Invoke();
     return CreateBackup(db, backup_dir, labels, tasks, limit);
   }

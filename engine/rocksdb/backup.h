@@ -1,6 +1,5 @@
-// A backup: a directory with the files of a database as of one moment, and the
-// file BACKUP (backup_manifest.h). That is written last; without it a
-// directory is no backup.
+// A backup is a directory with the files of a database as of one moment, and the file BACKUP
+// (backup_manifest.h). BACKUP is written last, so a directory without it is not a complete backup.
 //
 // Tables are hard links where the file system allows it. Such a backup
 // takes little time, and no space until the database has rewritten the
@@ -39,9 +38,9 @@ absl::StatusOr<BackupManifest> CreateBackup(const RocksDb& db, const std::string
                                             const MetaMap& labels, TaskRegistry& tasks,
                                             const Limit& limit);
 
-// Reads every byte of the backup in `dir`.
-//   kFailedPrecondition  it is no backup, or unfinished, or of another format
-//   kDataLoss            it is damaged; the message names the file
+// Verifies the backup in `dir` by reading every byte of it.
+//   kFailedPrecondition  `dir` holds no backup, an unfinished one, or one of another format
+//   kDataLoss            the backup is damaged; the message names the file
 absl::StatusOr<BackupManifest> VerifyBackup(const std::string& dir, TaskRegistry& tasks,
                                             const Limit& limit);
 
@@ -57,9 +56,8 @@ struct RestoreRequest {
   std::vector<std::string> dropped_meta;
 };
 
-// Copies a backup to request.data_dir, where a node can open it: all of it,
-// durably, or nothing.
-// Errors as VerifyBackup's, and
+// Copies a backup to request.data_dir, where a node can open it. The copy is atomic and durable.
+// Returns the errors of VerifyBackup, and:
 //   kFailedPrecondition  the data_dir is not empty; a label differs
 //   kPermissionDenied    the data_dir cannot be written
 absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request, TaskRegistry& tasks,
@@ -71,8 +69,9 @@ absl::StatusOr<BackupManifest> RestoreBackup(const RestoreRequest& request, Task
 absl::Status CreateDataDir(const std::string& data_dir, const Limit& limit,
                            absl::FunctionRef<absl::Status(const std::string& scratch)> fill);
 
-// The first step of a backup: makes the new `dir` a checkpoint of `db` that only its owner can
-// read. It needs the name `dir`.tmp meanwhile. On the same volume the tables are hard links.
+// Creates `dir` as a RocksDB checkpoint of `db` that only its owner can read. This is the first
+// step of a backup. Uses `dir`.tmp as a temporary folder. On the same volume the tables are hard
+// links.
 absl::Status CopyDatabase(const RocksDb& db, const std::string& dir);
 
 }  // namespace vigil::engine

@@ -44,8 +44,8 @@ void BlobCursor::SeekToFirst() {
 void BlobCursor::SeekBefore(uint64_t index) {
   it_->SeekForPrev(PartKey(newest_, index, kLastPart));
   Settle(/*forward=*/false);
-  // If a generation begins above `index`, this is the last blob of an older one,
-  // which may do so, too.
+  // Keys sort by generation (files/schema.h) and then by index. So the seek may land on the last
+  // blob of an older generation, which may begin above `index`. Seek again within that generation.
   while (valid_ && blob_.first > index) {
     it_->SeekForPrev(PartKey(blob_.generation, index, kLastPart));
     Settle(/*forward=*/false);
@@ -61,20 +61,20 @@ void BlobCursor::SeekToHolder(uint64_t index) {
   }
 }
 
-// An iterator of RocksDB 7.8 forgets the error if it cannot enter the next table,
-// and goes on without the rest of that level (facebook/rocksdb#11782). The log
-// then seems to end, or shows a tail that a rewind has replaced. So a seek must
-// confirm where the steps have led.
+// After iterating, this function seeks again to check that it ended at the right blob. An iterator
+// of RocksDB 7.8 forgets the error if it cannot open the next table, and skips the rest of that
+// level (facebook/rocksdb#11782). The log would then seem to end early, or show an old tail that
+// was replaced after a failover.
 absl::Status BlobCursor::VisitFrom(uint64_t index, absl::FunctionRef<bool(const Blob&)> visit) {
   uint64_t last = index - 1;
-  std::optional<uint64_t> generation;  // of the blob that ends with `last`
+  std::optional<uint64_t> generation;  // Generation of the blob that ends with `last`.
   for (SeekToHolder(index); valid_; Next()) {
     if (generation && blob_.first <= last) return TableWasSkipped(last);
     last = blob_.last;
     generation = blob_.generation;
     if (!ReadParts() || !visit(blob_)) break;
   }
-  // Nothing has replaced a blob of the newest generation.
+  // Skip the check if `visit` stopped in the newest generation, which nothing can have replaced.
   if (!status_.ok() || (valid_ && generation == newest_)) return status_;
   SeekBefore(valid_ ? last : UINT64_MAX);
   if (!valid_) return status_;
@@ -92,7 +92,7 @@ bool BlobCursor::ReadParts() {
   const uint64_t size = *blob_.size_in_parts;
   const auto key = [&](uint64_t part) { return PartKey(blob_.generation, blob_.first, part); };
   std::string records;
-  // The size is not believed before the part is found that it needs last.
+  // The stored size may be damaged, so reserve memory only if the last part exists.
   it_->Seek(key((size - 1) / kPartBytes));
   if (it_->Valid() && it_->key() == key((size - 1) / kPartBytes)) records.reserve(size);
   for (uint64_t part = 0; records.size() < size; ++part) {
@@ -138,7 +138,7 @@ absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db, const Superblock& superb
 absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint, uint64_t bytes,
                                       uint64_t bytes_kept) {
   if (bytes <= bytes_kept) return 0;
-  const uint64_t oldest_byte = bytes - bytes_kept;  // to be kept
+  const uint64_t oldest_byte = bytes - bytes_kept;  // Offset of the oldest byte to keep.
   cursor.SeekToFirst();
   if (!cursor.status().ok()) return cursor.status();
   if (!cursor.Valid() || cursor.blob().offset > oldest_byte) return 0;

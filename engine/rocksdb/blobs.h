@@ -1,8 +1,8 @@
-// The blobs of the log in the database. Each flush writes one, with many
-// records.
+// Reads and writes the blobs of the log in the database. A blob holds the records of one flush.
 //
-// RocksDB copies what it is given twice, into a batch and into a memtable. So the records of a
-// large blob are written in parts, and its row follows them. Parts without that row mean nothing.
+// RocksDB copies each value twice, into a batch and into a memtable. So the records of a large blob
+// are written as several rows (parts), followed by the blob's own row. Parts without that final row
+// are ignored.
 #ifndef VIGIL_ENGINE_ROCKSDB_BLOBS_H_
 #define VIGIL_ENGINE_ROCKSDB_BLOBS_H_
 
@@ -22,39 +22,43 @@
 
 namespace vigil::engine {
 
-// A larger blob is stored in parts. RocksDB copies a row several times, in several threads, and
-// malloc keeps those buffers. Twice an ordinary blob. Parts of any other size can be read, too.
+// A blob larger than this is stored in parts, because RocksDB copies a row several times, in
+// several threads, and malloc keeps those buffers. The value is twice the size of an ordinary blob.
+// Readers accept parts of any size.
 inline constexpr size_t kPartBytes = 512 << 10;
 
 void PutBlob(const RocksDb& db, const Blob& blob, rocksdb::WriteBatch& batch);
 
-// Iterates over the blobs that the log had when `rows` was made: from the key `begin` up to the
-// generation `newest`.
+// Iterates over the blobs that the log had when `rows` was made, from the key `begin` up to the
+// generation `newest`. A generation is a key prefix, which grows when the log or its tail is
+// replaced.
 class BlobCursor {
  public:
   BlobCursor(std::unique_ptr<rocksdb::Iterator> rows, std::string begin, uint64_t newest);
-  // For a database that nobody writes to.
+  // REQUIRES: nobody writes to `db` while the cursor is in use.
   BlobCursor(const RocksDb& db, const Superblock& superblock)
       : BlobCursor(db.Iterate(db.log()), superblock.log_begin, superblock.log_generation) {}
 
-  // They move to: the oldest blob; the newest; the newest that begins at or
-  // before `index`; the one that holds `index` or, if none does, the next one.
+  // SeekToFirst() moves to the oldest blob, and SeekToLast() to the newest. SeekBefore() moves to
+  // the newest blob that begins at or before `index`. SeekToHolder() moves to the blob that holds
+  // `index` or, if none does, to the next blob.
   void SeekToFirst();
   void SeekToLast() { SeekBefore(UINT64_MAX); }
   void SeekBefore(uint64_t index);
   void SeekToHolder(uint64_t index);
 
-  // Calls visit(blob), with its records, from where SeekToHolder(index) leads, until it returns
-  // false or the log ends. What it saw may be believed only if the result is OK.
+  // Calls visit(blob) for each blob from SeekToHolder(index) on, with its records loaded, until
+  // `visit` returns false or the log ends. The visited blobs can be trusted only if the result is
+  // OK.
   absl::Status VisitFrom(uint64_t index, absl::FunctionRef<bool(const Blob&)> visit);
 
   // False at the end, and after an error.
   bool Valid() const { return valid_; }
-  // REQUIRES: Valid(). Good until the next move.
+  // Returns the current blob, which is valid until the cursor moves. REQUIRES: Valid().
   const Blob& blob() const { return blob_; }
-  // Gives blob() its records, if they are in parts. Returns Valid().
+  // Loads the records of blob(), if they are stored in parts. Returns Valid().
   bool ReadParts();
-  // kDataLoss: damaged, or not a blob.
+  // Returns kDataLoss if a row is damaged or is not a blob.
   const absl::Status& status() const { return status_; }
 
  private:
@@ -63,7 +67,7 @@ class BlobCursor {
   void Settle(bool forward);
 
   const uint64_t newest_;
-  const std::string begin_;  // of the rows of these blobs
+  const std::string begin_;  // Lower bound of the row keys that the cursor visits.
   const std::string end_;
   const std::unique_ptr<rocksdb::Iterator> it_;
   Blob blob_;
@@ -72,12 +76,12 @@ class BlobCursor {
   absl::Status status_;
 };
 
-// Where the log ends. For a database that nobody writes to.
+// Returns the last index of the log. REQUIRES: nobody writes to `db`.
 absl::StatusOr<uint64_t> LastIndexOf(const RocksDb& db, const Superblock& superblock);
 
-// Returns the first index of the oldest blob that must be kept, and moves the
-// cursor to it; 0: all blobs must. The newest `bytes_kept` of the log's `bytes`
-// are kept, and every record after `checkpoint`.
+// Returns the first index of the oldest blob that must be kept, and moves the cursor to that blob.
+// Returns 0 if all blobs must be kept. The log ends at the offset `bytes`. Its newest `bytes_kept`
+// bytes are kept, and so is every record after `checkpoint`.
 absl::StatusOr<uint64_t> OldestToKeep(BlobCursor& cursor, uint64_t checkpoint, uint64_t bytes,
                                       uint64_t bytes_kept);
 

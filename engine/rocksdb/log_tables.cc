@@ -8,7 +8,7 @@
 namespace vigil::engine {
 
 rocksdb::Status FlushLogBefore(const RocksDb& db, const std::string& end) {
-  // The dead part of a long log left level 0 long ago.
+  // Nothing is to do if the rows before `end` have already left level 0, as is usual in a long log.
   rocksdb::ColumnFamilyMetaData log;
   db->GetColumnFamilyMetaData(db.log(), &log);
   for (const rocksdb::LevelMetaData& level : log.levels) {
@@ -22,21 +22,21 @@ rocksdb::Status FlushLogBefore(const RocksDb& db, const std::string& end) {
 }
 
 void MergeSmallLogTables(const RocksDb& db) {
-  // So many small tables in a row are merged. A table is small if all of them together make no
-  // more than a usual one.
+  // The number of consecutive small tables that are merged. A table counts as small if this many of
+  // its size fit into one write buffer.
   constexpr size_t kSmallTables = 16;
   const uint64_t small_bytes = db->GetOptions(db.main()).write_buffer_size / kSmallTables;
   rocksdb::ColumnFamilyMetaData tables;
   db->GetColumnFamilyMetaData(db.log(), &tables);
   rocksdb::CompactionOptions options;
-  options.compression = rocksdb::kDisableCompressionOption;  // the family's
+  options.compression = rocksdb::kDisableCompressionOption;  // Use the column family's compression.
   for (const rocksdb::LevelMetaData& level : tables.levels) {
     std::vector<std::string> run;
     for (const rocksdb::SstFileMetaData& table : level.files) {
       run.push_back(table.name);
       if (table.size >= small_bytes) run.clear();
       if (run.size() < kSmallTables) continue;
-      // Refused if RocksDB is compacting one of them itself.
+      // RocksDB refuses this call if it is already compacting one of the tables, which is harmless.
       db->CompactFiles(options, db.log(), run, level.level).PermitUncheckedError();
       run.clear();
     }

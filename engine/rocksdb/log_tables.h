@@ -1,5 +1,5 @@
-// What RocksDB does not do by itself for the tables of the log. They do not overlap, so it moves
-// them to level 1 as they are, however small, and never looks at them again.
+// Maintenance of the log's tables that RocksDB does not do by itself. These tables do not overlap,
+// so RocksDB moves them to level 1 unchanged, however small they are, and never compacts them.
 #ifndef VIGIL_ENGINE_ROCKSDB_LOG_TABLES_H_
 #define VIGIL_ENGINE_ROCKSDB_LOG_TABLES_H_
 
@@ -10,11 +10,12 @@
 
 namespace vigil::engine {
 
-// Moves the log before the key `end` from memory and level 0 to where its tables can be deleted.
+// Moves the log before the key `end` out of the memtables and level 0, into a level where whole
+// tables can be deleted.
 rocksdb::Status FlushLogBefore(const RocksDb& db, const std::string& end);
 
-// Merges runs of small tables. Each opening and each backup leaves one. RocksDB itself reports an
-// error at the next write.
+// Merges runs of small tables. Each opening and each backup leaves a small table. If the merge
+// fails, RocksDB reports the error at the next write.
 void MergeSmallLogTables(const RocksDb& db);
 
 }  // namespace vigil::engine

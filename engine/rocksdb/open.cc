@@ -53,14 +53,16 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
   // Spreads the write-back, so that an fsync finds little left to do.
   options.wal_bytes_per_sync = 1 << 20;
   options.bytes_per_sync = 1 << 20;
-  // A restored backup must get a new identity, so that its stamps do not count
-  // (wal_stamps.h): the copy of a growing log may have a gap before them.
+  // Keep the database's id out of the manifest, so that a restored backup gets a new id. The notes
+  // in its write-ahead log on how much was synced (wal_stamps.h) are then ignored. They may be
+  // wrong for a copy of a log that was still growing.
   options.write_dbid_to_manifest = false;
   options.max_background_jobs = 2;
-  // A long log has thousands of tables, and the descriptors are the
-  // application's, of which it often has only 1,024.
+  // Limit the open tables. A long log has thousands, and they share the file descriptors of the
+  // application, which often has only 1,024.
   options.max_open_files = 64;
-  options.table_cache_numshardbits = 2;  // each shard has a limit of its own
+  // Few shards, because each has its own limit of open files.
+  options.table_cache_numshardbits = 2;
   options.avoid_unnecessary_blocking_io = true;
   // No info log: on a full disk, RocksDB's file for it trips an assertion,
   // which ends the process. Errors come back as a status anyway.
@@ -71,22 +73,23 @@ rocksdb::DBOptions DatabaseOptions(WALRecoveryMode mode, rocksdb::Env* env) {
 }
 
 rocksdb::ColumnFamilyOptions LogFamily(rocksdb::ColumnFamilyOptions log, int pieces_max) {
-  // The same memory in more and smaller memtables. With two, appending to the log
-  // stops when one flush is late, and with it a replica's stream. A short flush
-  // also takes the core from other threads for less time.
+  // Split the same memory into more and smaller memtables. With only two, one late flush would
+  // stall appends to the log, and with them a replica's stream. A short flush also takes the core
+  // from other threads for less time.
   constexpr int kPieces = 4;
   log.write_buffer_size /= kPieces;
   log.max_write_buffer_number = pieces_max;
   log.level0_slowdown_writes_trigger *= kPieces;
   log.level0_stop_writes_trigger *= kPieces;
-  // Its tables do not overlap. They move to level 1 at once, where they can
-  // be deleted, and stay there.
+  // The log's tables do not overlap. They move to level 1 at once, where they can be deleted whole,
+  // and stay there.
   log.level0_file_num_compaction_trigger = 1;
   log.max_bytes_for_level_base = uint64_t{1} << 44;
   return log;
 }
 
-// Its tables are ingested, and deleted whole (snapshot_tables.h).
+// Returns the options of the snapshot's column family. It needs no compactions, because its tables
+// are ingested and deleted whole (snapshot_tables.h).
 rocksdb::ColumnFamilyOptions StateFamily(rocksdb::ColumnFamilyOptions state) {
   state.disable_auto_compactions = true;
   state.target_file_size_base = 4 * state.write_buffer_size;
@@ -97,7 +100,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> Families(const RocksDbOptions& opti
                                                       uint64_t unit) {
   rocksdb::ColumnFamilyOptions all = PinnedFamilyOptions();
   all.write_buffer_size = std::min<uint64_t>(options.write_buffer_bytes, unit);
-  // A compaction has its input and its output on disk at once.
+  // Keep compactions small, because each has its input and its output on disk at the same time.
   all.target_file_size_base = unit;
   all.max_compaction_bytes = 4 * unit;
   return {{rocksdb::kDefaultColumnFamilyName, all},
@@ -134,7 +137,8 @@ struct Opened {
   std::unique_ptr<RocksDb> db = {};
 };
 
-// `main_only` leaves out the log and the snapshot. REQUIRES: then `read_only`.
+// `main_only` opens only the default column family, without the log and the snapshot.
+// REQUIRES: `read_only` is true if `main_only` is.
 Opened OpenWith(const std::string& dir, const RocksDbOptions& options, WALRecoveryMode mode,
                 bool read_only, bool main_only = false) {
   const auto size_errors = std::make_shared<SizeErrors>(FileSystemOf(options));
@@ -145,16 +149,17 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options, WALRecove
   auto env = std::make_unique<RocksDbJobs>(files);
   rocksdb::DBOptions how = DatabaseOptions(mode, env.get());
   how.listeners.push_back(tables->listener());
-  // What the database has on disk beside its live rows is bounded in units of the
-  // volume, here and in Families(). DiskBudget does the rest.
+  // The disk overhead beyond the live rows is bounded in units of the volume (files/volume.h), here
+  // and in Families(). DiskBudget bounds the live rows.
   const uint64_t unit = VolumeUnitBytes(dir);
-  // Also bounds the time of opening, which reads it again.
+  // This limit also bounds the time to open the database, which replays the write-ahead log.
   how.max_total_wal_size = unit + unit / 2;
   how.max_manifest_file_size = unit / 4;
-  // Each thread that writes a file has such a buffer, and malloc keeps it for that thread.
+  // Keep the file buffer small: each thread that writes a file has one, and malloc retains it.
   how.writable_file_max_buffer_size =
       std::clamp<size_t>(options.write_buffer_bytes / 16, 256 << 10, 1 << 20);
-  how.allow_fallocate = false;  // a whole write buffer for each log
+  // Disable preallocation, which would take a whole write buffer of disk space for each log file.
+  how.allow_fallocate = false;
   auto families = Families(options, unit);
   if (main_only) families.resize(1);
 
@@ -168,7 +173,7 @@ Opened OpenWith(const std::string& dir, const RocksDbOptions& options, WALRecove
   if (!status.ok()) return {status};
   auto opened = std::make_unique<RocksDb>(std::move(files), std::move(env), std::move(db),
                                           std::move(handles));
-  // WalFiles hides a failed write of the log from RocksDB.
+  // Check for a failed write of the write-ahead log, which WalFiles hides from RocksDB.
   if (const absl::Status failure = opened->wal_files().failure(); !failure.ok())
     return {rocksdb::Status::IOError(std::string(failure.message()))};
   return {status, std::move(opened)};
@@ -188,8 +193,8 @@ absl::Status CannotOpen(const std::string& dir, const rocksdb::Status& s) {
       absl::StrCat("data_dir '", dir, "' cannot be opened: ", s.ToString()));
 }
 
-// Refuses tables of a newer RocksDB, such as version 0.4 wrote with RocksDB's defaults. RocksDB opens
-// a table only when it needs it, so all are checked here.
+// Refuses tables in the format of a newer RocksDB. Vigil 0.4 may have written them, because it used
+// RocksDB's defaults. RocksDB opens a table only when it needs it, so all tables are checked here.
 absl::Status CheckTableFormats(const std::string& dir) {
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
@@ -227,8 +232,8 @@ absl::Status CheckFormatName(const std::string& dir, const std::string& format) 
                    "`vigil-cli upgrade finish`. If this is a backup, restore it with 0.4"));
 }
 
-// By one of RocksDB's tools, or from another machine. RocksDB reports its held
-// lock only in the text of its error, so the lock itself is tried.
+// Returns true if one of RocksDB's tools, or another machine, has the database open. RocksDB
+// reports a held lock only in the text of its error, so this function tries the lock itself.
 bool IsInUse(const std::string& dir) {
   rocksdb::Env* env = rocksdb::Env::Default();
   rocksdb::FileLock* lock = nullptr;
@@ -239,13 +244,14 @@ bool IsInUse(const std::string& dir) {
   return false;
 }
 
-// Whether a file system has that name in its root by itself: ext4, and those with
-// snapshots.
+// Returns true if a file system may create `name` in its root by itself, as ext4 and file systems
+// with snapshots do.
 bool IsOfVolume(const std::string& name) {
   return name == "lost+found" || name == ".snapshot" || name == ".snapshots" || name == ".zfs";
 }
 
-// For files that were copied here, and LOCK, which RocksDB creates in its own way.
+// Fixes the permissions of files that PrivateFiles has not created: files that were copied into
+// `dir`, and LOCK, which RocksDB creates in its own way.
 absl::Status MakeOurFilesPrivate(const std::string& dir) {
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
@@ -274,18 +280,19 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   }
   if (!has("CURRENT")) {
     bool has_data = false;
-    // Only our own files were set aside.
+    // Tolerate unknown files if an earlier repair has left its folder of damaged files. That folder
+    // shows that the directory is a node's, and the repair moved only the node's own files.
     const bool was_ours = std::ranges::any_of(*names, IsDamagedFolder);
     for (const std::string& name : *names) {
       if (IsOfVolume(name) || name == kOwnerLockFile || name == kOwnerSocketFile ||
           name == kJournalFolder || name.starts_with(kHostLogFile))
         continue;
       if (!IsOurFile(name) && !was_ours) return Foreign(dir, "there is a file " + name);
-      // These exist only after CURRENT does.
+      // These files are created only after CURRENT, so they show that CURRENT was lost.
       has_data = has_data || name.ends_with(".log") || name.ends_with(".sst") ||
                  name == SyncedMark::kFileName;
     }
-    // RocksDB would begin a new database and delete the old one's files.
+    // Report data without CURRENT as damage. RocksDB would begin a new database and delete them.
     return has_data ? DirectoryDamaged(dir, "the file CURRENT is missing") : absl::OkStatus();
   }
   std::vector<std::string> families;
@@ -293,7 +300,7 @@ absl::Status CheckOwner(const std::string& dir, const RocksDbOptions& given) {
   const rocksdb::DBOptions options =
       DatabaseOptions(WALRecoveryMode::kPointInTimeRecovery, env.get());
   if (!rocksdb::DB::ListColumnFamilies(options, dir, &families).ok()) {
-    return absl::OkStatus();  // opening it will say what is wrong
+    return absl::OkStatus();  // Opening the database will report the error.
   }
   for (const std::string& family : families) {
     if (family != rocksdb::kDefaultColumnFamilyName && family != schema::kLogFamily &&
@@ -328,8 +335,8 @@ absl::Status CheckFormatIsKnown(const std::string& dir, const RocksDbOptions& op
   return options.check_meta(superblock->meta);
 }
 
-// Checks that everything that was synced is readable: up to the mark, and up to
-// `stamped`.
+// Checks that everything that was synced is readable: up to the sequence number in the file SYNCED,
+// and up to `stamped`, the highest sync stamp in the log (wal_stamps.h).
 absl::Status CheckSynced(const std::string& dir, const RocksDb& db, uint64_t stamped = 0) {
   const uint64_t there = db->GetLatestSequenceNumber();
   const uint64_t synced =
@@ -364,7 +371,7 @@ absl::Status CheckFormat(const std::string& dir, RocksDb& db) {
   const rocksdb::Status got = db->Get(rocksdb::ReadOptions(), db.main(), schema::kFormat, &format);
   if (got.ok()) return CheckFormatName(dir, format);
   if (!got.IsNotFound()) return CannotOpen(dir, got);
-  // A new database has never been synced, and has no rows.
+  // Only a new database may lack the format row. If anything was synced or stored, report damage.
   if (SyncedMark::Read(dir) != SyncedMark::Value{} || !IsEmpty(db.get(), db.log()) ||
       ReadSuperblock(db).ok())
     return DirectoryDamaged(dir, "the row that names its format is missing");
@@ -392,8 +399,8 @@ rocksdb::Status RocksDb::DeleteTables(rocksdb::ColumnFamilyHandle* family, const
   const rocksdb::Slice from(begin), to(end);
   const rocksdb::Status deleted =
       rocksdb::DeleteFilesInRange(get(), family, &from, &to, /*include_end=*/false);
-  // RocksDB does this after every other failure of its manifest, and asserts it
-  // when it recovers from a full disk.
+  // After a failure, disable file deletions, as RocksDB does after every other failure of its
+  // manifest. It asserts that they are disabled when it recovers from a full disk.
   if (!deleted.ok()) db_->DisableFileDeletions().PermitUncheckedError();
   return deleted;
 }
@@ -424,10 +431,9 @@ absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(const std::string& dir,
     if (!IsShortage(opened.status) && IsInUse(dir)) return DirectoryInUse(dir);
     return CannotOpen(dir, opened.status);
   }
-  // Checked also without a break: a log may end early, or be missing
-  // altogether.
+  // This check is needed even if no log is broken: a log may end early, or be missing altogether.
   if (absl::Status s = CheckSynced(dir, *opened.db); !s.ok()) return s;
-  // Before the first write to the new log, which a power cut may tear.
+  // The file SYNCED must exist before the first write to the new log, which a power cut may tear.
   if (absl::Status s = SyncedMark::Create(dir); !s.ok()) return s;
   if (absl::Status s = CheckFormat(dir, *opened.db); !s.ok()) return s;
   if (absl::Status s = MakeOurFilesPrivate(dir); !s.ok()) return s;

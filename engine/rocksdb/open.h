@@ -1,11 +1,11 @@
 // Opens the database of one node: checks the directory, and decides whether a
 // broken write-ahead log has a torn end or is damaged.
 //
-// RocksDB must be told in advance what to do with a broken log. So it is
-// first told to accept none. If it finds one, the database is opened
-// read-only, to see what a cut at the break would leave. The end is cut off
-// only if that is no less than what was synced (SyncedMark, which holds a
-// RocksDB sequence number). If the mark is lost, nothing is cut off.
+// RocksDB must be told in advance what to do with a broken log. So the first attempt accepts no
+// broken log. If that attempt fails, the database is opened read-only, to see what would remain if
+// the log were truncated at the break. The log is truncated only if everything that was synced
+// remains. The file SYNCED (SyncedMark) holds the last synced RocksDB sequence number. If that file
+// is lost, nothing is truncated.
 #ifndef VIGIL_ENGINE_ROCKSDB_OPEN_H_
 #define VIGIL_ENGINE_ROCKSDB_OPEN_H_
 
@@ -29,15 +29,15 @@ namespace vigil::engine {
 
 // Options that only tests change, or that OpenRocksDbStorage sets.
 struct RocksDbOptions {
-  // Null: RocksDB's default.
+  // If null, RocksDB's default file system is used.
   std::shared_ptr<rocksdb::FileSystem> file_system;
   // A column family collects up to this much in memory before it writes a table,
   // but no more than a unit of the volume (files/volume.h).
   size_t write_buffer_bytes = 32 << 20;
   Logger logger = {};  // reports a torn end of the log that is cut off
-  // Where operations on files wait. Null: they do not.
+  // Makes file operations wait and retry while space or descriptors are short. If null, they fail.
   std::shared_ptr<Shortage> shortage = {};
-  // How many pieces of the log may be in memory; four make a write buffer.
+  // The maximum number of memtables of the log. Each is a quarter of a write buffer.
   int log_pieces_max = 8;
   MetaCheck check_meta = nullptr;
 };
@@ -68,11 +68,11 @@ class RocksDb {
   std::unique_ptr<rocksdb::Iterator> Iterate(
       rocksdb::ColumnFamilyHandle* family,
       rocksdb::ReadOptions options = rocksdb::ReadOptions()) const {
-    options.fill_cache = false;  // everything is read once
+    options.fill_cache = false;  // Each row is read only once.
     return std::unique_ptr<rocksdb::Iterator>(db_->NewIterator(options, family));
   }
 
-  // For a database that has no RocksDbWriter yet.
+  // Writes and syncs `batch`. Use it only while the database has no RocksDbWriter.
   rocksdb::Status WriteDurably(rocksdb::WriteBatch& batch);
   // Deletes the tables that lie wholly in a range of keys, unless they are in level 0.
   rocksdb::Status DeleteTables(rocksdb::ColumnFamilyHandle* family, const std::string& begin,
@@ -85,14 +85,14 @@ class RocksDb {
   const std::vector<rocksdb::ColumnFamilyHandle*> families_;
 };
 
-// Errors as OpenRocksDbStorage(). Writes the format into a new database. It never
-// converts a database.
+// Opens or creates the database in `dir`. Writes the format version into a new database, and never
+// converts an existing one. Returns the same errors as OpenRocksDbStorage().
 // REQUIRES: the caller holds the DirectoryLock of `dir`.
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDb(const std::string& dir,
                                                      const RocksDbOptions& options);
 
-// Opens a database without changing anything; a torn end of the log is ignored.
-// For a directory that no node has open.
+// Opens a database without changing anything. A torn end of the log is ignored.
+// REQUIRES: no node has the directory open.
 absl::StatusOr<std::unique_ptr<RocksDb>> OpenRocksDbReadOnly(const std::string& dir);
 
 }  // namespace vigil::engine

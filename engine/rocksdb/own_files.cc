@@ -17,13 +17,14 @@
 namespace vigil::engine {
 namespace {
 
-// Without CURRENT the rest is never opened, and with SYNCED it is not taken for a new directory.
+// Gives the order in which files are moved. CURRENT goes first, so that a half-moved database is
+// never opened. SYNCED goes last, so that the rest is not mistaken for a new directory.
 int RankOf(const std::string& name) {
   return name == "CURRENT" ? 0 : name == SyncedMark::kFileName ? 2 : 1;
 }
 
 bool IsPresent(const std::string& path) {
-  std::error_code unknown;  // a later rename fails, with its own error
+  std::error_code unknown;  // Ignored: a later rename reports the problem.
   return std::filesystem::exists(path, unknown);
 }
 
@@ -64,12 +65,12 @@ absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir) {
   const std::string filling = dir + "/" + schema::kDamagedFolderTmp;
   absl::Status moved;
   if (IsPresent(folder)) moved = NumberFolder(dir, folder);
-  // A move that was cut short goes on, unless its folder has the files of another database.
+  // Continue an interrupted move, unless its folder holds the files of another database.
   if (std::ranges::any_of(*names, [&](const std::string& name) {
         return name != "LOCK" && IsPresent(filling + "/" + name);
       }))
     moved.Update(NumberFolder(dir, filling));
-  std::error_code error;  // a rename fails, with its own
+  std::error_code error;  // Ignored: the renames below report the problem.
   std::filesystem::create_directory(filling, dir, error);
   for (const std::string& name : *names) {
     if (moved.ok()) moved = RenameDurably(dir + "/" + name, filling + "/" + name);

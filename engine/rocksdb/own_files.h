@@ -1,4 +1,4 @@
-// The files that a storage has in its directory, and what becomes of them if they cannot be opened.
+// Recognises the files of a storage in its directory, and moves them aside if they are damaged.
 #ifndef VIGIL_ENGINE_ROCKSDB_OWN_FILES_H_
 #define VIGIL_ENGINE_ROCKSDB_OWN_FILES_H_
 
@@ -12,24 +12,25 @@
 
 namespace vigil::engine {
 
-// Whether a storage makes files of that name. They may be there before CURRENT is.
+// Returns true if a storage creates files of this name. Such files may exist before RocksDB's file
+// CURRENT does.
 bool IsOurFile(const std::string& name);
 
 // Whether a storage keeps damaged files in a folder of that name.
 bool IsDamagedFolder(const std::string& name);
 
-// Moves the storage's files in `dir` into its folder `damaged`. `dir` itself may be a mount point.
-// Afterwards `dir` opens as an empty directory. After a crash it is empty or still damaged, and
-// the next call goes on. Returns the folder.
+// Moves the storage's files in `dir` into the subfolder `damaged`, and returns that folder. `dir`
+// itself is not renamed, because it may be a mount point. Afterwards `dir` opens as an empty
+// directory. After a crash it is empty or still damaged, and the next call continues the move.
 //
-// The folder of an earlier repair becomes `damaged.1`, or gets the next free number. It is not
-// removed, because damaged files cannot tell whether they were its complete replacement.
-// Errors: as DirectoryLock::Acquire; kInternal.
+// The folder of an earlier repair is renamed to `damaged.1`, or gets the next free number. It is
+// not removed, because the damaged files do not show whether that earlier repair was completed.
+// Errors: those of DirectoryLock::Acquire, and kInternal.
 absl::StatusOr<std::string> SetDamagedFilesAside(const std::string& dir);
 
 // DamagedFolders: the folders in which a storage keeps its files from before a repair. They stay
-// for the operator while there is room, and are never removed before their replacement is
-// complete. `meta` is always the storage's present named values.
+// for the operator while there is room, and are never removed before their replacement is complete.
+// `meta` is the storage's current metadata, which show whether it is complete.
 //
 // Thread-compatible.
 class DamagedFolders {
@@ -38,15 +39,16 @@ class DamagedFolders {
       : dir_(std::move(dir)), logger_(std::move(logger)) {}
 
   void set_judge(RepairJudge judge) { judge_ = judge; }
-  // Meanwhile the named values still describe the damaged data.
+  // Set while replacement data are being written. Until they are committed, the metadata still
+  // describe the damaged data.
   void set_replacement_is_staged(bool staged) { staged_ = staged; }
 
   bool empty() const { return Paths().empty(); }
   bool AreReplaced(const MetaMap& meta) const {
     return !staged_ && judge_ != nullptr && judge_(meta);
   }
-  // Logs each folder with `reason`. Returns whether any was removed.
-  // REQUIRES: AreReplaced(), by named values that are synced.
+  // Removes the folders, and logs each removal with `reason`. Returns true if any was removed.
+  // REQUIRES: AreReplaced() is true for metadata that have been synced.
   bool Remove(const std::string& reason);
 
  private:

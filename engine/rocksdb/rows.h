@@ -23,7 +23,7 @@ struct Blob {
   uint64_t generation = 0;
   uint64_t first = 0;
   uint64_t last = 0;
-  uint64_t offset = 0;  // bytes of the log's blobs before this one
+  uint64_t offset = 0;  // Total size of all earlier blobs of the log.
   std::string_view records;
   // If set, the records are not in this row, but in the parts before it.
   std::optional<uint64_t> size_in_parts = std::nullopt;
@@ -45,7 +45,7 @@ inline bool IsPart(rocksdb::Slice key) {
          schema::TakeU64(key).value_or(schema::kLastPart) != schema::kLastPart;
 }
 
-// Does not check the records. kDataLoss: not a blob.
+// Decodes a row without checking its records. Returns kDataLoss if the row is not a blob.
 inline absl::StatusOr<Blob> DecodeBlob(rocksdb::Slice key, rocksdb::Slice value) {
   const auto generation = schema::TakeU64(key);
   const auto first = schema::TakeU64(key);

@@ -19,7 +19,7 @@ constexpr size_t kReadaheadBytes = 2 << 20;
 
 rocksdb::Options SnapshotTableOptions(const RocksDb& db) {
   rocksdb::Options options = db->GetOptions(db.state());
-  // The index of an open table is in memory, and has an entry for each block.
+  // Use large blocks, because the index of an open table is in memory and has an entry per block.
   rocksdb::BlockBasedTableOptions blocks = PinnedTableOptions();
   blocks.block_size = 128 << 10;
   blocks.no_block_cache = true;
@@ -49,8 +49,8 @@ rocksdb::Status DeleteSnapshotRows(RocksDb& db, const std::string& begin, const 
   };
   if (!has_any()) return rocksdb::Status::OK();
   if (rocksdb::Status s = db.DeleteTables(db.state(), begin, end); !s.ok() || !has_any()) return s;
-  // A directory that version 0.4 has converted may still have its former rows. They may be in
-  // level 0, or share a table with live rows.
+  // Some rows remain, so remove them with a range deletion and a compaction. In a directory that
+  // version 0.4 has converted, old rows may be in level 0, or share a table with live rows.
   db.jobs().Begin();
   if (rocksdb::Status s = db->DeleteRange({}, db.state(), begin, end); !s.ok()) return s;
   rocksdb::CompactRangeOptions options;
@@ -72,7 +72,8 @@ SnapshotWriter::~SnapshotWriter() {
 rocksdb::Status SnapshotWriter::Add(std::string_view blob) {
   if (!table_) {
     rocksdb::EnvOptions writing(options_);
-    writing.use_direct_writes = true;  // it is not read before a restart
+    // The table is not read before a restart, so bypass the cache.
+    writing.use_direct_writes = true;
     table_.emplace(writing, options_, /*column_family=*/nullptr,
                    /*invalidate_page_cache=*/false);
     paths_.push_back(
@@ -96,7 +97,8 @@ rocksdb::Status SnapshotWriter::Ingest() {
   rocksdb::IngestExternalFileOptions how = PinnedIngestOptions();
   how.move_files = true;
   how.snapshot_consistency = false;
-  // Both would need a sequence number.
+  // Fail if the tables overlap existing rows. Either fallback would use up a sequence number, which
+  // breaks the invariant in snapshot_tables.h.
   how.allow_global_seqno = false;
   how.allow_blocking_flush = false;
   return db_->IngestExternalFile(db_.state(), paths_, how);

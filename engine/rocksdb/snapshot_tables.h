@@ -27,7 +27,9 @@
 
 namespace vigil::engine {
 
-// Thread-safety: thread-compatible. Lifetime: `db` outlives it.
+// Writes the blobs of one snapshot to table files.
+//
+// Thread-safety: thread-compatible. Lifetime: `db` must outlive the writer.
 class SnapshotWriter {
  public:
   // REQUIRES: no snapshot has ever had `generation`.
@@ -38,8 +40,8 @@ class SnapshotWriter {
   SnapshotWriter& operator=(const SnapshotWriter&) = delete;
 
   rocksdb::Status Add(std::string_view blob);
-  // Makes all blobs a durable part of the database. In one step, because RocksDB stops all writes
-  // while it records new tables.
+  // Makes all blobs a durable part of the database. All files are ingested in one step, because
+  // RocksDB stops all writes while it records new tables.
   rocksdb::Status Ingest();
   const SnapshotSums& sums() const { return sums_; }
 
@@ -52,11 +54,12 @@ class SnapshotWriter {
   const rocksdb::Options options_;
   SnapshotSums sums_;
   std::vector<std::string> paths_;
-  std::optional<rocksdb::SstFileWriter> table_;  // of the last path, until it is finished
+  // Writes the last file of paths_, until that file is finished.
+  std::optional<rocksdb::SstFileWriter> table_;
 };
 
-// Calls visit(blob) for the blobs from number `begin` to before `end`, until it fails.
-// kDataLoss: one is damaged or missing.
+// Calls visit(blob) for the blobs numbered [begin, end), and stops at its first error. Returns
+// kDataLoss if a blob is damaged or missing.
 absl::Status ReadSnapshot(const RocksDb& db, uint64_t generation, uint64_t begin, uint64_t end,
                           absl::FunctionRef<absl::Status(std::string_view)> visit);
 

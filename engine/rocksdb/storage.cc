@@ -42,7 +42,8 @@ void SetMeta(const MetaMap& values, Superblock& superblock) {
 // The log and the superblock go through RocksDB's one write-ahead log, so whatever a crash leaves
 // is a prefix of their writes: no superblock names a snapshot that is ahead of the log. (When
 // RocksDB writes a memtable to a file, it first syncs the older write-ahead logs, for the same
-// reason.) The tables of a snapshot do not; they are durable before a superblock names them.
+// reason.) The tables of a snapshot bypass the write-ahead log. They are made durable before a
+// superblock names them.
 class RocksDbStorage final : public Storage {
  public:
   RocksDbStorage(const std::string& dir, DirectoryLock lock, std::unique_ptr<RocksDb> db,
@@ -77,14 +78,15 @@ class RocksDbStorage final : public Storage {
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) override {
     absl::StatusOr<LogSlice> read = log_.Read(from, bytes_max);
     if (read.ok() || absl::IsOutOfRange(read.status())) return read;
-    // A damaged record needs no advice, because a full sync replaces it.
+    // Unlike Explain(), give the operator no advice: a full sync replaces a damaged record.
     return absl::Status(read.status().code(),
                         absl::StrCat("data_dir '", dir_, "': ", read.status().message()));
   }
   absl::Status TrimLog(uint64_t bytes_kept) override { return log_.Trim(bytes_kept); }
   StorageRoom MeasureRoom() override;
   bool IsLow() const override {
-    // A write may begin a file. The others are for what the process opens meanwhile.
+    // The storage counts as low with fewer free file descriptors than this. A write may need one
+    // for a new file, and the rest is a margin for other files that the process opens meanwhile.
     constexpr size_t kDescriptorsMin = 8;
     return volume_.FreeBytes() < 0 || FreeDescriptors(kDescriptorsMin) < kDescriptorsMin;
   }
@@ -93,7 +95,8 @@ class RocksDbStorage final : public Storage {
                       const Limit& limit) override;
   absl::Status KeepAsDamaged() override;
   bool RemoveDamaged() override {
-    // The superblock may be ahead of the disk, so it is synced after it was judged.
+    // The superblock that shows the repair as complete may not be durable yet, so sync it before
+    // the old files are removed.
     return !damaged_.empty() && damaged_.AreReplaced(writer_.superblock()->meta) &&
            writer_.Sync().ok() && damaged_.Remove("space is short");
   }
@@ -104,7 +107,7 @@ class RocksDbStorage final : public Storage {
   }
   bool HasFailureMark() const override { return lock_.MayHaveFile(schema::kFailureMarkFile); }
   void Halt() override {
-    db_->jobs().Begin();  // a job that is held back would be waited for
+    db_->jobs().Begin();  // Otherwise the next call would wait for a compaction that is held back.
     rocksdb::CancelAllBackgroundWork(db_->get(), /*wait=*/true);
     MutexLock lock(halted_mu_);
     halted_ = true;
@@ -129,7 +132,8 @@ class RocksDbStorage final : public Storage {
   }
 
  private:
-  // Drops what is staged. Synced, so that no generation is ever used twice.
+  // Drops any staged data, and returns a new generation. The counter is synced, so that no
+  // generation is ever used twice.
   absl::StatusOr<uint64_t> BeginGeneration();
   absl::Status CheckRoomToStage(size_t bytes) {
     const absl::Status room = volume_.CheckRoom(bytes);
@@ -151,14 +155,14 @@ class RocksDbStorage final : public Storage {
   StoredLog log_{*db_, writer_};
   DamagedFolders damaged_;
 
-  // The snapshot that is being staged, if there are tables.
+  // The snapshot that is being staged. These fields are meaningful only while tables_ is set.
   std::optional<SnapshotWriter> tables_;
   uint64_t staged_generation_ = 0;
   StoredSnapshot staged_;
   std::atomic<uint64_t> staged_bytes_{0};
 
-  // The application may ask for the size until the process is gone, but exit()
-  // destroys RocksDB's table of properties.
+  // After Halt(), size() no longer asks RocksDB. The application may call size() until the process
+  // is gone, but exit() destroys RocksDB's table of properties.
   mutable Mutex halted_mu_;
   bool halted_ ABSL_GUARDED_BY(halted_mu_) = false;
 };
@@ -190,7 +194,7 @@ StorageSize RocksDbStorage::size() const {
   uint64_t memtables = 0, readers = 0, cache = 0;
   (*db_)->GetAggregatedIntProperty(Properties::kSizeAllMemTables, &memtables);
   (*db_)->GetAggregatedIntProperty(Properties::kEstimateTableReadersMem, &readers);
-  // All families share one cache of blocks.
+  // Do not sum this over the column families, because they share one block cache.
   (*db_)->GetIntProperty(Properties::kBlockCacheUsage, &cache);
   return {.log_bytes = log_.bytes(), .memory_bytes = memtables + readers + cache};
 }
@@ -216,7 +220,8 @@ absl::Status RocksDbStorage::LoadLog(absl::FunctionRef<absl::Status(const LogSli
 absl::Status RocksDbStorage::Backup(const std::string& dir, const MetaMap& labels,
                                     TaskRegistry& tasks, const Limit& limit) {
   if (absl::Status failed = writer_.failure(); !failed.ok()) return failed;
-  // It begins by writing tables, and would wait for that beyond its limit.
+  // Fail at once while writes are blocked for lack of space or descriptors. A backup begins with a
+  // flush, which would block beyond `limit`.
   if (shortage_->blocked()) {
     if (absl::Status lack = shortage_->status(); !lack.ok()) return lack;
   }
@@ -226,14 +231,15 @@ absl::Status RocksDbStorage::Backup(const std::string& dir, const MetaMap& label
 
 absl::Status RocksDbStorage::KeepAsDamaged() {
   const std::string folder = absl::StrCat(dir_, "/", schema::kDamagedFolder);
-  // BeginStaging has synced the superblock.
+  // Never remove the files of an earlier repair that is incomplete. The superblock that shows this
+  // needs no sync here, because BeginStaging has synced it.
   if (!damaged_.empty() && !damaged_.AreReplaced(writer_.superblock()->meta)) {
     return absl::FailedPreconditionError(
         "the files of an earlier repair are kept instead, because that repair is not complete");
   }
-  // If that fails, the copy fails with its own error.
+  // If the removal fails, CopyDatabase() below reports an error.
   damaged_.Remove("another repair begins");
-  // For the full sync, and for the checkpoint after it.
+  // Keep a copy only if there is room for the full sync, and for the checkpoint after it.
   if (volume_.FreeBytes() < 2 * static_cast<int64_t>(snapshot().sums.bytes + log_.replay_bytes()))
     return absl::ResourceExhaustedError("its volume is too full");
   damaged_.set_replacement_is_staged(true);
@@ -283,11 +289,11 @@ absl::Status RocksDbStorage::IngestSnapshot(uint64_t end_index) {
   return writer_.Keep(tables_->Ingest());
 }
 
-// After a synced commit. Otherwise a power cut could bring back the old superblock, but not
-// the tables that it names.
+// REQUIRES: the new superblock is synced. Otherwise a power cut could bring back the old
+// superblock, but not the tables that it names.
 void RocksDbStorage::DeleteOldSnapshot() {
-  DropStaging().IgnoreError();  // nothing is left to write
-  // The next write reports a failure.
+  DropStaging().IgnoreError();  // Cannot fail, because it has nothing left to write.
+  // If the deletion fails, the next write reports the error.
   writer_.Keep(DeleteOtherSnapshots(dir_, *db_, *writer_.superblock())).IgnoreError();
 }
 
@@ -309,8 +315,9 @@ absl::Status RocksDbStorage::CommitStaging(const MetaMap& meta) {
   return committed;
 }
 
-// Checks what RocksDB cannot: it opens without its oldest write-ahead log, or with a manifest that
-// is cut short. Recovery finds gaps in the snapshot and in the log after it.
+// Compares the database with the file SYNCED, to find losses that RocksDB misses: RocksDB opens
+// even without its oldest write-ahead log, or with a truncated manifest. Gaps in the snapshot and
+// in the log after it are found later, by recovery.
 absl::Status CheckAgainstMark(const std::string& dir, const SyncedMark::Content& found) {
   const SyncedMark::Content synced = SyncedMark::Read(dir).value_or(SyncedMark::Value{}).content;
   if (found >= synced) return absl::OkStatus();
@@ -327,12 +334,12 @@ absl::StatusOr<std::unique_ptr<Storage>> OpenRocksDbStorage(const std::string& d
                                                             MetaCheck check_meta) {
   RocksDbOptions options{.logger = logger, .check_meta = check_meta};
   if (max_memory != 0) {
-    // The log has up to two write buffers. Below the minimum, RocksDB
-    // would spend its time on small tables.
+    // Scale the write buffer with max_memory, since the log uses up to two buffers. Below this
+    // minimum, RocksDB would spend its time on small tables.
     constexpr size_t kWriteBufferBytesMin = 4 << 20;
     options.write_buffer_bytes =
         std::min(options.write_buffer_bytes, std::max(max_memory / 64, kWriteBufferBytesMin));
-    // A piece holds at least one record, however large.
+    // Allow fewer memtables when memory is tight: each holds at least one record, however large.
     if (options.write_buffer_bytes == kWriteBufferBytesMin) options.log_pieces_max = 3;
   }
   return OpenRocksDbStorage(dir, options);

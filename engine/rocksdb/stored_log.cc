@@ -10,7 +10,7 @@
 namespace vigil::engine {
 namespace {
 
-// The most that a batch of one blob has beside the records. A batch made with it never grows.
+// The maximum overhead of a batch with one blob. Reserving it avoids a reallocation.
 constexpr size_t kBlobHeadroom = 128;
 
 }  // namespace
@@ -41,7 +41,8 @@ absl::Status StoredLog::Init() {
   return FindCheckpoint();
 }
 
-// If the file is lost that had the deletion of a tail, that tail is back, perhaps without a gap.
+// Checks that no log tail which was truncated after a failover (a rewind) has reappeared. That
+// happens if the file with the deletion is lost, and it may leave no gap in the log.
 absl::Status StoredLog::CheckRewinds(const Superblock& superblock) const {
   for (const auto& [generation, common] : superblock.rewinds) {
     BlobCursor older(db_.Iterate(db_.log()), superblock.log_begin, generation - 1);
@@ -86,10 +87,12 @@ absl::Status StoredLog::Append(uint64_t first, uint64_t last, std::string_view r
 }
 
 BlobCursor StoredLog::Blobs() const {
-  // Before the iterator is made, or that could see a staged tail beside the one that it replaces.
+  // Read the generation before creating the iterator. Otherwise the cursor could see both a staged
+  // tail and the tail that it replaces.
   const uint64_t newest = writer_.superblock()->log_generation;
   auto rows = db_.Iterate(db_.log());
-  // After it: the tables before this key are deleted in any order, and it must not see the gaps.
+  // Read log_begin after creating the iterator. The tables before that key are deleted in any
+  // order, and the cursor must not see the gaps.
   return BlobCursor(std::move(rows), writer_.superblock()->log_begin, newest);
 }
 
@@ -102,19 +105,19 @@ absl::StatusOr<LogSlice> StoredLog::Read(uint64_t from, size_t bytes_max) const 
     return added.ok() && !collector.full();
   });
   if (!read.ok()) return read;
-  // The reader gets up to a hole, and then learns that it needs a full sync.
+  // Return the records before a gap. The reader's next call fails, so it starts a full sync.
   if (!added.ok() && collector.empty()) return added;
   return collector.Finish();
 }
 
 absl::Status StoredLog::Trim(uint64_t bytes_kept) {
-  Blob oldest;  // that is kept
+  Blob oldest;  // The oldest blob that is kept.
   {
-    BlobCursor cursor = Blobs();  // it keeps the tables that it sees on the disk
+    BlobCursor cursor = Blobs();  // Scoped, because a cursor pins its tables on the disk.
     const uint64_t checkpoint = writer_.superblock()->snapshot.begin_index;
     const auto first = OldestToKeep(cursor, checkpoint, end_, bytes_kept);
     if (absl::IsDataLoss(first.status())) {
-      // Nothing before the checkpoint is needed.
+      // The log is damaged. Trim up to the checkpoint, since recovery needs nothing before it.
       cursor.SeekBefore(checkpoint + 1);
       if (!cursor.Valid()) return cursor.status();
     } else if (!first.ok() || *first == 0) {
@@ -122,8 +125,8 @@ absl::Status StoredLog::Trim(uint64_t bytes_kept) {
     }
     oldest = cursor.blob();
   }
-  // Not a deleted range: its table would overlap all others, and RocksDB would write the whole log
-  // again to merge them.
+  // Advance log_begin instead of calling DeleteRange. The table with the range tombstone would
+  // overlap all others, and RocksDB would rewrite the whole log to merge them.
   const std::string begin = schema::LogKey(oldest.generation, oldest.first);
   const absl::Status committed = writer_.Commit([&](Superblock& next) {
     next.log_begin = begin;

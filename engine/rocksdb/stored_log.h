@@ -4,7 +4,7 @@
 //     dead | log_begin ............ checkpoint ............ | staged, in a newer generation
 //          begin_                   replay_begin_           end_          (offsets)
 //
-// Thread-safety: as that of Storage, whose methods these serve.
+// Thread-safety: the same as for the methods of Storage that these methods implement.
 // Lifetime: `db` and `writer` outlive it.
 #ifndef VIGIL_ENGINE_ROCKSDB_STORED_LOG_H_
 #define VIGIL_ENGINE_ROCKSDB_STORED_LOG_H_
@@ -32,7 +32,7 @@ class StoredLog {
 
   // Measures the log, and drops what an unfinished staging has left.
   absl::Status Init();
-  // Call it when the superblock has another checkpoint.
+  // Finds the offset of the checkpoint in the log. Call it after the checkpoint has changed.
   absl::Status FindCheckpoint();
 
   absl::Status Append(uint64_t first, uint64_t last, std::string_view records);
@@ -42,12 +42,14 @@ class StoredLog {
   uint64_t bytes() const { return BytesFrom(begin_); }
   uint64_t replay_bytes() const { return BytesFrom(replay_begin_); }
 
-  // Both stage the records that follow `after`: as a whole log, or as a tail of this one.
+  // Begin staging the records that follow the index `after`. BeginLog() stages a whole new log, and
+  // BeginTail() a new tail for the present log.
   void BeginLog(uint64_t generation, uint64_t after);
   absl::Status BeginTail(uint64_t generation, uint64_t after);
   absl::Status Stage(uint64_t first, uint64_t last, std::string_view records);
   uint64_t staged_last_index() const { return staged_.last; }
-  // They make `also` in the same write, and sync.
+  // Commit the staged log or tail, and sync. `also` makes further changes to the superblock, in the
+  // same atomic write.
   absl::Status CommitLog(absl::FunctionRef<void(Superblock&)> also);
   absl::Status CommitTail(absl::FunctionRef<void(Superblock&)> also);
   absl::Status DropStaged();
@@ -57,19 +59,20 @@ class StoredLog {
     uint64_t generation = 0;
     uint64_t after = 0;
     uint64_t last = 0;
-    uint64_t end = 0;  // an offset
+    uint64_t end = 0;  // The offset at which the staged records end.
   };
 
   uint64_t BytesFrom(uint64_t offset) const {
     const uint64_t end = end_;
-    return end > offset ? end - offset : 0;  // a commit may be moving both
+    return end > offset ? end - offset : 0;  // A concurrent commit may be changing both offsets.
   }
   absl::Status Write(Blob blob, std::optional<uint64_t> last_index);
   absl::Status CheckRewinds(const Superblock& superblock) const;
   // Deletes the log above `common`, and cuts the blob that reaches beyond it.
   // Returns the offset of the next blob.
   absl::StatusOr<uint64_t> Cut(uint64_t common, rocksdb::WriteBatch& batch) const;
-  // Of rows that are dead. The next write reports a failure.
+  // Deletes the tables in a range of rows that are no longer needed. If that fails, the next write
+  // reports the error.
   void DeleteTables(const std::string& begin, const std::string& end);
 
   RocksDb& db_;

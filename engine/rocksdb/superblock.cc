@@ -9,7 +9,7 @@
 namespace vigil::engine {
 namespace {
 
-// All but `meta`, in the order of docs/directory.md.
+// Returns references to all fields except `meta`, in their stored order (docs/directory.md).
 auto StoredMembers(auto& s) {
   auto& snapshot = s.snapshot;
   return std::tie(s.serial, s.next_generation, s.snapshot_generation, snapshot.begin_index,
@@ -32,7 +32,7 @@ absl::StatusOr<Superblock> DecodeSuperblock(std::string_view bytes) {
   auto members = StoredMembers(superblock);
   in.Read(members);
   while (in.More()) superblock.meta.insert(in.Read<std::pair<std::string, std::string>>());
-  // Any bytes are some tuple.
+  // TupleReader accepts any input, so validate the result by encoding it again.
   if (EncodeSuperblock(superblock) != bytes)
     return absl::DataLossError("the superblock is missing or damaged");
   return superblock;

@@ -38,9 +38,10 @@ absl::Status RocksDbWriter::Write(rocksdb::WriteBatch& batch, std::optional<uint
   db_.jobs().Begin();
   ballast_.Cover(batch.GetDataSize());
   batch.PutLogData(stamps_.Encode(synced_.sequence()));
-  // Not WriteOptions::sync, which does not tell up to which number it has synced.
+  // WriteOptions::sync is not used, because it does not report the synced sequence number.
   rocksdb::Status written;
-  // RocksDB is not made for exceptions: the next write would wait for this one for ever.
+  // RocksDB is not exception-safe: after a bad_alloc, the next write would wait for ever. So the
+  // failure is permanent.
   if (!HadMemory([&] { written = db_->Write({}, &batch); })) {
     MutexLock lock(mu_);
     return failure_ = out_of_memory_;
@@ -60,7 +61,7 @@ absl::Status RocksDbWriter::Commit(absl::FunctionRef<void(Superblock&)> change,
     ++next->serial;
     PutSuperblock(db_, *next, batch);
     if (absl::Status s = Write(batch); !s.ok()) return s;
-    // Together, because a sync records both.
+    // Update both fields under one lock, because Sync() records them as a pair.
     MutexLock lock(mu_);
     superblock_ = std::move(next);
     last_index_ = last_index.value_or(last_index_);

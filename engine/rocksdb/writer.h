@@ -29,13 +29,14 @@ namespace vigil::engine {
 
 class RocksDbWriter {
  public:
-  // `db` has this superblock, and its log ends at `last_index`.
+  // `superblock` and `last_index` must be the present superblock and last log index of `db`.
   RocksDbWriter(const std::string& dir, RocksDb& db, Superblock superblock, uint64_t last_index);
 
-  // Does not wait for the disk, even if that hangs.
+  // Returns the last superblock written. Never waits for the disk.
   std::shared_ptr<const Superblock> superblock() const;
 
-  // Does not sync. `last_index`: where the log ends afterwards, if `batch` changes that.
+  // Writes `batch` without syncing. If the batch moves the end of the log, `last_index` must be the
+  // new last index.
   absl::Status Write(rocksdb::WriteBatch& batch, std::optional<uint64_t> last_index = {});
   // Writes a changed superblock in one step with `batch`, and syncs.
   absl::Status Commit(absl::FunctionRef<void(Superblock&)> change,
@@ -43,8 +44,8 @@ class RocksDbWriter {
                       std::optional<uint64_t> last_index = {});
   // Makes everything durable that was written before the call.
   absl::Status Sync();
-  // Takes the result of a write that was made without this class. Returns the first
-  // failure, and remembers it.
+  // Records the result of a write that bypassed this class. If that write failed, returns the first
+  // failure so far, and all later writes fail.
   absl::Status Keep(const rocksdb::Status& s);
   // OK, or the first failure.
   absl::Status failure() const;
@@ -56,10 +57,10 @@ class RocksDbWriter {
   const WalStamps stamps_;
   const absl::Status out_of_memory_ =
       absl::InternalError("RocksDB ran out of memory during a write");
-  // Held while a superblock is written, so that they reach the disk in their order.
+  // Held while a superblock is written, so that superblocks reach the disk in order.
   Mutex commit_mu_ ABSL_ACQUIRED_BEFORE(mu_);
   mutable Mutex mu_;
-  // These two as written.
+  // The superblock and the last index that were last written. They may not be synced yet.
   std::shared_ptr<const Superblock> superblock_ ABSL_GUARDED_BY(mu_);
   uint64_t last_index_ ABSL_GUARDED_BY(mu_);
   absl::Status failure_ ABSL_GUARDED_BY(mu_);

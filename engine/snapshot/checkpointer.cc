@@ -10,9 +10,10 @@
 namespace vigil::engine {
 namespace {
 
-// Without writes, too: keys may have been flushed, and others may have filled the volume.
+// How often the disk budget is checked. The check runs even without writes: keys may have been
+// flushed, and other programs may have filled the volume.
 constexpr absl::Duration kLookPeriod = absl::Seconds(30);
-// While writers wait for somebody to free space.
+// The shorter period that applies while writers wait for disk space to be freed.
 constexpr absl::Duration kLookPeriodWhileLow = absl::Milliseconds(250);
 
 }  // namespace
@@ -41,12 +42,14 @@ void Checkpointer::Tick() {
 Checkpointer::Suspension Checkpointer::Suspend() {
   ++suspensions_;
   const MutexLock running_one_has_ended(turn_);
-  next_look_ = MonoTime{};  // the log may be another one then
+  // Check the disk budget as soon as the suspension ends, because the log may have been replaced.
+  next_look_ = MonoTime{};
   return Suspension(this);
 }
 
 MonoTime Checkpointer::Run() {
-  // The log has a failure of the storage. After other errors the next look tries again.
+  // If a requested checkpoint fails, keep the request for the next run. Look() has already reported
+  // any storage failure to Log::Fail().
   const bool demanded = requested_.exchange(false);
   if (!Look(demanded).ok() && demanded) requested_ = true;
   return Worker::kIdle;
@@ -74,7 +77,7 @@ absl::Status Checkpointer::Look(bool demanded) {
   ScheduleLook();
   if (budget_.plan().held && !demanded) return absl::OkStatus();
   const StoredSnapshot present = storage_.snapshot();
-  // The clock may have been set back.
+  // Use the absolute value of the snapshot's age, because the clock may have been set back.
   const bool is_old = absl::AbsDuration(absl::Now() - present.stored_at) >= period_;
   if (log_.last_index() == present.begin_index || !(demanded || is_old || budget_.plan().due))
     return absl::OkStatus();
@@ -93,7 +96,7 @@ absl::Status Checkpointer::Look(bool demanded) {
 }
 
 absl::Status Checkpointer::WriteSnapshot(bool demanded) {
-  // Not that of the full syncs: a feeder's chunks must fit into its messages.
+  // Do not share chunks with full syncs, whose chunks must fit into replication messages.
   SnapshotCache unshared;
   SnapshotIterator entries(data_, log_, unshared, /*resume=*/std::nullopt);
   absl::Status s = Stored(storage_.BeginStaging(entries.begin_index(), entries.hash_seed()));
@@ -104,8 +107,9 @@ absl::Status Checkpointer::WriteSnapshot(bool demanded) {
     if (s.ok()) s = Stored(budget_.OnSnapshotGrew(blob.size()));
   }
   if (!s.ok()) return s;
-  // The log on disk must have every record whose effect the snapshot may have. A replica persists
-  // records before they are visible, and moves its last index afterwards.
+  // Before committing, wait until every record that the snapshot may reflect is on disk. Waiting
+  // for last_index() suffices. Only a replica applies records above that index, and it persists
+  // them first.
   const uint64_t end_index = log_.visible_index();
   if (s = log_.AwaitPersisted(log_.last_index()); !s.ok()) return s;
   if (!demanded) {

@@ -4,14 +4,15 @@
 //   log ──────────────────────────────────────────────────────────────▶
 //         └ snapshot n ┘      as much log as data      └ snapshot n + 1 ┘ ─▶ n is deleted
 //
-// A checkpoint is the stream of a full sync (snapshot_iterator.h), so writers go on. It is written
-// when DiskBudget says so, and after `period` if anything has changed: until then, deleted values
-// stay on the disk. Between snapshots and during them, the thread renews the budget.
+// A checkpoint uses the same iterator as a full sync (snapshot_iterator.h), so writes continue
+// meanwhile. It is written when DiskBudget says that one is due. It is also written after `period`
+// if anything has changed, because deleted values stay on the disk until the next checkpoint. The
+// thread renews the disk budget between snapshots and during them.
 //
-// Time: the machine's clocks.
+// Time: uses the system clocks.
 // Thread-safety: RunOnce() and Suspend() from any thread; one snapshot is written at a time.
-// Lifetime: what the constructor gets outlives it.
-// Errors: those of the storage go to Log::Fail(); nothing is written after that.
+// Lifetime: the constructor's arguments must outlive the Checkpointer.
+// Errors: a storage error is passed to Log::Fail(), and nothing is written afterwards.
 #ifndef VIGIL_ENGINE_SNAPSHOT_CHECKPOINTER_H_
 #define VIGIL_ENGINE_SNAPSHOT_CHECKPOINTER_H_
 
@@ -48,19 +49,19 @@ class Checkpointer {
 
   ~Checkpointer() { Stop(); }
 
-  // Writes a snapshot on the caller's thread, unless the last one has all records.
-  //   kUnavailable        it is suspended, or the data set is unloaded
+  // Writes a snapshot on the caller's thread, unless the last snapshot covers all records.
+  //   kUnavailable        checkpoints are suspended, or the data set is unloaded
   //   kResourceExhausted  the snapshot does not fit on the volume
   //   kCancelled          Stop() was called
   absl::Status RunOnce();
-  // Has the thread do that soon.
+  // Asks the background thread to write a snapshot soon.
   void Request() {
     requested_ = true;
     next_look_ = MonoTime{};
   }
 
-  // Gives up the running snapshot, and begins none while the result exists. So its owner may
-  // stage other data in the storage, and replace data and log.
+  // Aborts any running snapshot, and starts no new one while the returned Suspension exists.
+  // Meanwhile the caller may stage other data in the storage, and replace the data set and the log.
   [[nodiscard]] Suspension Suspend();
 
   // Between Start() and Stop(), Tick() is to be called regularly. It starts the
@@ -84,13 +85,13 @@ class Checkpointer {
   Storage& storage_;
   const absl::Duration period_;
 
-  Mutex turn_;  // held during Look(), although that uses the disk
+  Mutex turn_;  // Held throughout Look(), including its disk I/O.
   DiskBudget budget_ ABSL_GUARDED_BY(turn_);
   std::atomic<int> suspensions_{0};
   std::atomic<bool> requested_{false};
   std::atomic<bool> stopping_{false};
   std::atomic<MonoTime> next_look_{};
-  // Last: it uses all of the above.
+  // Declared last, because its thread uses all other members.
   Worker worker_{"vigil-ckpt", [this] { return Run(); }};
 };
 

@@ -11,16 +11,18 @@
 namespace vigil::engine {
 namespace {
 
-// Few data get a snapshot no more often than this: so much log is replayed in a fraction of a
-// second. (Redis: auto-aof-rewrite-min-size.)
+// A small data set gets a snapshot only after this much log, which is replayed in a fraction of a
+// second. Redis' equivalent is auto-aof-rewrite-min-size.
 constexpr int64_t kSnapshotAtMin = 64 << 20;
-// The most that the record of an entry takes beyond its cell, while indexes are below 2^42.
+// An entry's record is at most this much larger than its cell (its form in memory), as long as
+// indexes are below 2^42.
 constexpr size_t kRecordOverheadBytes = 3;
-// The share of the room that writers get when a snapshot begins: its pace is not even.
+// The share of their quota that writers get as soon as a snapshot begins, because a snapshot does
+// not progress evenly.
 constexpr double kGrantedAtOnce = 0.125;
 
-// The records that files of `bytes` hold. The files of a short log are mostly dropped records,
-// and say nothing about the ratio.
+// Estimates how many bytes of records fit into `bytes` of table files. A short log is assumed to
+// have no overhead: its files are mostly trimmed records, and say nothing about the ratio.
 int64_t RecordsInFiles(int64_t bytes, const StorageRoom& room) {
   if (room.log_file_bytes <= room.log_bytes || room.log_bytes <= 4 * room.unit_bytes) return bytes;
   return static_cast<int64_t>(static_cast<double>(bytes) * static_cast<double>(room.log_bytes) /
@@ -32,11 +34,12 @@ int64_t RecordsInFiles(int64_t bytes, const StorageRoom& room) {
 DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes, const StorageRoom& room,
                       std::optional<Flushed> flushed) {
   const int64_t unit = room.unit_bytes;
-  // What the log may take beside the present snapshot and the next one. With less than
-  // `spare_min` the node would do little but write snapshots.
+  // `spare` is the space left for the log beside the present snapshot and the next one. With less
+  // than `spare_min`, the node would do little but write snapshots.
   const int64_t spare = room.free_bytes + room.log_bytes - data_bytes;
   const int64_t spare_min = std::max(2 * unit, data_bytes / 4);
-  // The other half is for what is written during a snapshot: once as log, and once as data.
+  // The log may use half of the spare space. The other half is for writes during a snapshot, which
+  // take space both in the log and in the snapshot.
   const int64_t half = std::max(spare, spare_min) / 2;
 
   const int64_t for_replicas =
@@ -54,11 +57,13 @@ DiskPlan DiskPlan::Of(uint64_t log_disk_bytes, int64_t data_bytes, const Storage
 
   const int64_t shrunk = room.snapshot_bytes - data_bytes;
   plan.due = room.replay_bytes + std::max<int64_t>(shrunk, 0) >= plan.snapshot_at;
-  // A unit for the tables' own bytes.
+  // Check whether the next snapshot fits if it also uses the reserved space. `unit` allows for the
+  // overhead of the table files.
   const int64_t beyond_floor = data_bytes + unit - (room.free_bytes + room.reserve_bytes);
   plan.fits = beyond_floor <= 0;
   if (!plan.fits) plan.kept = 0;
-  // If the data have grown, so will the present snapshot.
+  // Compute how much space the volume lacks. Include the growth of the data since the last
+  // snapshot, because the snapshot that stays on disk will grow by as much.
   plan.missing =
       std::max({spare_min - spare - std::min<int64_t>(shrunk, 0), beyond_floor, int64_t{0}});
   if (!flushed || plan.missing > 0) return plan;
@@ -98,7 +103,8 @@ absl::Status DiskBudget::Renew() {
 
 void DiskBudget::BeginSnapshot() {
   const int64_t now = log_.quota().taken();
-  // No more than half, or the log would be at its limit when the next one is due.
+  // Decide how much log may be written during the snapshot. Allow at most half of plan_.limit, or
+  // the log would already be at its limit when the next snapshot is due.
   const int64_t room =
       std::max(std::min(checkpoint_at_ + plan_.limit - now, plan_.limit / 2), plan_.room_min);
   snapshot_ = {.begun_at = now, .room = room, .expected_bytes = std::max<int64_t>(data_bytes_, 1)};

@@ -4,17 +4,18 @@
 //     | snapshot | log before it, for replicas | log since it ........ | next snapshot |
 //                                                          due ──┘     └── limit
 //
-// A snapshot is due when the log since the last one is as large as the data, or when it would free
-// that much. So its cost for each byte that is written does not grow with the data. (Redis rewrites
-// its append-only file by the same rule.) Room for the next snapshot is always kept: without it
-// no space could ever be freed. If the volume has not that room, it is *low* (shortage.h).
+// A snapshot is due when the log since the last snapshot is as large as the data, or when a
+// snapshot would free that much. So the cost of snapshots per byte written does not grow with the
+// data. (Redis rewrites its append-only file by the same rule.) Room for the next snapshot is
+// always kept, because otherwise no space could ever be freed. A volume without that room is called
+// *low* (shortage.h).
 //
-// During a snapshot the log is granted in step with its progress. Writers that would outrun it are
-// slowed to its pace by many short waits, and not stopped until it ends. They never wait for good:
-// a snapshot makes room, and if none fits, deletions are granted all the same.
+// During a snapshot, writers are granted log space in proportion to the snapshot's progress. So
+// fast writers see many short waits instead of one long stall. They never wait for ever: a snapshot
+// frees space, and if no snapshot fits, deletions are still admitted.
 //
 // Thread-safety: one caller at a time.
-// Lifetime: what the constructor gets outlives it.
+// Lifetime: the constructor's arguments must outlive the DiskBudget.
 #ifndef VIGIL_ENGINE_SNAPSHOT_DISK_BUDGET_H_
 #define VIGIL_ENGINE_SNAPSHOT_DISK_BUDGET_H_
 
@@ -30,7 +31,7 @@
 
 namespace vigil::engine {
 
-// In bytes of records. Pure.
+// The limits that follow from one measurement of the disk. Sizes are in bytes of records.
 struct DiskPlan {
   // Describes a flush since the present snapshot (flush_hold.h).
   struct Flushed {
@@ -38,19 +39,21 @@ struct DiskPlan {
     bool is_recent;
   };
 
-  // `data_bytes`: what the next snapshot will take.
+  // Computes the plan. `data_bytes` is the expected size of the next snapshot.
   static DiskPlan Of(uint64_t log_disk_bytes, int64_t data_bytes, const StorageRoom& room,
                      std::optional<Flushed> flushed = std::nullopt);
 
-  int64_t kept = 0;         // of the log, after a trim
-  int64_t snapshot_at = 0;  // these two of the log since the snapshot
+  int64_t kept = 0;  // How much log a trim keeps.
+  // A snapshot is due when the log since the last snapshot reaches `snapshot_at`. Writers wait when
+  // it reaches `limit`.
+  int64_t snapshot_at = 0;
   int64_t limit = 0;
-  int64_t trim_step = 0;  // the plan is renewed when so much has been written
-  int64_t headroom = 0;   // and writers wait for that after so much
-  int64_t room_min = 0;   // for writers during a snapshot, even at the limit
-  bool due = false;       // a snapshot
-  bool fits = true;       // likewise
-  int64_t missing = 0;    // on the volume; more than 0: it is low
+  int64_t trim_step = 0;  // The plan is renewed after this many bytes are written.
+  int64_t headroom = 0;   // After this many bytes, writers wait for the renewal.
+  int64_t room_min = 0;   // The minimum grant during a snapshot, even at the limit.
+  bool due = false;       // True if a snapshot is due.
+  bool fits = true;       // True if a snapshot fits on the volume.
+  int64_t missing = 0;    // The space that the volume lacks. If positive, the volume is low.
   bool held = false;      // A recent flush postpones snapshots that nobody has asked for.
 };
 
@@ -64,25 +67,27 @@ class DiskBudget {
         log_disk_bytes_(log_disk_bytes),
         hold_duration_(hold_duration) {}
 
-  // From now on writers are held to the budget. REQUIRES: a thread follows
-  // LogQuota::OnWanted(), and calls Renew().
+  // Starts enforcing the budget on writers.
+  // REQUIRES: a thread calls Renew() whenever the callback of LogQuota::OnWanted() fires.
   void Enforce();
 
-  // Measures the data and the disk, trims the log, and grants more. On a low volume the files
-  // from before a repair give way first. Errors are the storage's.
+  // Measures the data and the disk, trims the log, and grants more quota. On a low volume, it first
+  // removes any damaged files that were kept for the operator (Storage::KeepAsDamaged). Returns any
+  // error of the storage.
   absl::Status Renew();
   const DiskPlan& plan() const { return plan_; }
 
-  // Call Renew() before the first, and after the last.
+  // These three methods report the progress of a snapshot. Call Renew() before BeginSnapshot() and
+  // after EndSnapshot().
   void BeginSnapshot();
   absl::Status OnSnapshotGrew(size_t bytes);
   void EndSnapshot() { snapshot_.reset(); }
 
  private:
-  // Positions are those of the LogQuota.
+  // The offsets in this class are values of LogQuota::taken().
   struct RunningSnapshot {
-    int64_t begun_at = 0;  // a position
-    int64_t room = 0;      // what writers get while it runs
+    int64_t begun_at = 0;  // The offset at which the snapshot began.
+    int64_t room = 0;      // The bytes that writers may log while the snapshot runs.
     int64_t expected_bytes = 0;
     int64_t bytes = 0;
   };
@@ -101,12 +106,12 @@ class DiskBudget {
   std::optional<FlushHold> hold_;
   FlushHold stored_hold_;
   bool enforced_ = false;
-  uint64_t checkpoint_ = storage_.checkpoint();  // at the last Renew()
-  // As of the last Measure().
+  uint64_t checkpoint_ = storage_.checkpoint();  // The checkpoint at the last Renew().
+  // The results of the last Measure().
   DiskPlan plan_;
   int64_t data_bytes_ = 0;
-  int64_t measured_at_ = 0;    // a position
-  int64_t checkpoint_at_ = 0;  // likewise
+  int64_t measured_at_ = 0;    // The offset at the time of the measurement.
+  int64_t checkpoint_at_ = 0;  // The offset of the last checkpoint.
   std::optional<RunningSnapshot> snapshot_;
 };
 

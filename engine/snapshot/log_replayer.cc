@@ -10,14 +10,14 @@
 namespace vigil::engine {
 namespace {
 
-// The runs that may wait for one thread; a run is about a megabyte.
+// How many runs of records may be queued for one thread. A run is about a megabyte.
 constexpr size_t kRunsMax = 4;
-// As many cache misses as a core can have under way, and some more.
+// The size of a prefetch group: a little more than the cache misses a core can have in flight.
 constexpr size_t kReplayedTogether = 16;
 
 }  // namespace
 
-// Effects whose buckets are being prefetched.
+// Collects a few key changes, and prefetches their hash table buckets before applying them.
 class LogReplayer::Group {
  public:
   void Add(const Effect& effect) {
@@ -26,7 +26,7 @@ class LogReplayer::Group {
     if (size_ == kReplayedTogether) Apply();
   }
 
-  // Applies them in the order in which they were added.
+  // Applies the effects in the order in which they were added.
   void Apply() {
     for (size_t i = 0; i < size_; ++i) effects_[i].shard->PrefetchCell(effects_[i].hash);
     for (size_t i = 0; i < size_; ++i)
@@ -47,7 +47,7 @@ LogReplayer::LogReplayer(ShardSet& shard_set, size_t threads) : shard_set_(shard
     part.begin = i * shards / threads;
     part.end = (i + 1) * shards / threads;
   }
-  // Last: if this constructor threw, nobody would end them.
+  // Start the threads last. If the constructor threw afterwards, nobody would stop them.
   for (const auto& part : parts_) {
     part->has_thread = part->thread.TryStart("vigil-load", [this, &each = *part] { Work(each); });
   }
@@ -91,7 +91,8 @@ void LogReplayer::Work(Part& part) {
       part.runs.pop_front();
       part.moved.NotifyAll();
     }
-    if (!part.applied.ok()) continue;  // Add() waits for room in the queue
+    // Keep draining the queue after an error, or Add() would block.
+    if (!part.applied.ok()) continue;
     part.applied = CatchOutOfMemory([&] {
       Apply(*run, part);
       return absl::OkStatus();
@@ -114,7 +115,7 @@ void LogReplayer::Apply(const Run& run, const Part& part) {
       for (size_t i = part.begin; i < part.end; ++i) shard_set_[i].Flush(*flushed, effect.index);
     });
   }
-  // The effects that are left point into the run.
+  // Apply the remaining effects now, because they point into `run`.
   group.Apply();
 }
 

@@ -37,20 +37,20 @@ class LogReplayer {
     std::vector<EncodedRecord> records;
   };
 
-  // REQUIRES: 0 < threads <= keyspaces.size().
+  // REQUIRES: 0 < threads <= shard_set.size().
   LogReplayer(ShardSet& shard_set, size_t threads);
   ~LogReplayer() { Finish().IgnoreError(); }
   LogReplayer(const LogReplayer&) = delete;
   LogReplayer& operator=(const LogReplayer&) = delete;
 
-  // Waits while a thread is a few runs behind, which bounds the memory.
+  // Queues `run` for all threads. Blocks while a thread is a few runs behind, to bound memory use.
   void Add(std::shared_ptr<const Run> run);
   // Returns when everything added is applied. Nothing can be added afterwards.
   // kResourceExhausted: memory ran out, and the shards are incomplete.
   absl::Status Finish();
 
  private:
-  // One thread and its queue. It applies what concerns the shards [begin, end).
+  // One thread and its queue. The thread applies the changes to the shards [begin, end).
   struct Part {
     size_t begin;
     size_t end;
@@ -58,9 +58,9 @@ class LogReplayer {
     CondVar moved;
     std::deque<std::shared_ptr<const Run>> runs ABSL_GUARDED_BY(mu);
     bool finished ABSL_GUARDED_BY(mu) = false;
-    absl::Status applied;  // of the thread, until it is joined
+    absl::Status applied;  // Only the thread accesses this until it is joined.
     Thread thread;
-    bool has_thread = false;  // else the caller of Add() does its work
+    bool has_thread = false;  // If false, Add() applies this part on the caller's thread.
   };
   struct Effect {
     uint64_t hash;

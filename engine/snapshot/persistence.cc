@@ -21,7 +21,7 @@ Persistence::Persistence(const EngineOptions& options, DataSet& data, Log& log, 
 
 void Persistence::SetFsync(Fsync policy) {
   if (storage_ == nullptr || opened_syncing_each_) return;
-  // The log writer need not know: each write asks for its own sync.
+  // The log writer is not updated. Under Fsync::kAlways, each write requests its own sync.
   syncs_each_write_ = policy == Fsync::kAlways;
   syncer_->SetPolicy(policy);
 }
@@ -50,15 +50,14 @@ void Persistence::Stop() {
   // 3. ... and sync it.
   syncer_->Stop();
   if (log_.healthy() && log_.durable_index() < log_.last_index()) {
-    // There is no caller to report a failure to: whoever needed durability has
-    // waited for durable_index().
+    // Ignore a failure, because a caller that needed durability has waited for durable_index().
     syncer_->SyncNow().IgnoreError();
   }
   syncer_->TryFailureMark();
 }
 
 absl::Status Persistence::Persist(const Limit& limit) {
-  // Without a log writer nobody else does it. The log reports a failure.
+  // Before Start() there is no log writer, so write here. AwaitPersisted() reports any failure.
   if (!log_writer_ && blobs_) blobs_->WriteAll().IgnoreError();
   return log_.AwaitPersisted(log_.last_index(), limit);
 }
@@ -71,14 +70,16 @@ absl::Status Persistence::PersistUnlessFull(const Limit& limit) {
 absl::Status Persistence::PersistHere() {
   const uint64_t last = log_.last_index();
   if (log_writer_ && MayRunShort()) return AwaitLogWriter(last, {});
-  if (blobs_) blobs_->WriteAll().IgnoreError();  // the log reports a failure
+  if (blobs_) blobs_->WriteAll().IgnoreError();  // AwaitPersisted() reports any failure.
   if (syncs_each_write_) RequestSync(last);
   return log_.AwaitPersisted(last, {});
 }
 
-// A write that has begun cannot be left before it has space and descriptors (shortage.h).
+// Returns true if a write might block for lack of space or descriptors. Once begun, such a write
+// cannot be abandoned (shortage.h).
 bool Persistence::MayRunShort() {
-  // Too short to fill the volume's reserve. A look may be a round trip to a file server.
+  // The result is cached for a time that is too short to fill the volume's reserve, because a check
+  // may be a round trip to a file server.
   constexpr absl::Duration kLookInterval = absl::Milliseconds(1);
   const Shortage* const shortage = storage_->shortage();
   if (shortage == nullptr) return false;
@@ -92,7 +93,7 @@ bool Persistence::MayRunShort() {
 
 absl::Status Persistence::AwaitLogWriter(uint64_t index, const Limit& limit) {
   for (;;) {
-    // No signal moves when a shortage begins.
+    // Poll, because waiters are not woken when a shortage begins.
     const absl::Status persisted =
         log_.AwaitPersisted(index, {.deadline = SystemClock().Mono() + Shortage::kPollInterval});
     if (!absl::IsDeadlineExceeded(persisted)) return persisted;
@@ -113,7 +114,7 @@ void Persistence::RequestSync(uint64_t index) {
 
 absl::Status Persistence::Checkpoint() {
   if (storage_ == nullptr) return absl::OkStatus();
-  // It waits until the log is persisted; without a log writer it would wait for ever.
+  // Persist the log first. A checkpoint waits for that, and before Start() no thread would do it.
   if (absl::Status s = Persist(); !s.ok()) return s;
   return checkpointer_->RunOnce();
 }
@@ -129,7 +130,8 @@ absl::StatusOr<LogSlice> Persistence::ReadLog(uint64_t from, size_t bytes_max) {
 absl::StatusOr<LogSlice> Persistence::ReadStoredLog(uint64_t from, size_t bytes_max) {
   absl::StatusOr<LogSlice> read = storage_->ReadLog(from, bytes_max);
   if (read.ok() || absl::IsOutOfRange(read.status())) return read;
-  if (bytes_max > 1) return ReadStoredLog(from, 1);  // this record may be intact
+  // After an error, retry with only the first record, which may be intact.
+  if (bytes_max > 1) return ReadStoredLog(from, 1);
   if (!warned_of_log_.exchange(true)) {
     LogMessage(logger_, LogSeverity::kWarning,
                absl::StrCat("record ", from,
@@ -137,7 +139,8 @@ absl::StatusOr<LogSlice> Persistence::ReadStoredLog(uint64_t from, size_t bytes_
                             "full sync. Check the disk: ",
                             read.status().message()));
   }
-  if (!absl::IsDataLoss(read.status())) return read;  // it may pass
+  // Mark the record as unreadable only if it is damaged. Other errors may be transient.
+  if (!absl::IsDataLoss(read.status())) return read;
   uint64_t before = unreadable_;
   while (before < from && !unreadable_.compare_exchange_weak(before, from)) {
   }

@@ -1,12 +1,12 @@
-// Persistence: the threads that take the log and the data set to the storage.
+// Persistence: owns the threads that write the log and the data set to the storage.
 //
 //   LogWriter ─▶ persisted     Syncer ─▶ durable     Checkpointer ─▶ snapshot
 //
-// Without a storage there are none, and every call succeeds at once. Before
-// Start(), their work is done only by the calls below, on the caller's thread.
+// Without a storage there are no threads, and every call succeeds at once. Before Start(), the work
+// is done only by the calls below, on the caller's thread.
 //
 // Thread-safety: thread-safe, except for Start(), Tick() and Stop().
-// Lifetime: what the constructor gets outlives it.
+// Lifetime: the constructor's arguments must outlive this object.
 // Errors: a failure of the storage is final; see Log::Fail().
 #ifndef VIGIL_ENGINE_SNAPSHOT_PERSISTENCE_H_
 #define VIGIL_ENGINE_SNAPSHOT_PERSISTENCE_H_
@@ -39,14 +39,13 @@ class Persistence {
   Persistence(const EngineOptions& options, DataSet& data, Log& log, Storage* storage,
               Logger logger);
 
-  // If it was made with Fsync::kAlways, it goes on syncing each record: the member state
-  // on disk promises that.
+  // Changes the fsync policy. Has no effect if the object was constructed with Fsync::kAlways,
+  // because the member state on disk then promises that every record is synced.
   void SetFsync(Fsync policy);
 
   void Start();
-  // To be called about ten times a second after Start(), by one thread: starts
-  // the threads whose time has come. Waits for the disk only if the system
-  // refuses them.
+  // Starts the threads that have work due. One thread must call it about ten times a second after
+  // Start(). It waits for the disk only if the system refuses to create a thread.
   void Tick();
   // Persists and syncs the rest of the log, and ends the threads.
   // REQUIRES: nothing appends to the log any more.
@@ -54,34 +53,34 @@ class Persistence {
 
   // Returns when everything in the log is persisted, or `limit` is reached.
   absl::Status Persist(const Limit& limit = {});
-  // Likewise, but does not wait for space or descriptors: kResourceExhausted.
+  // Like Persist(), but returns kResourceExhausted instead of waiting for space or descriptors.
   absl::Status PersistUnlessFull(const Limit& limit);
-  // Likewise, but writes on this thread, which saves two wake-ups. It does not wait for
-  // space on a full volume (kResourceExhausted); the log writer does.
+  // Like Persist(), but writes on the caller's thread, which saves two wake-ups. On a full volume
+  // it returns kResourceExhausted, and the log writer keeps waiting for space.
   absl::Status PersistHere();
   // Returns when everything in the log is durable.
   absl::Status Sync();
-  // Has the log up to `index` synced as soon as the disk can. Does not wait.
+  // Requests a sync of the log up to `index`, as soon as possible. Does not wait.
   void RequestSync(uint64_t index);
-  // These two as in Syncer.
+  // These two methods forward to Syncer. The failure mark is a file that records a disk failure.
   bool owes_failure_mark() const { return syncer_ && syncer_->owes_failure_mark(); }
   void TryFailureMark() {
     if (syncer_) syncer_->TryFailureMark();
   }
-  // These two as RunOnce() and Suspend() of Checkpointer.
+  // These two methods forward to Checkpointer::RunOnce() and Checkpointer::Suspend().
   absl::Status Checkpoint();
   [[nodiscard]] Checkpointer::Suspension SuspendCheckpoints() {
     return checkpointer_ ? checkpointer_->Suspend() : nullptr;
   }
 
-  // Returns about `bytes_max` of records from `from` on, from memory or else
-  // from disk. An empty slice: `from` is not written yet. kOutOfRange: the log
-  // no longer holds it. A record that cannot be read from the disk counts as that, and so do all
-  // before it from then on. That is logged, and a checkpoint soon makes them needless.
+  // Returns about `bytes_max` of records from index `from` on, from memory or else from disk.
+  // Returns an empty slice if `from` is not written yet, and kOutOfRange if the log no longer holds
+  // it. Once a record is found damaged on disk, it and all earlier records count as out of range.
+  // The damage is logged, and a checkpoint is requested if a restart would need the record.
   absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max);
   void OnLogReplaced() { unreadable_ = 0; }
 
-  Storage* storage() const { return storage_; }  // null: memory only
+  Storage* storage() const { return storage_; }  // Null if the data are in memory only.
   bool syncs_each_write() const { return syncs_each_write_; }
 
  private:
@@ -95,7 +94,7 @@ class Persistence {
   const bool opened_syncing_each_;
   std::atomic<bool> syncs_each_write_;
   std::atomic<MonoTime> had_room_at_{};
-  std::atomic<uint64_t> unreadable_{0};  // the newest such record
+  std::atomic<uint64_t> unreadable_{0};  // Index of the newest record found damaged on disk.
   std::atomic<bool> warned_of_log_{false};
   // These exist only with a storage, and the log writer only after Start().
   std::optional<BlobWriter> blobs_;

@@ -18,7 +18,7 @@
 namespace vigil::engine {
 namespace {
 
-// More threads do not help: RocksDB's files come from one disk.
+// The maximum number of loading threads. More do not help, because all files come from one disk.
 constexpr size_t kLoadersMax = 8;
 
 // The number of threads that load: a power of two, so that they share the shards evenly.
@@ -33,7 +33,7 @@ struct SnapshotPart {
   Thread thread;
 };
 
-// One recovery under way.
+// The state of one recovery in progress.
 class Loader {
  public:
   Loader(Storage& storage, ShardSet shard_set, size_t log_memory_bytes)
@@ -63,7 +63,7 @@ class Loader {
       const auto work = [&, nth] {
         parts[nth].status = CatchOutOfMemory([&] { return load(nth); });
       };
-      // Without a thread, or the memory for one, it takes longer.
+      // If no thread can be started, load this part on the calling thread.
       if (!parts[nth].thread.TryStart("vigil-load", work)) work();
     }
     absl::Status status;
@@ -152,11 +152,10 @@ absl::StatusOr<Recovered> Recover(Storage& storage, ShardSet shard_set, size_t l
   absl::Status loaded = loader.LoadSnapshot(tasks, limit);
   if (loaded.ok()) loaded = loader.LoadLog(tasks, limit);
   if (!loaded.ok()) return WithRecoveryHint(loaded);
-  // After a killed process the log may be in the system's cache only.
-  // It is synced, because everything that was recovered counts as
-  // durable from now on.
+  // Sync the log, because all recovered records count as durable from now on. If the last process
+  // was killed, they may be only in the page cache.
   if (absl::Status synced = storage.SyncLog(); !synced.ok()) return synced;
-  // Not through a variable: to move a deque allocates, and StatusOr's move must not throw.
+  // Return the result directly. Moving a deque allocates, and StatusOr's move must not throw.
   return loader.Finish();
 }
 

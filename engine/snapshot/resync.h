@@ -1,5 +1,6 @@
-// Resync: a full sync (Staging) or a rewind (StagedRewind) that a replica is
-// receiving. Until the commit it changes nothing that can be read.
+// Resync is the interface through which a replica receives the master's data. A full sync (Staging)
+// replaces all keys. A rewind (StagedRewind) replaces only the keys that this node's diverged
+// records have changed. Until the commit, neither changes anything that can be read.
 //
 // Thread-safety: one caller.
 #ifndef VIGIL_ENGINE_SNAPSHOT_RESYNC_H_
@@ -22,19 +23,19 @@ class Resync {
  public:
   virtual ~Resync() = default;
 
-  // Adds entries, and returns their number. `floor`: the entries that are still
-  // to come were read when the log had reached this index; UINT64_MAX: none
-  // will come. kDataLoss: not records, or not entries.
+  // Adds encoded entries, and returns their number. All later entries were read after the master's
+  // log had reached the index `floor`. UINT64_MAX means that no more entries will come. Returns
+  // kDataLoss if `records` is malformed or holds anything but entries.
   virtual absl::StatusOr<size_t> AddEntries(std::string records, uint64_t floor) = 0;
-  // Adds the next records of the log. kDataLoss: not records. kOutOfRange: a
-  // gap.
+  // Adds the next records of the log. Returns kDataLoss if they are malformed, and kOutOfRange if
+  // they would leave a gap.
   virtual absl::Status AddLog(std::string_view records) = 0;
 
   virtual uint64_t last_index() const = 0;
-  virtual size_t bytes() const = 0;  // of memory
+  virtual size_t bytes() const = 0;  // Returns the memory in use.
 
-  // The commit, in this order: on disk, together with `meta` in one atomic
-  // write; in memory, which returns the new log.
+  // Commit in two steps. First CommitToStorage() switches the disk, together with `meta`, in one
+  // atomic write. Then CommitToMemory() switches the data set, and returns the new log.
   virtual absl::Status CommitToStorage(const MetaMap& meta) = 0;
   virtual LogRing CommitToMemory(DataSet& data) = 0;
 };

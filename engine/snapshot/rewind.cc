@@ -7,7 +7,7 @@
 namespace vigil::engine {
 namespace {
 
-// What a key takes beside its bytes and its value, about.
+// The approximate memory overhead of one key, beyond its name and its value.
 constexpr size_t kKeyOverhead = 160;
 
 }  // namespace
@@ -90,7 +90,8 @@ absl::Status Rewind::Put(const RecordView& effect) {
 
 absl::Status Rewind::Fold(const RecordView& patch, Effect& into) {
   const Patch edits(patch.value);
-  // A key of the tail was gone when it was looked up: the log will delete it.
+  // Skip a patch if the value that it was made for is missing. That happens if the key was already
+  // deleted when it was fetched from the master. A later record then has the deletion.
   if (into.type == RecordType::kDelete || into.index != edits.base()) return absl::OkStatus();
   const bool whole = into.type == RecordType::kSet;
   const size_t before = into.value.size();
@@ -141,7 +142,7 @@ absl::Status Rewind::AddLog(std::string_view records) {
 }
 
 void Rewind::ForEach(absl::FunctionRef<void(const RecordView&, bool)> visit) const {
-  // The engine's own database has the highest number.
+  // Iterate backwards, so that the engine's own database, with the highest number, comes first.
   for (auto it = effects_.rbegin(); it != effects_.rend(); ++it) {
     const auto& [key, effect] = *it;
     visit({.type = effect.type,

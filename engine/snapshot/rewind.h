@@ -1,21 +1,19 @@
-// Rewind: what a replica needs to replace the tail of its log that its group
-// does not have: an old master's last writes, which reached no other node.
+// Rewind: the state with which a replica undoes the tail of its log that its group does not have.
+// Such a tail is an old master's last writes, which reached no other node.
 //
-//     own log      1 ......... common | tail: its keys are asked for, then it goes
+//     own log      1 ......... common | tail: its keys are fetched, then it is dropped
 //     present entries of those keys           ─┐
-//     group's log              common | 1 2 3 ─┴─▶ exact, when the log is there up to
-//                                                  where the entries were looked up
+//     group's log              common | 1 2 3 ─┴─▶ exact, once the log reaches the index
+//                                                  at which the entries were looked up
 //
 // Only keys that the tail touched can differ from the group's: every other key
 // is as it was at `common`, the last record that both logs share. Entries
 // carry versions, so applying the group's log after `common` makes them exact,
 // as after a snapshot.
 //
-// Of each key only the last effect is kept, so that the switch has little to do,
-// and a key that changes all the time costs no more than another. A patch is
-// folded into the value or the patch before it. These effects
-// take at most `bytes_max`. The log itself is not kept here, except for its
-// newest part.
+// Only the last effect on each key is kept. So the commit has little to do, and a key that changes
+// all the time costs no more than another. A patch is merged into the value or the patch before it.
+// These effects take at most `bytes_max`. Only the newest part of the log itself is kept here.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_ENGINE_SNAPSHOT_REWIND_H_
@@ -40,42 +38,42 @@ namespace vigil::engine {
 
 class Rewind {
  public:
-  // `ring`: the newest records of the own log up to `common`. Those of the
-  // group's log are added to it, and the oldest leave it, as in any log in
-  // memory of `log_memory_bytes`.
+  // `ring` holds the newest records of this node's log, up to `common`. The group's records are
+  // appended to the ring, and the oldest records are trimmed to keep it within `log_memory_bytes`.
   Rewind(LogRing ring, size_t log_memory_bytes, size_t bytes_max)
       : common_(ring.last_index()),
         log_memory_bytes_(log_memory_bytes),
         bytes_max_(bytes_max),
         ring_(std::move(ring)) {}
 
-  // Takes the next records of the tail.
-  //   kUnimplemented      one of them empties or swaps databases, so that it
-  //                       touches more keys than can be asked for
+  // Adds the next records of the tail.
+  //   kUnimplemented      a record empties or swaps databases, so it touches too many keys to fetch
   //   kResourceExhausted  `bytes_max` is exceeded
-  //   kDataLoss           not records
+  //   kDataLoss           `records` is malformed
   absl::Status AddTail(std::string_view records);
 
-  // The keys that the tail touched, each as an encoded kDelete, in pieces of
-  // about `bytes_max`; at least one piece. REQUIRES: no log was added yet.
+  // Returns the keys that the tail touched, each as an encoded kDelete, in one or more chunks of
+  // about `bytes_max`. REQUIRES: AddLog() has not been called.
   std::vector<std::string> Keys(size_t bytes_max) const;
 
-  // Takes the present entries of those keys, and returns their number.
-  // Keys whose entry never comes do not exist. kDataLoss: something other
-  // than such entries, or they come after the log, whose patches need them.
+  // Adds the master's present entries for the tail's keys, and returns their number. A key that
+  // gets no entry is treated as deleted. Returns kDataLoss if `records` holds anything else, or if
+  // it arrives after AddLog(), whose patches need the entries.
   absl::StatusOr<size_t> AddEntries(std::string_view records);
-  // Takes the group's next records. kDataLoss: not records. kOutOfRange: a gap.
-  // kResourceExhausted: `bytes_max` is exceeded; this rewind is of no use then.
+  // Adds the group's next records. Returns kDataLoss if they are malformed, and kOutOfRange if they
+  // would leave a gap. Returns kResourceExhausted if `bytes_max` is exceeded; the rewind must then
+  // be abandoned.
   absl::Status AddLog(std::string_view records);
 
-  size_t key_count() const { return tail_keys_; }  // that the tail touched
+  size_t key_count() const { return tail_keys_; }  // The number of keys that the tail touched.
   uint64_t last_index() const { return ring_.last_index(); }
   size_t bytes() const { return bytes_ + std::min(log_bytes_, ring_.bytes()); }
 
-  // Calls visit(effect, of_tail) once for each key that the tail or the group's
-  // log has touched. `effect` is its entry as a kSet, or a kDelete if there is no
-  // such key; or, unless `of_tail`, a kPatch of its entry at `common`. Those of the engine's own database come first: a flush, which is
-  // one of them, would otherwise look at every key that came before it.
+  // Calls visit(effect, of_tail) once for each key that the tail or the group's log has touched.
+  // `effect` is the key's entry as a kSet, or a kDelete if the key does not exist. If `of_tail` is
+  // false, it may also be a kPatch of the key's entry at `common`. Effects on the engine's own
+  // database come first. They include flushes, which would otherwise have to look at every key
+  // visited earlier.
   void ForEach(absl::FunctionRef<void(const RecordView&, bool)> visit) const;
   // Moves out the log.
   LogRing TakeRing() { return std::move(ring_); }
@@ -93,7 +91,7 @@ class Rewind {
   };
 
   static size_t CostOf(size_t key_bytes, size_t value_bytes);
-  // What takes `before` bytes now will take `after`.
+  // Accounts for an effect that changes from `before` to `after` bytes. Fails above bytes_max_.
   absl::Status Resize(size_t before, size_t after);
   absl::Status AddTailKey(const RecordView& effect);
   absl::Status Put(const RecordView& effect);
@@ -102,11 +100,11 @@ class Rewind {
   const uint64_t common_;
   const size_t log_memory_bytes_;
   const size_t bytes_max_;
-  size_t bytes_ = 0;  // of effects_
+  size_t bytes_ = 0;  // The memory that effects_ uses.
   size_t tail_keys_ = 0;
   // Sorted, so that Keys() depends on nothing but the tail.
   std::map<Key, Effect> effects_;
-  size_t log_bytes_ = 0;  // of all records of the group's log
+  size_t log_bytes_ = 0;  // The total size of the records passed to AddLog().
   LogRing ring_;
 };
 

@@ -29,17 +29,16 @@ namespace vigil::engine {
 
 class SnapshotCache {
  public:
-  // The encoded entries between two points.
+  // The encoded entries between two cursors.
   struct Chunk {
     SnapshotCursor from;
     SnapshotCursor to;
-    int wraps = 0;       // how often the last shard's end is in between
-    uint64_t floor = 0;  // the log had this index when they were read
+    int wraps = 0;       // How often the chunk wraps around the end of the last shard.
+    uint64_t floor = 0;  // The log had reached this index when the entries were read.
     std::string records;
   };
 
-  // What an iterator gets when it begins: the present data set, and the best
-  // point to begin at.
+  // What a new iterator gets: the best cursor to start at, and the ID of the present data set.
   struct Registration {
     SnapshotCursor head;
     uint64_t data_set = 0;
@@ -47,12 +46,12 @@ class SnapshotCache {
   Registration Register();
   void Unregister();
 
-  // Another data set replaces the present one. Iterators over the old one that
-  // have not ended yet share nothing any more.
+  // Call this when another data set replaces the present one. Unfinished iterators over the old
+  // data set stop sharing chunks.
   void BeginDataSet();
 
-  // Returns the chunk that begins at `from`. It is another iterator's, if that was
-  // read when the log had reached `floor`. Or else encode(chunk) fills it in, and
+  // Returns the chunk that begins at `from`. Reuses another iterator's chunk if it was read after
+  // the log had reached `floor`. Otherwise calls encode(chunk), which fills in the chunk and
   // returns whether other iterators may use it.
   Chunk Next(const Registration& iterator, SnapshotCursor from, uint64_t floor,
              absl::FunctionRef<bool(Chunk&)> encode);
@@ -61,7 +60,7 @@ class SnapshotCache {
   uint64_t taken() const { return taken_.load(std::memory_order_relaxed); }
 
  private:
-  // Some megabytes, with chunks of the size that a full sync sends.
+  // The maximum number of cached chunks. Together they take a few megabytes.
   static constexpr size_t kChunksMax = 16;
 
   Mutex mu_;

@@ -1,4 +1,4 @@
-// SnapshotCursor: a position in a snapshot of a data set.
+// SnapshotCursor: a location in a snapshot of a data set.
 #ifndef VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_CURSOR_H_
 #define VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_CURSOR_H_
 
@@ -7,15 +7,15 @@
 
 namespace vigil::engine {
 
-// It means the same to all iterators over a data set, and nothing once another
-// data set has replaced that one.
+// A cursor is valid for all iterators over the same data set. It becomes meaningless when that data
+// set is replaced.
 struct SnapshotCursor {
   uint64_t shard = 0;
   uint64_t position = 0;
   friend auto operator<=>(const SnapshotCursor&, const SnapshotCursor&) = default;
 };
 
-// An iterator that began at `begin` goes on at `at`.
+// Describes how to resume an iteration: it began at `begin`, and continues at `at`.
 struct SnapshotResume {
   SnapshotCursor begin;
   SnapshotCursor at;

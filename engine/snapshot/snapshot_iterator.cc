@@ -11,14 +11,14 @@
 namespace vigil::engine {
 namespace {
 
-// Segments visited in one call if they are empty: a millisecond's work.
+// The maximum number of segments that one call visits. If they are empty, that takes a millisecond.
 constexpr int kSegmentsMax = 4096;
 
-// A segment has at most 62 * 8 slots, each with a small cell, whose record is a
-// few bytes longer.
+// Checks that the records of one hash table segment fit into kBeyondMax. A segment has at most 62 *
+// 8 entries, and an entry's record is a few bytes longer than its cell (its form in memory).
 static_assert(62 * 8 * (CellSizes::kBytesMax + 32) <= SnapshotIterator::kBeyondMax);
 
-// The most that is reserved for a caller who sets no bound.
+// The maximum capacity that is reserved for a chunk, however large `bytes_max` is.
 constexpr size_t kReserved = 1 << 20;
 
 void Encode(const Cell& cell, std::string& out) { EncodeRecord(RecordOf(cell), out); }
@@ -36,8 +36,8 @@ SnapshotIterator::SnapshotIterator(const DataSet& data, const Log& log, Snapshot
       floor_(begin_index_) {
   next_ = begin_;
   if (resume) {
-    // `resume` comes from outside. If its points are invalid, the iterator
-    // begins at the beginning and covers everything.
+    // `resume` is untrusted input. If its cursors are invalid, the iterator starts at the beginning
+    // and covers everything.
     const auto is_valid = [&](const SnapshotCursor& point) {
       return point.shard < data.shards() && point.position < HashTable::kPositionEnd;
     };
@@ -56,7 +56,7 @@ std::string SnapshotIterator::Next(size_t bytes_max) {
   if (done()) return {};
   SnapshotCache::Chunk used =
       cache_.Next(registration_, next_, floor_, [&](SnapshotCache::Chunk& chunk) {
-        // Taken before any entry is read.
+        // Read the log index first, so that all entries of the chunk are at least that recent.
         chunk.floor = log_.last_index();
         chunk.wraps = EncodeSome(bytes_max, chunk.records);
         chunk.to = next_;
@@ -73,8 +73,8 @@ std::string SnapshotIterator::Next(size_t bytes_max) {
 // last shard's end.
 int SnapshotIterator::EncodeSome(size_t bytes_max, std::string& out) {
   int wraps = 0;
-  // The last segment may exceed `bytes_max`, by more than `bytes_max` itself if
-  // values have a kilobyte. Unused capacity costs nothing; growing does.
+  // Reserve several times `bytes_max`, because the last segment can overshoot it by far. Unused
+  // capacity costs nothing, whereas growing copies the string.
   out.reserve(4 * std::min(bytes_max, kReserved / 4));
   for (int i = 0; i < kSegmentsMax; ++i) {
     EncodeSegment(out);
@@ -89,7 +89,7 @@ int SnapshotIterator::EncodeSome(size_t bytes_max, std::string& out) {
 
 void SnapshotIterator::EncodeSegment(std::string& out) {
   data_.ReadLowPriority(next_.shard, [&](const Shard& shard) {
-    // A cell is encoded while the next one is on its way from memory.
+    // Encode each cell while the next one is being prefetched.
     const Cell* previous = nullptr;
     shard.VisitSome(next_.position, [&](const Cell& cell) {
       if (IsLarge(cell)) {

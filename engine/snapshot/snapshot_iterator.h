@@ -27,8 +27,8 @@ class Log;
 
 class SnapshotIterator {
  public:
-  // How far the result of Next() can exceed `bytes_max` if it is not a large
-  // value: by a whole segment.
+  // The result of Next() can exceed `bytes_max` by at most this much, the size of a whole segment.
+  // Only a single large value can be larger.
   static constexpr size_t kBeyondMax = size_t{1} << 20;
 
   // `log` is the log of `data`. All arguments but `resume` outlive the
@@ -38,12 +38,12 @@ class SnapshotIterator {
   ~SnapshotIterator() { cache_.Unregister(); }
 
   uint64_t begin_index() const { return begin_index_; }
-  // With this seed, entries come in the order of their shards and segments.
+  // Returns the data set's hash seed. A receiver that uses the same seed gets the entries in the
+  // order of its own shards and segments.
   uint64_t hash_seed() const;
   SnapshotCursor begin() const { return begin_; }
-  // The iterator has returned everything between begin() and this point.
-  // Another iterator over the same data set can go on from here, if the
-  // receiver also gets the log after begin_index().
+  // The iterator has returned everything between begin() and this cursor. Another iterator over the
+  // same data set can continue from here, if the receiver also gets the log after begin_index().
   SnapshotCursor at() const { return at_; }
   // What Next() returned last, and everything that it will return, was read
   // when the log had reached this index.
@@ -61,10 +61,9 @@ class SnapshotIterator {
     uint8_t database;
     std::string key;
   };
-  // Whether the iteration is complete when it has passed the last shard's end
-  // `wraps` times. (The first case is for a begin_ in the middle of the
-  // last segment, which only a resumed iterator can have, and which next_
-  // never reaches.)
+  // Returns true if the iteration is complete after passing the last shard's end `wraps` times. A
+  // second wrap is needed only by a resumed iterator whose begin_ lies inside the very last
+  // segment, because next_ skips over such a cursor.
   bool IsComplete(int wraps) const { return wraps > 1 || (wraps == 1 && next_ >= begin_); }
   int EncodeSome(size_t bytes_max, std::string& out);
   void EncodeSegment(std::string& out);
@@ -74,13 +73,13 @@ class SnapshotIterator {
   const Log& log_;
   SnapshotCache& cache_;
   const SnapshotCache::Registration registration_;
-  const uint64_t begin_index_;  // read after registration_
+  const uint64_t begin_index_;  // Must be initialised after registration_.
   SnapshotCursor begin_;
   SnapshotCursor next_;  // the segment to be visited next
-  int wraps_ = 0;        // how often it has passed the last shard's end
+  int wraps_ = 0;        // How often the iterator has passed the last shard's end.
   SnapshotCursor at_;
   uint64_t floor_;
-  std::vector<LargeKey> large_;  // of the last segment, still to be encoded
+  std::vector<LargeKey> large_;  // Large keys of the last segment that are still to be encoded.
 };
 
 }  // namespace vigil::engine

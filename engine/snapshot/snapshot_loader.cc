@@ -18,7 +18,7 @@ struct PlacedEntry {
 };
 
 void LoadIntoShard(absl::Span<const PlacedEntry> entries, Shard& shard) {
-  constexpr size_t kAhead = 8;  // cache misses that overlap
+  constexpr size_t kAhead = 8;  // The prefetch distance, in entries.
   for (size_t i = 0; i < entries.size() + kAhead; ++i) {
     if (i < entries.size()) shard.PrefetchBucket(entries[i].hash);
     if (i >= kAhead) shard.Load(entries[i - kAhead].hash, *entries[i - kAhead].entry);
@@ -52,7 +52,7 @@ absl::StatusOr<size_t> SnapshotLoader::Add(std::string_view blob) {
     LoadIntoShard({&*begin, static_cast<size_t>(end - begin)}, shard_set_[shard_id]);
     begin = end;
   }
-  // The entry of a flush concerns all shards.
+  // An entry that records the flush of a database must be applied to all shards.
   for (const auto& [entry, bytes] : *decoded) {
     if (entry.database != kOwnDatabase) continue;
     const auto flushed = FlushedBy(entry.key);

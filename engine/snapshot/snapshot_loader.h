@@ -1,9 +1,9 @@
-// SnapshotLoader: inserts the blobs of a snapshot into shards that nobody else uses yet, at a start
-// and in a full sync.
+// SnapshotLoader: inserts the blobs of a snapshot into shards that nobody else uses yet. It is used
+// at start-up and in a full sync.
 //
-// Blobs may come in any order, and a key may come twice: the newer version stays. If the snapshot
-// was taken with the hash seed of these shards, a blob is of one shard or of a few, and
-// threads that load distant blobs never wait for each other.
+// Blobs may come in any order. If a key comes twice, the newer version is kept. If the snapshot was
+// taken with the hash seed of these shards, each blob covers only one shard or a few. Threads that
+// load distant blobs then never wait for each other.
 //
 // Thread-safety: thread-safe. Lifetime: `shard_set` outlives it.
 #ifndef VIGIL_ENGINE_SNAPSHOT_SNAPSHOT_LOADER_H_
@@ -26,13 +26,14 @@ class SnapshotLoader {
   explicit SnapshotLoader(ShardSet& shard_set, uint64_t version_max = UINT64_MAX)
       : shard_set_(shard_set), version_max_(version_max), shard_mutexes_(shard_set.size()) {}
 
-  // Returns the number of entries in `blob`. kDataLoss: it has something else; nothing was added.
+  // Inserts the entries of `blob`, and returns their number. Returns kDataLoss and inserts nothing
+  // if `blob` holds anything but valid entries.
   absl::StatusOr<size_t> Add(std::string_view blob);
 
  private:
   ShardSet& shard_set_;
   const uint64_t version_max_;
-  std::vector<Mutex> shard_mutexes_;  // each guards the shard of its number
+  std::vector<Mutex> shard_mutexes_;  // Element i guards shard i.
 };
 
 }  // namespace vigil::engine

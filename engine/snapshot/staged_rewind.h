@@ -1,5 +1,5 @@
-// StagedRewind: a Rewind (rewind.h) as a Resync: it stages the group's log on
-// disk, and replaces the tail in the storage and in the data set.
+// StagedRewind: adapts a Rewind (rewind.h) to the Resync interface. It stages the group's log on
+// disk, and replaces the diverged tail in the storage and in the data set.
 //
 // Thread-safety: one caller. Lifetime: `storage` outlives it.
 #ifndef VIGIL_ENGINE_SNAPSHOT_STAGED_REWIND_H_
@@ -26,8 +26,7 @@ class StagedRewind final : public Resync {
     return rewind_.AddEntries(records);
   }
 
-  // The log goes to the disk as it arrives, so that the switch has little to
-  // write.
+  // Writes the log to disk as it arrives, so that the commit has little to write.
   absl::Status AddLog(std::string_view records) override {
     const uint64_t first = rewind_.last_index() + 1;
     if (absl::Status s = rewind_.AddLog(records); !s.ok()) return s;
@@ -44,13 +43,14 @@ class StagedRewind final : public Resync {
   }
 
   LogRing CommitToMemory(DataSet& data) override {
-    // With all shards locked, so that no reader sees half a batch.
+    // Lock all shards, so that no reader sees half a batch.
     data.ReadMany(data.AllShards(), [&](DataSet::At at) {
       DataSet::Commit commit(data, at);
       data.MustFinish([&] {
         rewind_.ForEach([&](const RecordView& effect, bool of_tail) {
           if (of_tail) return commit.Restore(effect);
-          // A flush may have taken a patch's base.
+          // Only the group's records changed this key, so apply the change like an ordinary record.
+          // Ignore a patch that fails, because a flush may have deleted its key.
           commit.Apply(data.EffectsOf(effect), effect.index);
         });
       });

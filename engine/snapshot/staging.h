@@ -1,10 +1,10 @@
 // Staging: the second data set that a full sync builds beside the present one.
 //
-// Entries of a snapshot and records of the log may arrive in any mixture, as
-// long as the log itself is in order. A record is held back until the snapshot's
-// floor has reached it, which is soon if the log arrives as fast as the snapshot.
-// All entries that are still to come have its effect then. So no patch comes before
-// its base, and no entry brings back a key that a record has deleted.
+// Snapshot entries and log records may arrive interleaved, as long as the log itself is in order.
+// The snapshot's *floor* is an index that the master's log had reached before any remaining entry
+// was read. A record is held back until the floor reaches it, which is soon if the log arrives as
+// fast as the snapshot. All remaining entries then include the record's effect. So no patch is
+// applied before its base value, and no entry brings back a deleted key.
 //
 // Thread-safety: one caller. Lifetime: `storage` outlives it.
 // Invariants: the storage has staged everything that is in memory here.
@@ -40,9 +40,9 @@ class Staging final : public Resync {
     ring_.AllocateFrom(shard_set_[0].options().large_memory);
   }
 
-  // About so many entries are going to come. Only a hint.
+  // Hints that about `keys` entries will be added.
   void Expect(size_t keys) { shard_set_.Expect(keys); }
-  // On an error of the input nothing was added.
+  // These two methods add nothing if their input is invalid.
   absl::StatusOr<size_t> AddEntries(std::string records, uint64_t floor) override;
   absl::Status AddLog(std::string_view records) override;
 
@@ -52,7 +52,7 @@ class Staging final : public Resync {
 
   absl::Status CommitToStorage(const MetaMap& meta) override;
   LogRing CommitToMemory(DataSet& data) override;
-  // Moves out the shards that were built. No entry comes any more.
+  // Moves out the shards that were built. No entries may be added afterwards.
   ShardSet TakeShards() {
     RaiseFloor(UINT64_MAX);
     shard_set_.Expect(0);
@@ -67,8 +67,8 @@ class Staging final : public Resync {
   ShardSet shard_set_;
   SnapshotLoader loader_{shard_set_};
   LogRing ring_;
-  uint64_t floor_ = 0;            // of the last entries
-  std::deque<std::string> held_;  // the records above the floor, one in each
+  uint64_t floor_ = 0;            // The highest floor passed to AddEntries().
+  std::deque<std::string> held_;  // The records above the floor, one per string.
   size_t held_bytes_ = 0;
 };
 

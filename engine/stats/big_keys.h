@@ -45,11 +45,11 @@ class BigKeys {
   }
 
  private:
-  // The order of the heap and of Top().
+  // The comparator for the heap and for Top().
   static bool Larger(const BigKey& a, const BigKey& b) { return a.bytes > b.bytes; }
 
   size_t capacity_;
-  std::vector<BigKey> heap_;  // the smallest at the front
+  std::vector<BigKey> heap_;  // A min-heap, with the smallest entry at the front.
 };
 
 }  // namespace vigil::engine

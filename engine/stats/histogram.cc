@@ -12,8 +12,7 @@ size_t Histogram::BucketOf(uint64_t ns) {
   if (ns < kSub) return ns;
   const int power = std::bit_width(ns) - 1;
   if (power >= kValueBits) return kBuckets - 1;
-  // The highest bit selects the row, and the kSubBits after it the place in the
-  // row.
+  // The highest set bit selects a power of two. The next kSubBits bits select the bucket within it.
   const int shift = power - kSubBits;
   return static_cast<size_t>(shift) * kSub + (ns >> shift);
 }
@@ -47,8 +46,7 @@ Histogram::Snapshot Histogram::snapshot() const {
     all.sum_ns += stripe.sum.load(std::memory_order_relaxed);
     all.max_ns = std::max(all.max_ns, stripe.max.load(std::memory_order_relaxed));
   }
-  // Counted from the buckets, so that percentiles agree with them even if other
-  // threads were recording.
+  // The count is summed from the buckets, so that it matches them even while other threads record.
   for (const uint64_t bucket : all.buckets) all.count += bucket;
   return all;
 }
@@ -57,7 +55,7 @@ absl::Duration Histogram::Snapshot::Percentile(double percent) const {
   if (count == 0) return absl::ZeroDuration();
   const double share = percent / 100.0 * static_cast<double>(count);
   const auto wanted = std::clamp(static_cast<uint64_t>(std::ceil(share)), uint64_t{1}, count);
-  // The longest one is known exactly.
+  // For the highest sample, return the exact maximum instead of the middle of its bucket.
   if (wanted == count) return absl::Nanoseconds(max_ns);
   uint64_t seen = 0;
   size_t bucket = 0;

@@ -6,11 +6,11 @@
 //   0 1 2 ... 15 | 16 17 ... 31 | 32 34 ... 62 | 64 68 ... | ... up to 2^37 ns, 137 s
 //     by 1            by 1           by 2          by 4
 //
-// A percentile is the middle of its bucket: at most 1/32 (3.2 %) off. Longer times
-// count in the last bucket; sum and maximum are exact.
+// A percentile is reported as the middle of its bucket, so its error is at most 1/32 (3.2 %).
+// Durations beyond the range count in the last bucket. The sum and the maximum are exact.
 //
-// Thread-safety: thread-safe without a lock. Threads record into one of kStripes copies,
-// so that two cores seldom write one line. Memory: 17 KiB.
+// Thread-safety: thread-safe without a lock. Each thread records into one of kStripes copies, so
+// that two cores rarely write to the same cache line. Memory: 17 KiB.
 #ifndef VIGIL_ENGINE_STATS_HISTOGRAM_H_
 #define VIGIL_ENGINE_STATS_HISTOGRAM_H_
 
@@ -37,8 +37,8 @@ class Histogram {
     uint64_t sum_ns = 0;
     uint64_t max_ns = 0;
 
-    // The duration that `percent` % of the recorded ones do not exceed; 0 if
-    // there are none. REQUIRES: 0 <= percent <= 100.
+    // Returns the duration that `percent` % of the samples do not exceed, or 0 if there are no
+    // samples. REQUIRES: 0 <= percent <= 100.
     absl::Duration Percentile(double percent) const;
     absl::Duration Mean() const;
   };
@@ -47,7 +47,8 @@ class Histogram {
   void Record(int64_t ns);
   Snapshot snapshot() const;
 
-  // The bucket of `ns`; the lowest value in a bucket; the number of its values.
+  // BucketOf() returns the bucket that contains `ns`. A bucket covers WidthOf(bucket) values,
+  // starting at LowestIn(bucket).
   static size_t BucketOf(uint64_t ns);
   static uint64_t LowestIn(size_t bucket);
   static uint64_t WidthOf(size_t bucket);

@@ -18,10 +18,10 @@ namespace vigil::engine {
 
 class HotKeys {
  public:
-  // A key with a share above 1 / kCapacity of the calls is certainly found.
+  // The number of keys tracked. A key with more than 1 / kCapacity of the samples is always found.
   static constexpr size_t kCapacity = 128;
-  // After this many samples, older ones count half: about 2 seconds at a
-  // million calls a second, and longer with fewer calls.
+  // All counts are halved after this many samples. That takes about 2 seconds at a million calls a
+  // second, and longer at lower rates.
   static constexpr uint64_t kHalfLife = 16384;
 
   HotKeys() : counts_(kCapacity) {}

@@ -12,7 +12,7 @@ std::vector<LatencyBucket> BucketsOf(const Histogram::Snapshot& times) {
     const uint64_t end = Histogram::LowestIn(i) + Histogram::WidthOf(i);
     buckets.push_back({.below = absl::Nanoseconds(end), .count = times.buckets[i]});
   }
-  // The last bucket also counts everything that took longer.
+  // Give the last bucket no upper bound, because it also counts all longer durations.
   if (times.buckets.back() != 0) buckets.back().below = absl::InfiniteDuration();
   return buckets;
 }

@@ -1,8 +1,8 @@
-// OperationStats: how often each kind of operation was called, and its times.
+// OperationStats holds the call count and the latency histogram of each kind of operation.
 //
-// Calls, hits and misses are exact, and so are the times of long operations.
-// Those of short ones are sampled (base/sampling.h), because reading the clock
-// twice costs more than a read, and a quarter of a write.
+// Calls, hits and misses are counted exactly, and every long operation is timed. Short operations
+// are timed only when sampled (base/sampling.h), because reading the clock twice costs more than a
+// read, and a quarter as much as a write.
 //
 // Thread-safety: thread-safe, no lock. Memory: 0.4 MB, most of it histograms.
 #ifndef VIGIL_ENGINE_STATS_OPERATION_STATS_H_
@@ -23,9 +23,9 @@ namespace vigil::engine {
 
 enum class OperationKind : uint8_t {
   // Short reads.
-  kGet,  // also pinned reads, reads of a range, and those of collections
+  kGet,  // Includes pinned reads, range reads, and reads of collections.
   kExists,
-  kTtl,  // and other questions about a key
+  kTtl,  // Includes other queries of a key's metadata.
   // Long reads.
   kGetMany,
   kScan,
@@ -47,7 +47,7 @@ enum class OperationKind : uint8_t {
   kFlush,
   kSwap,
 };
-// As in Redis' commandstats, in the order above.
+// The name of each OperationKind, in order. The names follow Redis' commandstats.
 inline constexpr std::string_view kOperationNames[] = {
     "get",    "exists",     "pttl",        "mget",   "scan",     "randomkey", "set",
     "del",    "incrby",     "incrbyfloat", "append", "setrange", "pexpire",   "persist",
@@ -59,7 +59,7 @@ inline std::string_view NameOf(OperationKind kind) {
   return kOperationNames[static_cast<size_t>(kind)];
 }
 constexpr bool IsShortRead(OperationKind kind) { return kind <= OperationKind::kTtl; }
-// RecordTime() gets its time only if the call is sampled.
+// Returns true for the kinds whose latency is recorded only for sampled calls.
 constexpr bool IsShort(OperationKind kind) {
   return IsShortRead(kind) || (kind >= OperationKind::kSet && kind < OperationKind::kBatch);
 }
@@ -79,7 +79,7 @@ class OperationStats {
   Histogram::Snapshot times(OperationKind kind) const {
     return times_[static_cast<size_t>(kind)].snapshot();
   }
-  // The kinds that were called. Takes some 10 microseconds for each.
+  // Returns the statistics of each kind that was called. Takes about 10 microseconds per kind.
   std::vector<OperationStatus> status() const;
 
  private:

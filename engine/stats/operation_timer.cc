@@ -18,14 +18,15 @@ void Stats::SetSlowLog(absl::Duration threshold, size_t length) {
 }
 
 [[gnu::noinline]] void OperationTimer::Finish() try {
-  // A forked child may go on reading in its transaction. These locks may be held there for ever.
+  // Record nothing in a forked child, which may still read within a transaction. The mutexes of the
+  // slow log and of the hot keys may stay locked forever there.
   if (stats_.process.forked()) return;
   const int64_t took_ns = clock_.Mono().ns - began_.ns;
-  // The other short operations are timed because they may be slow. With them, the
-  // sample would make all look slower.
+  // Add a short operation to the histogram only if it was sampled at random. The others were timed
+  // because they might be slow, and would bias the histogram.
   if (sampled_ || !IsShort(kind_)) stats_.operations.RecordTime(kind_, took_ns);
   if (took_ns >= stats_.slow_from_ns.load(std::memory_order_relaxed)) {
-    constexpr size_t kKeyBytes = 128;  // as in Redis
+    constexpr size_t kKeyBytes = 128;  // Redis' slow log truncates arguments to this length.
     stats_.slow.Add({.ended = absl::FromUnixMillis(clock_.Wall().ms),
                      .took = absl::Nanoseconds(took_ns),
                      .operation = std::string(NameOf(kind_)),
@@ -35,7 +36,8 @@ void Stats::SetSlowLog(absl::Duration threshold, size_t length) {
                     stats_.slow_length_max);
   }
   if (sampled_ && !key_.empty()) stats_.hot.Sample(database_, key_);
-} catch (const std::bad_alloc&) {  // in a destructor; one sample is missing
+} catch (const std::bad_alloc&) {
+  // A destructor calls this function, so drop the sample instead of throwing.
 }
 
 }  // namespace vigil::engine

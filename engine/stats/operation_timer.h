@@ -35,10 +35,10 @@ struct Stats {
   Stats(absl::Duration slow_log_threshold, size_t slow_log_length) {
     SetSlowLog(slow_log_threshold, slow_log_length);
   }
-  // See EngineOptions. Drops the oldest entries if there are too many now.
+  // Configures the slow log (see EngineOptions). Drops the oldest entries beyond the new `length`.
   void SetSlowLog(absl::Duration threshold, size_t length);
-  // Whether all calls of this kind are timed: those that are not short, and also the
-  // short writes if the threshold is so low that one may reach it without any wait.
+  // Returns true if every call of `kind` is timed. Long operations always are. Short writes are,
+  // too, if the slow-log threshold is so low that a write can reach it without waiting.
   bool times_all(OperationKind kind) const {
     return timed_kinds.load(std::memory_order_relaxed) >> static_cast<int>(kind) & 1;
   }
@@ -54,7 +54,7 @@ struct Stats {
 
 class OperationTimer {
  public:
-  // `key`: empty when the operation has none, or several.
+  // `key` is empty if the operation has no key or several keys.
   OperationTimer(Stats& stats, const Clock& clock, OperationKind kind, uint8_t database,
                  std::string_view key, size_t value_bytes = 0)
       : stats_(stats),
@@ -73,7 +73,7 @@ class OperationTimer {
   OperationTimer(const OperationTimer&) = delete;
   OperationTimer& operator=(const OperationTimer&) = delete;
 
-  // For reads: whether the key was found.
+  // Counts a read as a hit or a miss.
   void Found(bool found) {
     if (found) {
       stats_.operations.CountHits();
@@ -81,12 +81,12 @@ class OperationTimer {
       stats_.operations.CountMisses();
     }
   }
-  // To be called when a short operation meets something that may take long, before
-  // it begins.
+  // Starts the clock unless it is running. A short operation calls this before a step that may be
+  // slow.
   void MayBeSlow() {
     if (!timed()) began_ = clock_.Mono();
   }
-  // Whether set_value_bytes() has any use.
+  // Returns true if this call is being timed. Otherwise set_value_bytes() has no effect.
   bool timed() const { return began_ != MonoTime{}; }
   // Whether this call is sampled. If so, an operation on several keys must
   // itself pass one of them, drawn at random, to Stats::hot.
@@ -100,7 +100,7 @@ class OperationTimer {
   Stats& stats_;
   const Clock& clock_;
   const std::string_view key_;
-  MonoTime began_;  // zero: not timed
+  MonoTime began_;  // Zero if the call is not being timed.
   size_t value_bytes_;
   const OperationKind kind_;
   const uint8_t database_;

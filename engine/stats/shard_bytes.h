@@ -1,4 +1,4 @@
-// ShardBytes: the memory of one shard or of several, by what it is used for.
+// ShardBytes breaks down the memory of one or more shards by purpose.
 #ifndef VIGIL_ENGINE_STATS_SHARD_BYTES_H_
 #define VIGIL_ENGINE_STATS_SHARD_BYTES_H_
 
@@ -8,11 +8,11 @@ namespace vigil::engine {
 
 struct ShardBytes {
   size_t cells = 0;
-  size_t table = 0;        // slots
-  size_t directory = 0;    // of the table's segments
-  size_t policy = 0;       // of the eviction policy
-  size_t pages = 0;        // taken from the system for small cells and the table
-  size_t small_cells = 0;  // the part of `pages` that small cells use
+  size_t table = 0;        // The segments of the hash table.
+  size_t directory = 0;    // The hash table's directory of segments.
+  size_t policy = 0;       // The data structures of the eviction policy.
+  size_t pages = 0;        // The slab pages that hold small cells (stored keys) and the table.
+  size_t small_cells = 0;  // The part of `pages` that small cells use.
 
   ShardBytes& operator+=(const ShardBytes& more) {
     cells += more.cells;
@@ -24,7 +24,7 @@ struct ShardBytes {
     return *this;
   }
   size_t empty_pages() const { return pages - small_cells - table; }
-  // What max_memory limits.
+  // Returns the bytes that count towards max_memory.
   size_t used() const { return cells + table + directory + policy; }
 };
 

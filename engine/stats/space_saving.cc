@@ -45,7 +45,7 @@ void SpaceSaving::Halve() {
   total_ /= 2;
   for (size_t i = 0; i < counters_.size(); ++i) {
     counts_[i] /= 2;
-    // Rounded up: an error that vanishes would promise too much.
+    // Round the error up, so that count - error stays a lower bound of the true count.
     counters_[i].error = std::min((counters_[i].error + 1) / 2, counts_[i]);
   }
 }

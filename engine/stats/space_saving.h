@@ -24,13 +24,12 @@ namespace vigil::engine {
 
 class SpaceSaving {
  public:
-  // Keys are told apart by the hash of all their bytes; of longer keys only
-  // this part is kept.
+  // Only this many bytes of a key are stored. Keys are identified by the hash of all their bytes.
   static constexpr size_t kKeyBytes = 128;
 
   struct Counter {
     uint8_t database = 0;
-    std::string key;  // its first kKeyBytes
+    std::string key;  // Truncated to kKeyBytes.
     uint64_t count = 0;
     uint64_t error = 0;
   };
@@ -55,12 +54,12 @@ class SpaceSaving {
 
   const size_t capacity_;
   uint64_t total_ = 0;
-  // counts_[i] and hashes_[i] belong to counters_[i]. They are apart from it so
-  // that the search for the smallest count reads one short run of memory.
+  // counts_[i] and hashes_[i] belong to counters_[i]. They are separate arrays, so that the search
+  // for the smallest count reads little memory.
   std::vector<uint64_t> counts_;
   std::vector<uint64_t> hashes_;
   std::vector<Counter> counters_;
-  std::unordered_map<uint64_t, size_t> index_;  // by hash
+  std::unordered_map<uint64_t, size_t> index_;  // Maps a key's hash to its index in counters_.
 };
 
 }  // namespace vigil::engine

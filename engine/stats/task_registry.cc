@@ -9,8 +9,8 @@ namespace vigil::engine {
 namespace {
 
 constexpr int64_t kPeriodNs = 100'000'000;
-// Work between two readings of the clock. One costs as much as adding ten keys,
-// or copying a small one.
+// The clock is read only after this many keys or bytes. Reading it costs as much as counting ten
+// keys, or copying a small key.
 constexpr uint64_t kCheckEachKeys = 256;
 constexpr uint64_t kCheckEachBytes = 256 << 10;
 

@@ -1,11 +1,11 @@
-// TaskRegistry: the long-running tasks under way ("load", "replay", "full_sync",
-// "rewind", "flush", "backup", "verify", "restore"). Anybody can list them, and
-// one listener gets progress reports about ten times a second.
+// TaskRegistry tracks the long-running tasks in progress ("load", "replay", "full_sync", "rewind",
+// "flush", "backup", "verify", "restore"). Any thread can list the tasks, and one listener gets
+// progress reports about ten times a second.
 //
 //   TaskRegistry::Task task(registry, "load", total_keys, total_bytes);
 //   task.Add(1, entry_bytes);  // any thread
 //
-// Thread-safety: thread-safe. Lifetime: outlives its tasks.
+// Thread-safety: thread-safe. Lifetime: the registry must outlive its tasks.
 #ifndef VIGIL_ENGINE_STATS_TASK_REGISTRY_H_
 #define VIGIL_ENGINE_STATS_TASK_REGISTRY_H_
 
@@ -26,24 +26,24 @@ class TaskRegistry {
  public:
   using Listener = std::function<void(const TaskStatus&)>;
 
-  // `listener` may be empty. The threads that do the work call it, while the
-  // registry is not locked; two of them may do so at the same time, also for
-  // the same task.
+  // `listener` may be empty. The threads that do the work call it without holding the registry's
+  // lock. Calls may be concurrent, even for the same task.
   TaskRegistry(const Clock& clock, Listener listener)
       : clock_(clock), listener_(std::move(listener)) {}
 
   class Task {
    public:
     Task(TaskRegistry& registry, std::string what, uint64_t total_keys, uint64_t total_bytes);
-    ~Task();  // done: the listener gets a last report
+    ~Task();  // Ends the task, and sends the listener a final report.
     Task(const Task&) = delete;
     Task& operator=(const Task&) = delete;
 
     void Add(uint64_t keys, uint64_t bytes);
-    // Files do not tell where a key begins, so the share of keys done is taken to
-    // be the share of bytes done. REQUIRES: only one thread adds to the task.
+    // Reports progress for a task that processes files and cannot count keys. The number of keys
+    // done is estimated from the fraction of bytes done. REQUIRES: only one thread adds to the
+    // task.
     void AddFileBytes(uint64_t bytes);
-    // There is more to do than was thought.
+    // Raises the expected total by `keys`.
     void AddTotal(uint64_t keys) { total_keys_ += keys; }
 
    private:

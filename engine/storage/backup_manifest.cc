@@ -53,14 +53,14 @@ std::optional<std::string> Unescape(std::string_view word) {
   return out;
 }
 
-// Whether it is a plain file name, so that joining it to a directory cannot
-// lead out of that.
+// Returns true if `name` is a plain file name, which cannot escape the directory that it is joined
+// to.
 bool IsFileName(const std::string& name) {
   return !name.empty() && name != "." && name != ".." && name.find('/') == std::string::npos &&
          name.find('\0') == std::string::npos;
 }
 
-// Adds the content of one line to `manifest`. False: it is not a valid line.
+// Adds the content of one line to `manifest`. Returns false if the line is invalid.
 bool AddLine(const Words& words, BackupManifest& manifest) {
   if (words.size() == 2 && words[0] == "checkpoint")
     return absl::SimpleAtoi(words[1], &manifest.checkpoint);

@@ -25,7 +25,7 @@
 namespace vigil::engine {
 
 struct BackupFile {
-  std::string name;  // within the backup's directory
+  std::string name;  // The file's name within the backup's directory.
   uint64_t bytes = 0;
   uint64_t checksum = 0;
 
@@ -33,9 +33,9 @@ struct BackupFile {
 };
 
 struct BackupManifest {
-  MetaMap labels;           // from the caller: whose data these are
-  uint64_t checkpoint = 0;  // of the state
-  uint64_t last_index = 0;  // of the log
+  MetaMap labels;           // Labels that the caller supplies to identify the data.
+  uint64_t checkpoint = 0;  // The index up to which the backup's snapshot is complete.
+  uint64_t last_index = 0;  // The last index of the backup's log.
   std::vector<BackupFile> files;
 
   uint64_t bytes() const;
@@ -44,13 +44,13 @@ struct BackupManifest {
 
 // A label that the engine adds: the approximate number of keys, in decimal.
 inline constexpr std::string_view kKeysLabel = "keys";
-// The value of that label; 0 if there is none.
+// Returns the value of kKeysLabel, or 0 if the label is missing.
 uint64_t KeysIn(const MetaMap& labels);
 
 std::string EncodeBackupManifest(const BackupManifest& manifest);
 
-//   kFailedPrecondition  not a backup's manifest, or one of another format
-//   kDataLoss            the manifest is damaged
+// Parses a manifest. Returns kFailedPrecondition if `text` is not a backup manifest or has an
+// unknown format. Returns kDataLoss if the manifest is damaged.
 absl::StatusOr<BackupManifest> DecodeBackupManifest(std::string_view text);
 
 }  // namespace vigil::engine

@@ -1,4 +1,5 @@
-// LogCollector: cuts the records of one ReadLog call out of stored blobs.
+// LogCollector extracts the records that one ReadLog call asks for from the stored blobs of the
+// log.
 #ifndef VIGIL_ENGINE_STORAGE_LOG_COLLECTOR_H_
 #define VIGIL_ENGINE_STORAGE_LOG_COLLECTOR_H_
 
@@ -18,11 +19,11 @@ namespace vigil::engine {
 // Thread-compatible.
 class LogCollector {
  public:
-  // Collects whole records from `from` on: about `bytes_max`, but at least one.
+  // Collects about `bytes_max` of whole records, but at least one, starting at index `from`.
   LogCollector(uint64_t from, size_t bytes_max) : next_(from), bytes_max_(bytes_max) {}
 
-  // Takes the next blob; the first one must hold `from`. Skips records before
-  // `from`. kDataLoss: a record is damaged or missing.
+  // Adds the records of the next blob, skipping records before `from`. The first blob must contain
+  // `from`. Returns kDataLoss if a record is damaged or missing.
   absl::Status Add(std::string_view blob) {
     while (!blob.empty() && !full_) {
       const std::string_view before = blob;
@@ -52,7 +53,7 @@ class LogCollector {
   bool empty() const { return slice_.first == 0; }
   bool full() const { return full_; }
 
-  // Returns the collected records. kOutOfRange: no blob held `from`.
+  // Returns the collected records, or kOutOfRange if no blob contained `from`.
   absl::StatusOr<LogSlice> Finish() {
     if (slice_.first == 0) {
       return absl::OutOfRangeError(absl::StrCat("the stored log does not hold record ", next_));
@@ -66,7 +67,7 @@ class LogCollector {
   const size_t bytes_max_;
   bool full_ = false;
   LogSlice slice_;
-  std::string records_;  // of slice_
+  std::string records_;  // The collected bytes, which Finish() moves into slice_.
 };
 
 }  // namespace vigil::engine

@@ -1,5 +1,5 @@
-// Finds out whether a log has a write. Its length does not tell: epochs, configurations, checks
-// and published messages are records, too.
+// Searches a log for writes. The length of the log does not show whether it contains a write,
+// because epochs, configurations, consistency checks and published messages are records, too.
 //
 // Pure.
 #ifndef VIGIL_ENGINE_STORAGE_LOG_SEARCH_H_
@@ -15,13 +15,13 @@
 
 namespace vigil::engine {
 
-// As Engine::ReadLog. The slice is empty if the log ends before `from`.
+// Reads the log like Engine::ReadLog. Returns an empty slice if the log ends before `from`.
 using LogReader = absl::FunctionRef<absl::StatusOr<LogSlice>(uint64_t from, size_t bytes_max)>;
 
 // Returns false only if no record above `index` changes a key or flushes a database. A record that
 // the log has dropped, or that cannot be read, counts as a write.
 inline bool MayHaveWritesAfter(uint64_t index, LogReader read) {
-  constexpr size_t kSliceBytes = 4 << 10;  // the search ends at the first write
+  constexpr size_t kSliceBytes = 4 << 10;  // Small, because the search ends at the first write.
   bool found = false;
   while (!found) {
     const absl::StatusOr<LogSlice> slice = read(index + 1, kSliceBytes);

@@ -1,9 +1,9 @@
-// MetaTable: the named values of a node (identity, promise, vote) in memory.
+// MetaTable caches a node's named metadata values, such as its identity and its vote, in memory.
 //
 // A value is written to the storage first, so only durable values can be read.
 //
 // Thread-safety: thread-safe, one writer per name.
-// Lifetime: `storage` outlives it.
+// Lifetime: `storage` must outlive the table.
 #ifndef VIGIL_ENGINE_STORAGE_META_TABLE_H_
 #define VIGIL_ENGINE_STORAGE_META_TABLE_H_
 

@@ -1,13 +1,13 @@
-// Shortage: what a storage lacks for the time being: space, descriptors or the
-// kernel's memory. Unlike a failure it ends by itself.
+// Shortage tracks whether a storage temporarily lacks disk space, descriptors or kernel memory.
+// Unlike a failure, a shortage ends without a restart. There are two states:
 //
 //   low      the volume has no room for the next snapshot. Only writes that free
 //            space are admitted
 //   blocked  an operation on a file was refused, and is repeated until it
 //            succeeds. No write is admitted
 //
-// So to its callers a full disk is one that hangs, and says why. Nothing has to
-// be undone or reopened afterwards. (MySQL waits for a full disk like this.)
+// So to callers, a full disk looks like a stalled disk, and status() gives the reason. Nothing has
+// to be undone or reopened afterwards. MySQL waits for a full disk in the same way.
 //
 // Time: the machine's monotonic clock.
 // Thread-safety: thread-safe.
@@ -28,34 +28,34 @@ namespace vigil::engine {
 
 class Shortage {
  public:
-  // The system does not tell when a shortage is over, so it is polled.
+  // The system does not announce the end of a shortage, so operations are retried at this interval.
   static constexpr absl::Duration kPollInterval = absl::Milliseconds(20);
 
-  // `logger` is told when a shortage begins, and when it ends.
+  // The beginning and the end of each shortage are logged to `logger`.
   explicit Shortage(Logger logger = {}) : logger_(std::move(logger)) {}
 
-  // Operations wait only between these two calls: whoever opens or closes a
-  // node wants an answer. EndWaits() is final, and also ends those that wait.
+  // Operations wait only between BeginWaits() and EndWaits(), because opening or closing a node
+  // must not hang. EndWaits() is final, and also ends the waits in progress.
   void BeginWaits() { begun_ = true; }
 
   void EndWaits();
 
-  // Calls `attempt` until it lacks nothing or may not wait. It returns what it
-  // lacks, or an empty string.
+  // Calls `attempt` until it reports no shortage, or until waiting is not allowed. `attempt`
+  // returns a description of the missing resource, or an empty string if nothing is missing.
   void Retry(absl::FunctionRef<std::string()> attempt);
 
-  // Says why the volume is low; empty: it is not.
+  // Sets the reason why the volume is low on space. An empty string clears the low state.
   void SetLow(std::string why);
 
   bool blocked() const { return waiting_ > 0; }
   bool low() const { return low_; }
   bool any() const { return blocked() || low(); }
 
-  // kResourceExhausted with the cause; OK if nothing is lacking.
+  // Returns kResourceExhausted with the cause during a shortage, and OK otherwise.
   absl::Status status() const;
 
  private:
-  // False: waits have ended.
+  // Sleeps for kPollInterval. Returns false if EndWaits() was called.
   bool Sleep();
 
   void Count(int waiters, std::string lacking);

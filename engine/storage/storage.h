@@ -1,7 +1,7 @@
-// Storage: the port to the disk, and so to everything that outlives the
-// process.
+// Storage is the interface to the disk, and so to all state that outlives the process.
 //
-// A storage holds one data set, and perhaps a part of another one that is being *staged*:
+// A storage holds one data set. It may also hold part of a replacement that is being *staged*. A
+// data set consists of:
 //
 //   meta         a few named values (identity, promise, vote): always synced
 //   snapshot     blobs of entries, each as of some index >= checkpoint ("fuzzy")
@@ -10,12 +10,12 @@
 // Loading the snapshot and replaying the log after the checkpoint is exact, because entries carry
 // versions.
 //
-// Thread-safety: AppendLog has one caller at a time. So have TrimLog and the staging
-// methods together. The rest may be called from any thread. While CommitStaging or CommitTail
-// runs, AppendLog does not, nor a load.
-// Errors: after a write or sync has failed, every later write fails, too (a
-// failed fsync cannot be retried: the kernel may have dropped the pages). A lack
-// of space or descriptors is no failure: the call waits (shortage.h).
+// Thread-safety: calls of AppendLog must not overlap. Calls of TrimLog and the staging methods must
+// not overlap with each other. Neither AppendLog nor a load may run during CommitStaging or
+// CommitTail. Any thread may call the other methods.
+// Errors: after a write or sync has failed, every later write fails, too. A failed fsync cannot be
+// retried, because the kernel may have dropped the pages. A lack of space or descriptors is not a
+// failure, and only makes the call wait (shortage.h).
 #ifndef VIGIL_ENGINE_STORAGE_STORAGE_H_
 #define VIGIL_ENGINE_STORAGE_STORAGE_H_
 
@@ -47,41 +47,41 @@ struct LogSlice {
   SharedBytes records;
 };
 
-// About the size of a snapshot's blobs: the storage's cost for each is small against that of its
-// entries, and it fits into a core's cache.
+// The approximate size of a snapshot's blobs. It is large enough that the overhead per blob is
+// small, and small enough that a blob fits into a core's cache.
 inline constexpr size_t kSnapshotBlobBytes = 256 << 10;
 
 struct StorageSize {
   uint64_t log_bytes = 0;
-  uint64_t memory_bytes = 0;  // that the storage itself takes
+  uint64_t memory_bytes = 0;  // The memory that the storage itself uses.
 };
 
-// What a storage takes, and how much it may still grow.
+// The disk space that a storage uses, and how much it may still grow.
 struct StorageRoom {
   static constexpr int64_t kUnlimited = int64_t{1} << 60;
   static constexpr int64_t kUnitBytesMax = 16 << 20;
 
-  // On its volume, beyond its reserve; a staged snapshot counts as free. Negative: so much of the
-  // reserve is missing.
+  // The free space on the volume, minus a reserve that the storage keeps free. A staged snapshot
+  // counts as free space. The value is negative if part of the reserve is used up.
   int64_t free_bytes = kUnlimited;
   int64_t reserve_bytes = 0;  // the part of the reserve that a snapshot may take
-  // Space is freed in steps of about this size. Less on a small volume.
+  // Space is freed in steps of about this size. The steps are smaller on a small volume.
   int64_t unit_bytes = kUnitBytesMax;
   int64_t snapshot_bytes = 0;
   int64_t log_bytes = 0;
-  int64_t replay_bytes = 0;  // the part of them after the checkpoint
-  // What the log's files take, with their keys and indexes, and with records
-  // that are dropped but not yet deleted.
+  int64_t replay_bytes = 0;  // The part of log_bytes that follows the checkpoint.
+  // The size of the log's files, including their keys and indexes, and records that are trimmed but
+  // not yet deleted.
   int64_t log_file_bytes = 0;
 };
 
 using MetaMap = std::map<std::string, std::string>;
 
-// Returns whether the data with these named values are a complete replacement of damaged ones.
-// Only replication understands the values.
+// Returns true if `meta` shows that the stored data completely replace an earlier, damaged data
+// set. This is a callback because only replication understands the values in `meta`.
 using RepairJudge = bool (*)(const MetaMap& meta);
 
-// Returns an error if this build must not open the data with these named values.
+// Returns an error if `meta` shows that this build must not open the data.
 using MetaCheck = absl::Status (*)(const MetaMap& meta);
 
 class Storage {
@@ -94,32 +94,32 @@ class Storage {
   // Sets one value, and makes it and everything written before it durable.
   virtual absl::Status WriteMeta(std::string_view name, std::string_view value) = 0;
 
-  // A new storage has an empty one, with a random hash seed.
+  // Describes the current snapshot. A new storage has an empty snapshot with a random hash seed.
   virtual StoredSnapshot snapshot() const = 0;
   // The index up to which the snapshot alone is complete.
   uint64_t checkpoint() const { return snapshot().begin_index; }
 
   virtual StorageSize size() const = 0;
 
-  // Calls `on_blob` for the snapshot's blobs from number `begin` to before `end`. An error of the
-  // callback ends the load and is returned. kDataLoss says what is damaged, and where.
+  // Calls `on_blob` for the snapshot's blobs with numbers in [begin, end). If the callback fails,
+  // stops and returns its error. Damage is reported as kDataLoss, with the location in the message.
   virtual absl::Status LoadSnapshot(uint64_t begin, uint64_t end,
                                     absl::FunctionRef<absl::Status(std::string_view)> on_blob) = 0;
-  // Calls `on_log` for each blob of the log in order, beginning with the one
-  // that holds the record after the checkpoint. Older records in it do no harm,
-  // because entries carry versions. Errors as above.
+  // Calls `on_log` for each blob of the log in order, starting with the blob that holds the record
+  // after the checkpoint. Replaying older records of that blob is harmless, because entries carry
+  // versions. Returns the same errors as LoadSnapshot().
   virtual absl::Status LoadLog(absl::FunctionRef<absl::Status(const LogSlice&)> on_log) = 0;
 
-  // Appends records [first, last] in one atomic write. On return the operating
-  // system has them and, if `sync`, the disk.
+  // Appends the records [first, last] in one atomic write. On return the operating system has the
+  // records. If `sync` is true, they are also durable.
   // REQUIRES: `first` is one above the last index appended.
   virtual absl::Status AppendLog(uint64_t first, uint64_t last, std::string_view records,
                                  bool sync) = 0;
   // Makes everything durable that AppendLog() had written before this call.
   virtual absl::Status SyncLog() = 0;
 
-  // Returns whole records from `from` on: about `bytes_max`, but at least one.
-  // kOutOfRange: the log does not hold `from` any more, or not yet.
+  // Returns about `bytes_max` of whole records, but at least one, starting at index `from`. Returns
+  // kOutOfRange if the log no longer holds `from`, or does not hold it yet.
   virtual absl::StatusOr<LogSlice> ReadLog(uint64_t from, size_t bytes_max) = 0;
 
   // Drops records of the log that are neither above the checkpoint nor among the newest
@@ -127,44 +127,45 @@ class Storage {
   virtual absl::Status TrimLog(uint64_t bytes_kept) = 0;
 
   virtual StorageRoom MeasureRoom() = 0;
-  // These two are for a storage whose space can run out.
-  // Asks the system whether space or descriptors are low now.
+  // A storage whose space can run out overrides the next two methods. IsLow() asks the system
+  // whether space or descriptors are low now.
   virtual bool IsLow() const { return false; }
   virtual Shortage* shortage() { return nullptr; }
 
-  // Copies everything that was written before this call to a new directory on
-  // the same machine, while others read and write (backup.h).
-  // `labels` say whose data these are; `tasks` gets the progress. May be called
-  // from any thread, one at a time for each `dir`.
+  // Copies everything that was written before this call to a new directory on the same machine,
+  // while reads and writes continue (backup.h). `labels` identify the data, and `tasks` receives
+  // the progress. Any thread may call it, but only one at a time for each `dir`. Errors:
   //   kFailedPrecondition  `dir` is not empty; or this storage has no files
-  //   kDeadlineExceeded, kCancelled  as `limit` says; nothing is left in `dir`
+  //   kDeadlineExceeded, kCancelled  `limit` was reached; nothing is left in `dir`
   virtual absl::Status Backup(const std::string& dir, const MetaMap& labels, TaskRegistry& tasks,
                               const Limit& limit) = 0;
 
-  // Keeps the files as they are now for an operator, in place of any that were kept before.
-  // Call it after BeginStaging.
-  //   kResourceExhausted   they would take the room of their replacement
+  // Preserves the current, damaged files for an operator, replacing any files that were preserved
+  // earlier. Call it after BeginStaging. Errors:
+  //   kResourceExhausted   keeping the files would leave no room for the new data
   //   kFailedPrecondition  the files that were kept before have no complete replacement yet
   virtual absl::Status KeepAsDamaged() { return absl::OkStatus(); }
-  // Call it when space is short. Removes the files that were kept as damaged, if their
-  // replacement is complete and synced. Returns whether it has removed any.
-  // It counts as a staging method.
+  // Removes the files that KeepAsDamaged() preserved, if their replacement is complete and synced.
+  // Returns true if it removed any. Call it when space is short. For thread-safety, it counts as a
+  // staging method.
   virtual bool RemoveDamaged() { return false; }
-  // Call it before the storage is used. Without a judge every repair is incomplete.
+  // Sets the callback that decides whether damaged data have been completely replaced. Call it
+  // before the storage is used. Without a callback, every repair counts as incomplete.
   virtual void JudgeRepairsBy(RepairJudge /*judge*/) {}
 
-  // The failure mark tells the next opening that this storage has failed, and so may have lost
-  // whatever was not synced. Unlike other writes, setting the mark can be repeated after a
-  // failure. Setting it is durable. These may be called from any thread.
+  // The failure mark is a durable flag. It shows the next process that opens the storage that the
+  // storage has failed, and may have lost unsynced writes. Unlike other writes, setting the mark
+  // can be retried after a failure. Any thread may call these two methods.
   virtual absl::Status SetFailureMark(bool /*set*/) { return absl::OkStatus(); }
   virtual bool HasFailureMark() const { return false; }
 
-  // Ends the work in the background for good, and waits for it. Only reads may
-  // follow. For a process that exits, and does not destroy the storage.
+  // Stops all background work for good, and waits until it has ended. Only reads are allowed
+  // afterwards. Meant for a process that exits without destroying the storage.
   virtual void Halt() {}
 
-  // The staging methods. What is present stays whole until one atomic write commits what is staged.
-  // A Begin drops what was staged before. kResourceExhausted: it does not fit on the volume.
+  // The staging methods. The current data stay intact until one atomic write commits the staged
+  // data. BeginStaging and BeginTail discard anything that was staged before. The methods return
+  // kResourceExhausted if the staged data do not fit on the volume.
   //
   //   a checkpoint   BeginStaging   StageEntries             CommitCheckpoint
   //   a full sync    BeginStaging   StageEntries, StageLog   CommitStaging
@@ -177,11 +178,13 @@ class Storage {
   virtual absl::Status StageLog(uint64_t first, uint64_t last, std::string_view records) = 0;
   // Replaces the snapshot. REQUIRES: the log reaches `end_index`.
   virtual absl::Status CommitCheckpoint(uint64_t end_index) = 0;
-  // Replaces the snapshot and the log, which begins right after `begin_index`; sets `meta`; syncs.
+  // Replaces the snapshot and the log by the staged data, stores `meta`, and syncs. The new log
+  // begins right after `begin_index`.
   virtual absl::Status CommitStaging(const MetaMap& meta) = 0;
-  // REQUIRES: the snapshot ends at or before `common`, and the log after it.
+  // Begins to stage a replacement for the records above `common`.
+  // REQUIRES: the snapshot ends at or before `common`, and the log ends after `common`.
   virtual absl::Status BeginTail(uint64_t common) = 0;
-  // Replaces the records above `common` by the staged ones; sets `meta`; syncs.
+  // Replaces the records above `common` by the staged records, stores `meta`, and syncs.
   virtual absl::Status CommitTail(const MetaMap& meta) = 0;
   virtual absl::Status DropStaging() = 0;
 };

@@ -10,8 +10,8 @@
 
 namespace vigil::engine {
 
-// Sums over the blobs of a snapshot, in any order. Whoever loads them sums them again, and so
-// learns whether one is missing or is another, whichever file was lost.
+// Totals over the blobs of a snapshot, independent of their order. The loader computes the totals
+// again, and so detects a missing or wrong blob, whichever file was lost.
 struct SnapshotSums {
   void Add(std::string_view blob) {
     *this += {.blobs = 1,
@@ -33,12 +33,12 @@ struct SnapshotSums {
   uint64_t checksum = 0;
 };
 
-// A snapshot is fuzzy: it was taken while the log grew from `begin_index` to `end_index`. It has
-// the effects of all records up to the first, and of some up to the second.
+// A snapshot is fuzzy: it was taken while the log grew from `begin_index` to `end_index`. It
+// contains the effects of all records up to `begin_index`, and of some records up to `end_index`.
 struct StoredSnapshot {
   uint64_t begin_index = 0;
   uint64_t end_index = 0;
-  // With this seed the entries are in the order of their shards.
+  // The hash seed under which the snapshot's entries are ordered by shard.
   uint64_t hash_seed = 0;
   absl::Time stored_at;
   SnapshotSums sums = {};

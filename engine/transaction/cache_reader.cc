@@ -6,7 +6,8 @@
 
 namespace vigil::engine {
 
-// Calls would be a fifth of a hit, so all is inlined here but the lookups of marks.
+// Everything except the lookups of invalidations (Mark) is inlined here, because function calls
+// would take a fifth of the time of a cache hit.
 [[gnu::flatten]] std::optional<CacheEntry> CacheReader::Find(std::string_view key, uint64_t cache,
                                                              WallTime now) const {
   std::optional<CacheEntry> entry;
@@ -42,7 +43,8 @@ namespace vigil::engine {
   const BucketKey key(mark);
   const uint64_t hash = data_.Hash(kOwnDatabase, key);
   return data_.ReadHash(hash, [&](const Shard& shard) {
-    // Asked under the lock, so that the answer is about this very shard.
+    // Check for an unloaded data set under the shard's lock. Otherwise the shard could be replaced
+    // by an empty one after the check, and an invalidation would be missed.
     if (data_.unloaded()) return kUnknownMark;
     return FindMark(StateOf(shard.FindStored(hash, kOwnDatabase, key)), mark.hash);
   });

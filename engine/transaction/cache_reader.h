@@ -1,4 +1,5 @@
 // CacheReader: reads the entries and marks of caches (record/cache_entry.h, record/cache_marks.h).
+// A mark is the log index of an invalidation.
 //
 // A read of an entry without tags usually locks one shard, as a Get does. It counts as a use for
 // the eviction policy, but not in the engine's statistics: caches have their own.
@@ -22,7 +23,8 @@ class DataSet;
 
 class CacheReader {
  public:
-  // What Mark() returns while the data are unloaded. It is later than any position.
+  // What Mark() returns while the data set is not in memory. It makes every entry count as
+  // invalidated.
   static constexpr uint64_t kUnknownMark = UINT64_MAX;
 
   explicit CacheReader(const DataSet& data) : data_(data) {}
@@ -30,9 +32,9 @@ class CacheReader {
   // Returns the entry of `key`, unless it has expired, or one of its tags or its cache was
   // invalidated after its load began. `cache` is the MarkId::hash of that cache.
   std::optional<CacheEntry> Find(std::string_view key, uint64_t cache, WallTime now) const;
-  // Returns the index of the last invalidation; 0: there was none.
+  // Returns the index of the last invalidation, or 0 if there was none.
   uint64_t Mark(const MarkId& mark) const;
-  // Likewise, for the last invalidation of any of these tags.
+  // Returns the index of the last invalidation of any of `tags`, or 0 if there was none.
   uint64_t MarkOfTags(absl::Span<const uint64_t> tags) const;
 
  private:

@@ -8,16 +8,16 @@
 namespace vigil::engine {
 namespace {
 
-// About the least that an eviction frees; and how many steps are always taken
-// before the deadline counts.
+// kBytesPerStep is roughly the least that one eviction frees. EvictFor() takes at least kStepsMin
+// steps before it checks the deadline.
 constexpr size_t kBytesPerStep = 32;
 constexpr size_t kStepsMin = 1000;
-// Evictions of EvictSurplus in one call. The memory that they leave in the
-// table and in pages counts until the sweeper has compacted them, so it must
-// run in between: otherwise far more keys are evicted than necessary.
+// The maximum number of evictions in one call of EvictSurplus(). The holes that evictions leave
+// count as used memory until the sweeper has compacted them. So the sweeper must run between calls,
+// or far more keys would be evicted than necessary.
 constexpr size_t kSurplusEvictionsMax = 1000;
-// A shard with fewer keys may have hot ones only. Then the victim is chosen
-// among the keys of as many shards as have kCandidates together.
+// A shard with fewer than kFewKeys keys may have only hot keys. The victim is then chosen from
+// several shards, which together have kCandidates keys.
 constexpr size_t kFewKeys = 32;
 constexpr size_t kCandidates = 64;
 
@@ -47,7 +47,7 @@ size_t ExemptKeys::EvictableBytes(size_t shard_id, const Shard& shard) const {
 bool MemoryLimit::CanFree(const MemoryNeed& need, const ExemptKeys& exempt) const {
   size_t bytes = 0;
   const auto suffices = [&](auto evictable_in) {
-    // Not always the same shard first: all writers would meet there.
+    // Vary the first shard, so that writers do not all contend for the same lock.
     const size_t first = next_shard_;
     bytes = 0;
     for (size_t i = 0; i < data_.shards(); ++i) {
@@ -61,10 +61,11 @@ bool MemoryLimit::CanFree(const MemoryNeed& need, const ExemptKeys& exempt) cons
                       [&](const Shard& shard) { return exempt.EvictableBytes(shard_id, shard); });
   };
   if (policy_ == Eviction::kNoEviction || !evicts_) return Fits(need);
-  if (suffices(lock_and_count)) return true;  // usually after one shard
-  // A store that refuses all writes must not stop its readers for each of them.
+  if (suffices(lock_and_count)) return true;  // One shard is usually enough.
+  // If nothing is evictable, do not lock all shards: each refused write would stall the readers.
   if (bytes == 0) return false;
-  // Other writers may have filled shards that were counted already.
+  // Count again with all shards locked. Other writers may have filled shards after they were
+  // counted.
   return data_.ReadMany(data_.AllShards(), [&](auto at) {
     return suffices([&](size_t shard_id) { return exempt.EvictableBytes(shard_id, at(shard_id)); });
   });
@@ -82,8 +83,8 @@ absl::Status MemoryLimit::Refuse(const MemoryNeed& need) {
               : "")));
 }
 
-// In this order no write meets a limit that neither the old nor the new options
-// have, nor a lower limit before the policy that can keep it.
+// The order of the steps matters to concurrent writes. They see only the old or the new limit, and
+// they see a lower limit only after the new policy, which can enforce it.
 void MemoryLimit::Set(size_t max_memory, Eviction policy) {
   if (max_memory != 0) data_.BeginMetering();
   const size_t bytes = OrNoLimit(max_memory);
@@ -116,17 +117,18 @@ bool MemoryLimit::EvictSurplus(MonoTime deadline) {
     if (late) break;
     misses = EvictOne(next_shard_++ % data_.shards(), {}) ? 0 : misses + 1;
   }
-  // Unless another surplus was accepted meanwhile.
+  // Lower the temporarily raised limit to the memory now in use, unless AcceptSurplus() has set it
+  // again meanwhile.
   accepted_.compare_exchange_strong(accepted, std::min(accepted, data_.used_bytes()));
-  return !late;  // the next round does what is not possible now
+  return !late;  // What cannot be evicted now is left to the housekeeper's next round.
 }
 
 absl::Status MemoryLimit::EvictFor(const MemoryNeed& need, absl::Span<const KeyName> keys,
                                    MonoTime deadline) {
-  // Also while a surplus is allowed.
+  // Never evict for a write that alone exceeds max_memory, even while the limit is raised.
   if (need.after > target() && !Fits(need)) return Refuse(need);
-  // Enough steps however little each eviction frees. Beyond them, other writers
-  // take the memory as fast as it is freed.
+  // Ignore the deadline for this many steps, which suffice however little each eviction frees. If
+  // more are needed, other writers are taking the memory as fast as it is freed.
   const size_t steps_max = kStepsMin + need.growth() / kBytesPerStep;
   const ExemptKeys exempt(keys, data_);
   bool possible = false;
@@ -143,16 +145,18 @@ absl::Status MemoryLimit::EvictFor(const MemoryNeed& need, absl::Span<const KeyN
       continue;
     }
     if (!log_.gate_open()) return GateClosedError();
-    // Like any write, an eviction appends a record and leaves memory to be
-    // freed.
+    // Wait out any back-pressure. Like any write, an eviction appends a record and leaves memory to
+    // be freed.
     if (!HasCapacity()) {
       if (absl::Status s = Admit(deadline); !s.ok()) return s;
     }
     possible = possible || CanFree(need, exempt);
-    // Likewise the pages of deleted collections, which CanFree() does not count.
+    // Free the pages of deleted collections before refusing or evicting. CanFree() does not count
+    // them.
     if (lazy_free_.FreeSome() || Fits(need)) continue;
     if (!possible || misses == data_.shards()) return Refuse(need);
-    // A search must see every shard, whichever other writers take meanwhile.
+    // If a shard had nothing to evict, try the following shards in order. ChooseShard() could skip
+    // some, because other writers also advance next_shard_.
     shard_id = misses == 0 ? ChooseShard() : (shard_id + 1) % data_.shards();
     misses = EvictOne(shard_id, exempt) ? 0 : misses + 1;
   }
@@ -186,7 +190,7 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
   const auto evict = [&](Shard& shard) {
     searching = false;
     if (data_.is_external_replica()) return false;
-    // There was a flush meanwhile: its keys must not become victims.
+    // Erase flushed keys instead of evicting, so that a flushed key is never chosen as the victim.
     if (shard.flushed_cells() > 0) {
       shard.EraseSomeFlushed();
       return true;
@@ -196,7 +200,8 @@ bool MemoryLimit::EvictOne(size_t shard_id, const ExemptKeys& exempt) {
     const bool few_keys = shard.evictable_cells() < kFewKeys;
     if (few_keys_ != few_keys) few_keys_ = few_keys;
     const Cell* const victim = shard.VictimExcept(exempt.hashes());
-    // A search is in vain if only exempt keys are left.
+    // If the policy interrupted its search, continue after unlocking, unless only exempt keys are
+    // left.
     searching =
         victim == nullptr && shard.searching_victim() && exempt.EvictableBytes(shard_id, shard) > 0;
     if (victim == nullptr) return false;

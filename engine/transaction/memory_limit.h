@@ -1,14 +1,14 @@
 // MemoryLimit: keeps writes within the node's memory. It applies back-pressure
 // while the log or the reclaimer is behind, and evicts keys for max_memory.
 //
-// When a node becomes the master, more than max_memory may be in use: the data
-// were loaded, or it was a replica or an external replica, which do not evict. Likewise when
-// max_memory is lowered. That surplus raises the limit for a while, so that a
-// writer evicts for its own write only, and the housekeeper evicts the rest.
+// A new master may use more than max_memory: its data were just loaded, or it was a replica or an
+// external replica, which do not evict. The same happens when max_memory is lowered. This *surplus*
+// raises the limit for a while. So a writer evicts only for its own write, and the housekeeper
+// thread evicts the rest.
 //
 // Thread-safety: thread-safe. Only Fits() and Exceeded() may be called with a shard
 // locked.
-// Lifetime: what the constructor gets outlives it.
+// Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_TRANSACTION_MEMORY_LIMIT_H_
 #define VIGIL_ENGINE_TRANSACTION_MEMORY_LIMIT_H_
 
@@ -33,35 +33,35 @@
 
 namespace vigil::engine {
 
-// The keys that a write names. They are not evicted to free memory for it, because it
-// must find what it changes. Immutable. Lifetime: the names outlive it.
+// The keys that a write names. They are not evicted to make room for that write, because the write
+// must find the keys that it changes. Immutable. Lifetime: the names must outlive this object.
 class ExemptKeys {
  public:
-  ExemptKeys() = default;  // none
+  ExemptKeys() = default;  // Exempts no keys.
   ExemptKeys(absl::Span<const KeyName> names, const DataSet& data);
 
-  // In ascending order.
+  // Returns the hashes of the keys, in ascending order.
   absl::Span<const uint64_t> hashes() const { return hashes_; }
-  // The least memory that evicting all other keys of a shard frees.
+  // Returns a lower bound of the memory freed by evicting all non-exempt keys of a shard.
   size_t EvictableBytes(size_t shard_id, const Shard& shard) const;
 
  private:
   struct Key {
     uint64_t hash;
     size_t shard_id;
-    uint8_t database;  // physical
+    uint8_t database;  // The physical database number.
     std::string_view name;
 
     auto operator<=>(const Key&) const = default;
   };
 
-  absl::InlinedVector<Key, 2> keys_;  // each once
+  absl::InlinedVector<Key, 2> keys_;  // Sorted, without duplicates.
   absl::InlinedVector<uint64_t, 2> hashes_;
 };
 
 class MemoryLimit {
  public:
-  // `max_memory`: in bytes; 0: no limit.
+  // `max_memory` is in bytes, and 0 means no limit.
   MemoryLimit(size_t max_memory, Eviction policy, DataSet& data, Log& log, Reclaimer& reclaimer,
               const Clock& clock)
       : max_memory_(OrNoLimit(max_memory)),
@@ -91,26 +91,26 @@ class MemoryLimit {
            data_.used_bytes() > target() && data_.flushed_cells() == 0 && data_.orphans() == 0 &&
            log_.gate_open() && !data_.is_external_replica();
   }
-  // Evicts until Fits(need), but never one of `keys`.
-  // kResourceExhausted: that cannot free enough; then nothing is evicted.
+  // Evicts until Fits(need), but never evicts one of `keys`. Returns kResourceExhausted, without
+  // evicting, if eviction cannot free enough.
   absl::Status EvictFor(const MemoryNeed& need, absl::Span<const KeyName> keys, MonoTime deadline);
-  // For the status: a write ends with that error.
+  // Counts a write that was refused for lack of memory, for refused_writes().
   void CountRefusal() { ++refused_; }
-  // Frees some memory of one shard. False: there was nothing to evict.
+  // Frees some memory of one shard. Returns false if there was nothing to evict.
   bool EvictOne(size_t shard_id, const ExemptKeys& exempt);
 
-  // Replaces the arguments of the constructor. One caller at a time.
+  // Changes the limit and the policy. Only one thread may call it at a time.
   void Set(size_t max_memory, Eviction policy);
 
-  // Overrules Set() in favour of the data: the limit is at least `max_memory` (0:
-  // there is none), and unless `evicts`, writes at the limit are refused. Does not
-  // wait. One caller at a time, which may run beside Set().
+  // Loosens the options of Set(), so that fewer keys are evicted. The limit becomes at least
+  // `max_memory`, where 0 means no limit. If `evicts` is false, writes at the limit are refused.
+  // Does not wait. Only one thread may call it at a time, but it may run concurrently with Set().
   void Relax(size_t max_memory, bool evicts);
 
-  // Raises the limit to what is in use. Call it before the gate opens.
+  // Raises the limit to the memory now in use. Call it before the node starts accepting writes.
   void AcceptSurplus();
-  // Evicts towards max_memory until `deadline` (SystemClock). False: call
-  // again.
+  // Evicts towards max_memory until `deadline` (SystemClock). Returns false if it stopped early and
+  // should be called again.
   bool EvictSurplus(MonoTime deadline);
 
   size_t max_memory() const {
@@ -123,12 +123,12 @@ class MemoryLimit {
   uint64_t refused_writes() const { return refused_; }
 
  private:
-  // When the sizes of values shift, evictions leave holes that the new values do
-  // not fit into, faster than the housekeeper compacts. From this share of empty
-  // memory on, each eviction does some of that work.
+  // Once this share of a shard's memory is empty, each eviction also does a step of compaction.
+  // When the sizes of values shift, evictions leave holes that the new values do not fit into,
+  // faster than the housekeeper compacts.
   static constexpr size_t kEmptyPercent = 16;
-  // Not 0: an eviction that is under way when the limit is removed would take
-  // that for a limit, and empty the store.
+  // "No limit" is not stored as 0. An eviction in progress when the limit is removed would treat 0
+  // as the limit, and empty the store.
   static constexpr size_t kNoLimit = SIZE_MAX / 2;
 
   static size_t OrNoLimit(size_t max_memory) {
@@ -152,12 +152,12 @@ class MemoryLimit {
   Reclaimer& reclaimer_;
   const Clock& clock_;
   LazyFree lazy_free_{data_, log_};
-  std::atomic<size_t> floor_{0};  // of Relax(), like the next
+  std::atomic<size_t> floor_{0};  // floor_ and evicts_ hold the arguments of Relax().
   std::atomic<bool> evicts_{true};
-  std::atomic<size_t> accepted_{0};    // above target(): there is a surplus
+  std::atomic<size_t> accepted_{0};    // The raised limit. Above target() if there is a surplus.
   std::atomic<size_t> next_shard_{0};  // evictions go round-robin
-  std::atomic<bool> few_keys_{true};   // in the shard of the last eviction
-  std::vector<Compactor> compactors_;  // each under the lock of its shard
+  std::atomic<bool> few_keys_{true};   // True if the shard of the last eviction had few keys.
+  std::vector<Compactor> compactors_;  // Each is guarded by the lock of its shard.
   std::atomic<uint64_t> evicted_{0};
   std::atomic<uint64_t> refused_{0};
 };

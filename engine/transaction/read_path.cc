@@ -26,7 +26,7 @@ struct Probe {
   Cell* likely;  // probably the key's cell; set by PrefetchCell
 };
 
-// All of these keys, and their shards.
+// The probes for all keys of one lookup, and the shards that they need.
 struct Probes {
   Probes(absl::Span<const std::string_view> keys, uint8_t physical, const DataSet& data)
       : of(keys.size()) {
@@ -42,14 +42,13 @@ struct Probes {
   ShardList shards;
 };
 
-// How many keys ahead of the lookups their buckets, and then their cells, are
-// prefetched: about as many cache lines as a core can wait for at once.
-// Meanwhile other keys are looked up and copied, so memory and core are both
-// busy.
+// The prefetch distance in keys, first for buckets and then for cells. It is about the number of
+// cache misses that a core can have in flight. Meanwhile other keys are looked up and copied, so
+// both the memory and the core are busy.
 constexpr size_t kAhead = 8;
 
-// Calls found(i, cell) for each stored key; `at` is that of a ReadMany over the
-// shards of the keys.
+// Calls found(i, cell) for each stored key. `at` is the shard accessor of a ReadMany that has
+// locked the shards of the keys.
 template <typename At, typename Found>
 void VisitStored(absl::Span<const std::string_view> keys, uint8_t physical,
                  absl::Span<Probe> probes, At at, Found found) {
@@ -72,9 +71,10 @@ void VisitStored(absl::Span<const std::string_view> keys, uint8_t physical,
 
 }  // namespace
 
-// Calls use(shard, cell) under the lock of the key's shard; `cell` is null if there is
-// no such key. Reads the clock only if the key expires: that takes as long as
-// the lookup of a hot key. `timer`: of an operation that goes on after it.
+// Calls use(shard, cell) under the lock of the key's shard. `cell` is the stored entry, or null if
+// the key does not exist. Reads the clock only if the key has an expiry, because a clock read takes
+// as long as the lookup of a hot key. This overload takes the `timer` of an operation that
+// continues after the call.
 template <typename Use>
 auto ReadPath::WithCell(OperationTimer& timer, OperationKind kind, std::string_view key,
                         int database, Use use) const {
@@ -175,14 +175,14 @@ void ReadPath::VisitMany(absl::Span<const std::string_view> keys, int database,
   const auto report = [&](size_t i, const Cell& cell) {
     found(i, {cell.value(), cell.version(), cell.expires_at()});
   };
-  // Read once, so that keys which expire together are gone together.
+  // The clock is read at most once, so that keys which expire together disappear together.
   WallTime now;
   for (bool read = false; !read;) {
     const uint8_t physical = data_.Physical(database);
     Probes probes(keys, physical, data_);
     read = data_.ReadMany(probes.shards.Sorted(), [&](auto at) {
-      // The databases were swapped before the locks were taken: these are the
-      // shards of other keys.
+      // If the databases were swapped before the locks were taken, the wrong shards are locked.
+      // Retry.
       if (at.Physical(database) != physical) return false;
       const auto visit = [&](size_t i, Cell& cell) {
         if (cell.type() != ValueType::kString) return;
@@ -202,8 +202,7 @@ void ReadPath::VisitMany(absl::Span<const std::string_view> keys, int database,
       return true;
     });
     if (read && timer.sampled() && !keys.empty()) {
-      // Sample a random one of them: a caller may read the same keys again and
-      // again.
+      // Sample a random key, because a caller may read the same list of keys again and again.
       const auto drawn = static_cast<uint64_t>(clock_.Mono().ns);
       stats_.hot.Sample(static_cast<uint8_t>(database), keys[drawn % keys.size()]);
     }

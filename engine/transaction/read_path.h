@@ -1,10 +1,10 @@
 // ReadPath: lookups by key. Most lock one shard, for a lookup and a copy.
 //
-// Reads never wait for the disk or the network, and do not find expired keys.
-// The value of a collection is its head; VisitMany passes collections over.
-// `database` is the application's number, below EngineOptions::databases.
+// Reads never wait for the disk or the network, and do not find expired keys. For a collection, the
+// value returned is its head (the encoded root of the collection). VisitMany skips collections.
+// `database` is the logical database number, below EngineOptions::databases.
 //
-// Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
+// Thread-safety: thread-safe. Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_TRANSACTION_READ_PATH_H_
 #define VIGIL_ENGINE_TRANSACTION_READ_PATH_H_
 
@@ -33,7 +33,7 @@ class Shard;
 struct EntryView {
   std::string_view value;
   uint64_t version = 0;
-  WallTime expires_at;  // zero: never
+  WallTime expires_at;  // Zero if the key never expires.
   ValueType type = ValueType::kString;
 };
 
@@ -78,14 +78,15 @@ class ReadPath {
   bool Exists(std::string_view key, int database = 0) const;
   // Like Exists, but counts as an access.
   bool Touch(std::string_view key, int database = 0) const;
-  // As Touch, for a read that another node has served, and counted.
+  // Like Touch, but is not counted in the statistics. Used for a read that another node has served.
   void MarkUsed(const KeyName& key) const;
-  // Returns the value of a dedup entry (dedup_entry.h) that has not expired.
+  // Returns the internal entry that detects a repeated write (dedup_entry.h), unless it has
+  // expired.
   std::optional<Entry> ReadDedupEntry(std::string_view key) const;
-  // The master's side of a rewind. Looks up `keys` (encoded kDeletes, as
-  // Resyncer::BeginRewind returns them), and calls send(records) with their
-  // entries as encoded kSets, about `bytes_max` at a time, until it returns
-  // false. Missing keys are left out. kDataLoss: `keys` is not valid.
+  // Serves the keys that a replica needs to undo its diverged records. `keys` holds encoded
+  // kDeletes, as Resyncer::BeginRewind returns them. Calls send(records) with the entries as
+  // encoded kSets, about `bytes_max` at a time, until send() returns false. Missing keys are left
+  // out. Returns kDataLoss if `keys` is not valid.
   absl::Status LookUp(std::string_view keys, size_t bytes_max,
                       absl::FunctionRef<bool(std::string records)> send) const;
 

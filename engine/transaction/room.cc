@@ -9,7 +9,9 @@
 namespace vigil::engine {
 namespace {
 
-// Not one that it replaces or takes from: the write would then answer as if that were empty.
+// Returns true if `change` enlarges an existing collection. Only such a key may be evicted for the
+// write that changes it. A write that replaces or shrinks a collection would otherwise answer as if
+// the collection had been empty.
 bool GrowsCollection(Draft& draft, const Draft::Change& change) {
   const Cell* const cell = change.stored.cell;
   if (cell == nullptr || cell->type() == ValueType::kString ||
@@ -46,8 +48,8 @@ absl::Status Room::Make(MemoryLimit& memory, absl::Span<const KeyName> declared,
     if (key.grows) collections.emplace(key.database, key.name);
   }
   absl::Status freed = memory.EvictFor(need_, exempt, deadline);
-  // A collection that has grown to fill the store is evicted like any key, and the next
-  // attempt finds it missing. Otherwise it would refuse elements for ever.
+  // If evicting other keys cannot free enough, allow the growing collections themselves to be
+  // evicted. Otherwise a collection that fills the store would refuse new elements for ever.
   if (ReasonIn(freed) == Reason::kOutOfMemory && !collections.empty()) {
     std::erase_if(exempt, [&](const KeyName& key) {
       return collections.contains({key.database, key.name});

@@ -1,10 +1,11 @@
 // Room: what a write needs in order to fit: capacity in the log, memory below max_memory, and
 // copies of its large values.
 //
-// It is measured while the write has its locks, and made after it has released them: making
-// room waits for the disk, and evicts from any shard.
+// The need is measured while the write holds its locks. Room is made after the locks are released,
+// because making room waits for the disk and evicts from any shard.
 //
-// Thread-safety: for one thread. Lifetime: it outlives the workspace, but not the large values.
+// Thread-safety: for one thread.
+// Lifetime: a Room may outlive the workspace. The large values must outlive the Room.
 #ifndef VIGIL_ENGINE_TRANSACTION_ROOM_H_
 #define VIGIL_ENGINE_TRANSACTION_ROOM_H_
 
@@ -27,26 +28,27 @@ namespace vigil::engine {
 
 class Room {
  public:
-  // For the draft of `workspace`. `large`: the values that are to be copied.
+  // Measures the draft (the pending changes) of `workspace`. `large` lists the values to copy.
   Room(Workspace& workspace, LargeValues large);
 
-  // Waits for the log, and evicts; but neither `declared` keys, nor those that the write
-  // changes. Errors: as MemoryLimit::Admit and EvictFor.
+  // Waits for capacity in the log, and evicts keys. Spares the `declared` keys and the keys that
+  // the write changes, except for a growing collection when nothing else frees enough. Returns the
+  // errors of MemoryLimit::Admit and EvictFor.
   absl::Status Make(MemoryLimit& memory, absl::Span<const KeyName> declared,
                     MonoTime deadline) const;
 
   bool has_large_values() const { return !large_.values.empty(); }
-  // Call it after Make(), so that it can use the memory of the evicted keys.
+  // Copies the large values. Call it after Make(), so that it can reuse the memory of evicted keys.
   std::unique_ptr<ValueCopies> CopyLargeValues(Log& log, DataSet& data) const;
 
  private:
   struct ChangedKey {
-    uint8_t database;  // logical
+    uint8_t database;  // The logical database number.
     std::string name;
-    bool grows;  // a collection that stays, and gets larger
+    bool grows;  // True if the write enlarges an existing collection.
   };
 
-  const bool adds_;  // as for Log::Admit
+  const bool adds_;  // True if the write adds data. Passed to Log::Admit.
   const MemoryNeed need_;
   std::vector<ChangedKey> changed_;
   const LargeValues large_;

@@ -1,9 +1,9 @@
 // RunningBodies: the transactions that hold locks at this moment.
 //
-// A body is foreign code, and may never end. Nothing can interrupt it, but another
-// thread can see that it is still the same one (replication/watchdog.h), and
-// revoke its right to commit. A transaction pays a few stores for that, in the slot
-// of its first shard; it takes no further lock, and reads no clock.
+// The body of a transaction is application code, and may never return. Nothing can interrupt it.
+// But another thread can see that the same body is still running (replication/watchdog.h), and
+// revoke its right to commit. This costs a transaction a few atomic stores, in the slot of its
+// first shard. It takes no further lock, and reads no clock.
 //
 // Thread-safety: thread-safe, and no method waits.
 #ifndef VIGIL_ENGINE_TRANSACTION_RUNNING_BODIES_H_
@@ -28,7 +28,7 @@ class RunningBodies {
     for (size_t i = 0; i < shards; ++i) slots_[i].state = i * kIdUnit;
   }
 
-  // One run of a body. Lifetime: within that of the locks of `shards`.
+  // Registers one run of a body. Lifetime: `shards` must stay locked while the Run exists.
   class Run {
    public:
     Run(RunningBodies& bodies, absl::Span<const size_t> shards, absl::Duration busy_after)
@@ -49,7 +49,7 @@ class RunningBodies {
     bool revoked() const { return slot_ != nullptr && (slot_->state.load() & kRevoked) != 0; }
 
    private:
-    Slot* const slot_;  // null: it holds no lock, or may take any time
+    Slot* const slot_;  // Null if the body holds no lock or has no time limit.
     uint64_t ended_ = 0;
   };
 
@@ -63,7 +63,7 @@ class RunningBodies {
     return running;
   }
 
-  // Does nothing if that body has ended.
+  // Revokes the right of the body `id` to commit. Does nothing if that body has ended.
   void Revoke(uint64_t id) {
     uint64_t runs = id * kIdUnit | kRuns;
     slots_[id % slots_.size()].state.compare_exchange_strong(runs, runs | kRevoked);
@@ -71,8 +71,8 @@ class RunningBodies {
 
  private:
   static constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
-  // A state is the id of the slot's last body, and these bits. The ids of a slot
-  // are its number, modulo the number of slots.
+  // Slot::state is the ID of the slot's last body times kIdUnit, plus these flags. An ID modulo the
+  // number of slots gives the number of its slot.
   static constexpr uint64_t kRuns = 1;
   static constexpr uint64_t kRevoked = 2;
   static constexpr uint64_t kIdUnit = 4;

@@ -9,9 +9,9 @@
 namespace vigil::engine {
 namespace {
 
-// A cursor is the number of a shard, shifted by this, and a position in it.
+// A cursor is a shard number shifted left by kShardShift, plus a location within that shard.
 constexpr int kShardShift = 48;
-// The most that max_key_bytes may ever have been.
+// The highest allowed value of max_key_bytes, and so a bound on the size of any stored key.
 constexpr size_t kStoredKeyBytesMax = 64 << 10;
 
 // The keys of one segment, kept for after its shard is unlocked.
@@ -25,7 +25,7 @@ class SegmentKeys {
       ends_.push_back(copied_.size());
     }
   }
-  // Calls use(key) for each, and forgets them.
+  // Calls use(key) for each key, and then clears the keys.
   template <typename Use>
   void Drain(Use use) {
     size_t begin = 0;
@@ -45,8 +45,8 @@ class SegmentKeys {
   std::vector<CellPin> long_;
 };
 
-// Visits one segment. Returns the cursor behind it, or 0 after the last one.
-// `Data`, here and below, is DataSet or LockedShards. REQUIRES: it has the cursor's shard.
+// Visits one segment. Returns the cursor of the next segment, or 0 after the last one. `Data`, here
+// and below, is DataSet or LockedShards. REQUIRES: the cursor's shard exists.
 template <typename Data, typename Visit>
 uint64_t VisitAt(const Data& data, uint64_t cursor, Visit visit) {
   const size_t shard_id = cursor >> kShardShift;
@@ -66,7 +66,7 @@ std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id, uint8_
   uint64_t seen = 0;
   const auto choose = [&](const Cell& cell) {
     if (cell.database() != physical || cell.ExpiredAt(now)) return;
-    // Each of n with probability 1/n (reservoir sampling).
+    // Reservoir sampling: each of n keys is chosen with probability 1/n.
     if (random.Uniform(++seen) == 0) chosen = cell.key();
   };
   for (const auto& [from, to] :
@@ -81,11 +81,11 @@ std::optional<std::string> RandomKeyIn(const Data& data, size_t shard_id, uint8_
 
 template <typename Data>
 ScanPage ScanOf(const Data& data, const ScanOptions& options, uint8_t physical, WallTime now) {
-  // Segments without a key of this database also take time, above all if they are
-  // full of other cells: some microseconds each.
+  // The maximum number of segments without a key of this database that one call visits. Each takes
+  // up to some microseconds if it is full of other entries.
   constexpr int kEmptyMax = 128;
   ScanPage page{.cursor = options.cursor};
-  // Moves the cursor past the shards that have no such key. False: none is left.
+  // Moves the cursor past shards without a key of this database. Returns false if no shard is left.
   const auto skip_shards = [&] {
     const auto count = [&](const Shard& shard) { return shard.keys(physical); };
     for (uint64_t id = page.cursor >> kShardShift; id < data.shards();
@@ -106,7 +106,7 @@ ScanPage ScanOf(const Data& data, const ScanOptions& options, uint8_t physical, 
       ++seen;
       if (!cell.ExpiredAt(now) && options.type.value_or(cell.type()) == cell.type()) keys.Add(cell);
     });
-    // Not under the lock: the caller's pattern decides how long this takes.
+    // Match outside the lock, because the caller's pattern may be slow.
     keys.Drain([&](std::string_view key) {
       if (pattern.Matches(key)) page.keys.emplace_back(key);
     });
@@ -188,7 +188,7 @@ std::optional<std::string> Scanner::RandomKey(int database) const {
   return RandomKeyOf(data_, data_.Physical(database), clock_.Wall());
 }
 
-// All shards at once, or a batch that moves a key could count twice, or not at
+// Locks all shards at once. Otherwise a key that a batch renames could be counted twice, or not at
 // all.
 uint64_t Scanner::KeyCount(int database) const {
   const std::vector<size_t> shards = data_.AllShards();

@@ -1,9 +1,9 @@
 // Scanner: the reads that concern a whole database: SCAN, RANDOMKEY, DBSIZE.
 //
-// Except in KeyCount(), a shard is locked for one segment of its table at a
-// time. `database` is the application's number.
+// Except in KeyCount(), a shard is locked for one segment of its table at a time. `database` is the
+// logical database number, as the application knows it.
 //
-// Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
+// Thread-safety: thread-safe. Lifetime: the constructor's arguments must outlive the Scanner.
 #ifndef VIGIL_ENGINE_TRANSACTION_SCANNER_H_
 #define VIGIL_ENGINE_TRANSACTION_SCANNER_H_
 
@@ -50,7 +50,7 @@ struct LockedShards {
   size_t count;
   absl::FunctionRef<const Shard&(size_t)> at;
 };
-// Scanner::Scan and RandomKey, for such a caller.
+// Like Scanner::Scan and Scanner::RandomKey, for a caller that has locked all shards.
 ScanPage ScanLocked(const LockedShards& shards, const ScanOptions& options, uint8_t physical,
                     WallTime now);
 std::optional<std::string> RandomKeyLocked(const LockedShards& shards, uint8_t physical,
@@ -65,12 +65,12 @@ class Scanner {
   // the whole scan is returned, perhaps twice. A cursor is only valid on the
   // node that returned it.
   ScanPage Scan(const ScanOptions& options) const;
-  // As Scan, with the entries as the log has left them: also those that have expired
-  // and are not deleted yet. It is no use of a key. Returns the next cursor.
+  // Like Scan, but visits the stored entries, including expired ones that are not deleted yet. Does
+  // not count as an access for the eviction policy. Returns the next cursor.
   using Visitor = absl::FunctionRef<void(std::string key, const EntryView&)>;
   uint64_t ScanStored(const ScanOptions& options, Visitor visit) const;
   std::optional<std::string> RandomKey(int database = 0) const;
-  // Counts expired keys until they are deleted.
+  // Returns the number of keys, including expired keys that are not deleted yet.
   uint64_t KeyCount(int database = 0) const;
   // Visits every live entry, a few hundred at a time. While there are writes,
   // the entries are not all from the same moment.

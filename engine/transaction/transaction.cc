@@ -108,8 +108,8 @@ ScanPage Transaction::Scan(const ScanOptions& request) {
     return draft().HasChanged(at) && !wanted(draft().Read(at), false);
   });
   if (request.cursor != 0) return page;
-  // New keys have no place in the table yet. They go into the first page, so that
-  // a scan that continues after the commit cannot miss them.
+  // Add the keys that this transaction has created to the scan's first page. They are not in the
+  // hash table yet, and a scan that continues after the commit could otherwise miss them.
   KeyPattern pattern(request);
   for (const Draft::Change& change : draft().changes()) {
     if (change.effect.database == physical && wanted(change.state(), false) &&
@@ -127,7 +127,7 @@ std::optional<std::string> Transaction::RandomKey(int database) {
   std::optional<std::string> key =
       RandomKeyLocked({locks().data().shards(), locks().at()}, physical, expiry_cutoff());
   if (key ? Read(Locate(physical, *key)).exists : draft().changes().empty()) return key;
-  // This transaction has deleted that key, or has made the only ones.
+  // This transaction has deleted the chosen key, or has created all keys that exist. Scan instead.
   ScanOptions request{.database = database};
   do {
     ScanPage page = Scan(request);
@@ -146,7 +146,8 @@ uint64_t Transaction::KeyCount(int database) {
     keys += locks().at()(i).keys(physical);
   for (const Draft::Change& change : draft().changes()) {
     if (change.effect.database != physical) continue;
-    // A stored key that has expired counts until it is deleted.
+    // Replace the stored key by its new state in the count. The sum above includes the stored key
+    // even if it has expired.
     keys -= !flushed && change.stored.cell != nullptr;
     keys += change.exists() && !HasExpired(change.state(), false);
   }
@@ -168,7 +169,8 @@ KeyWatch Transaction::Watch(std::string_view key, int database) {
           .token = at.stored.shard->watches().Add(at.stored.hash)};
 }
 
-// The version shows what revokes no token: a flush, an expiry, an eviction.
+// Checks both the watch's token, which every command that writes the key revokes, and the key's
+// version, which also reveals a flush, an expiry or an eviction.
 bool Transaction::Changed(std::string_view key, int database, const KeyWatch& watch) {
   const KeyRef at = Locate(locks().at().Physical(database), key);
   const uint64_t version = StoredVersion(at);

@@ -2,10 +2,10 @@
 // calls of vigil::Transaction to a Workspace.
 //
 // The shards do not change before the commit, so there is nothing to undo in them.
-// `database` is the application's number, below EngineOptions::databases.
+// `database` is the logical database number, below EngineOptions::databases.
 //
 // Errors: a write that fails has no effect; see also Workspace::status().
-// Thread-safety: for one thread. Lifetime: that of the locks.
+// Thread-safety: for one thread. Lifetime: it may be used only while the shards are locked.
 #ifndef VIGIL_ENGINE_TRANSACTION_TRANSACTION_H_
 #define VIGIL_ENGINE_TRANSACTION_TRANSACTION_H_
 
@@ -24,10 +24,10 @@ namespace vigil::engine {
 
 class MemoryLimit;
 
-// What Transaction::Watch saw.
+// The state of a key when Transaction::Watch was called.
 struct KeyWatch {
-  uint8_t database = 0;  // physical
-  uint64_t version = 0;  // 0: there was no such key
+  uint8_t database = 0;  // The physical database number.
+  uint64_t version = 0;  // 0 if the key did not exist.
   KeyWatches::Token token = {};
 };
 
@@ -45,25 +45,26 @@ class Transaction final : public Workspace {
   Transaction(const Context& context, const DataSet& data, absl::Span<const KeyName> keys,
               bool all_keys, const MemoryLimit& memory)
       : Workspace(context, data, keys, all_keys), memory_(memory) {}
-  // Before a body gets the transaction.
+  // Must be called before the transaction is passed to the application's body.
   void set_committer(Committer* committer) { committer_ = committer; }
 
-  // Commits what was done so far, and begins another transaction under the same locks.
-  // Returns the index of the record; 0: nothing has changed. Nullopt: not now, for example
-  // because another thread waits for a lock. The body must then return at once, and what it
-  // has done since the last commit ends as usual.
-  // REQUIRES: it is no proposal, and has no dedup entry.
+  // Commits the changes so far, and begins another transaction under the same locks. Returns the
+  // index of the record, or 0 if nothing has changed. Returns nullopt if it cannot commit now, for
+  // example because another thread waits for a lock. The body must then return at once, and its
+  // changes since the last commit are handled as usual.
+  // REQUIRES: the transaction is not a proposal (a run whose changes are sent to the master), and
+  // has no dedup entry.
   std::optional<uint64_t> CommitAndContinue() { return committer_->CommitAndContinue(*this); }
 
-  // As that of WritePath.
+  // Like WritePath::Execute, but runs the command as a part of this transaction.
   absl::Status Execute(const internal::Command& command, internal::Outcome& outcome);
 
-  // The view is valid until the transaction ends, a later Get returns a newer
-  // value of the key, or ReleaseViews() is called.
-  // Of a collection it is empty.
+  // Returns the entry of `key`. The view is valid until the transaction ends, a later Get returns a
+  // newer value of the key, or ReleaseViews() is called. For a collection, the value is empty.
   std::optional<EntryView> Get(std::string_view key, int database);
   void ReleaseViews();
-  // Copies only those bytes, also of a value that this transaction has changed.
+  // Returns a part of a string. Copies only that part, even if this transaction has changed the
+  // value.
   std::optional<std::string> GetRange(std::string_view key, uint64_t offset, uint64_t length,
                                       int database);
   std::optional<KeyInfo> Inspect(std::string_view key, int database);
@@ -72,11 +73,12 @@ class Transaction final : public Workspace {
   uint64_t KeyCount(int database);
   bool OverMemoryLimit() const;
 
-  // These two see the shards only, not the writes of this transaction.
+  // Watch() and Changed() see only committed data, not the writes of this transaction.
   KeyWatch Watch(std::string_view key, int database);
   bool Changed(std::string_view key, int database, const KeyWatch& watch);
 
-  // As those of vigil::Transaction.
+  // The state of replication from an external system. See the members of the same names in
+  // vigil::Transaction.
   struct ExternalReplica {
     ExternalReplicaPhase phase = ExternalReplicaPhase::kOff;
     std::string position = {};
@@ -85,11 +87,12 @@ class Transaction final : public Workspace {
   absl::Status SetExternalReplica(const ExternalReplica& state);
 
  private:
-  // Like Get. Unless `lasting`, the view ends with the next write.
+  // Implements Get. If `lasting` is false, the view is valid only until the next write.
   std::optional<EntryView> Look(std::string_view key, int database, bool lasting);
-  // Returns a lasting copy of a changed value; nullopt: the transaction has failed.
+  // Returns a copy of a changed value that survives later writes, or nullopt if the transaction has
+  // failed.
   std::optional<std::string_view> Keep(const KeyRef& key, std::string_view value);
-  // Before the transaction. 0: there was no such key.
+  // Returns the version that the key had before the transaction, or 0 if it did not exist.
   uint64_t StoredVersion(const KeyRef& key);
 
   const MemoryLimit& memory_;

@@ -7,8 +7,8 @@
 namespace vigil::engine {
 namespace {
 
-// A batch gets its dedup entry last. That is far shorter than this share of a large record,
-// unless it keeps large results.
+// A large batch reserves 1/kSpareShare of its size for the entry that detects a repeated write
+// (dedup_entry.h), which is added last. That is ample unless the entry stores large results.
 constexpr size_t kSpareShare = 64;
 
 bool IsSameValue(const LargeValues::Value& a, const LargeValues::Value& b) {

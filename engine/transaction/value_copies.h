@@ -4,11 +4,12 @@
 //   a large value ────┤
 //                     └─▶ a cell for its shard
 //
-// The first use of much memory takes the system long. So the values of a command are copied
-// between two attempts, while no shard is locked. The next attempt may decide otherwise, and the
-// rest of its record is not known before. It keeps the copies that still fit, and adds the rest.
+// Touching a lot of new memory is slow. So the large values of a command are copied between two
+// attempts of the write, while no shard is locked. The next attempt may make other changes, and the
+// rest of its record is not known in advance. That attempt reuses the copies that still match, and
+// adds what is missing.
 //
-// Thread-safety: for one thread. Lifetime: what the constructor gets outlives it.
+// Thread-safety: for one thread. Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_ENGINE_TRANSACTION_VALUE_COPIES_H_
 #define VIGIL_ENGINE_TRANSACTION_VALUE_COPIES_H_
 
@@ -22,37 +23,38 @@
 
 namespace vigil::engine {
 
-// Where the large values of a draft are in its record.
+// The locations of the large values in the record of a draft (a write's pending changes).
 struct LargeValues {
   struct Value {
-    size_t change;  // its place in Draft::changes()
-    size_t offset;  // from the beginning of the record's key
+    size_t change;  // The index into Draft::changes().
+    size_t offset;  // Counted from the beginning of the record's key.
     std::string key;
-    RecordView effect;  // without the key, which ends with the draft
+    RecordView effect;  // Has no key, because that view would not outlive the draft.
   };
 
-  // `plain`: the draft's record, or null if that is a batch.
+  // Finds the large values of `draft`. `plain` is its single record, or null if it is a batch.
   static LargeValues Of(const Draft& draft, const RecordView* plain);
-  // Only those that outlive the draft.
+  // Like Of(), but returns only values that are borrowed from the caller, and so outlive the draft.
   static LargeValues Borrowed(const Draft& draft, const RecordView* plain);
 
   std::vector<Value> values;  // in the order of the changes
-  // Of the record's key and value. 0: the log copies such a record itself.
+  // The size of the record's key and value, or 0 if the log copies the record itself.
   size_t record_bytes = 0;
-  size_t spare_bytes = 0;  // by which the record of the next attempt may grow
+  size_t spare_bytes = 0;  // Extra capacity, in case the next attempt's record is larger.
 };
 
 class ValueCopies {
  public:
   ValueCopies(Log& log, const DataSet& data) : log_(log), data_(data) {}
 
-  // Makes the copies that it lacks, and drops the others.
+  // Copies the values of `large` that have no copy yet, and drops the copies of other values.
   // REQUIRES: the values of an earlier call are still alive.
   void Copy(LargeValues large);
-  // Likewise, for the last attempt. Returns the record to append. `plain`: as above.
+  // Like Copy(), for the final attempt. Returns the record to append. See LargeValues::Of for
+  // `plain`.
   RecordView Complete(const Draft& draft, const RecordView* plain);
 
-  // After Complete(): for Log::Append, and for Draft::Apply.
+  // After Complete(), pass record() to Log::Append, and cells() to Draft::Apply.
   LogRing::Draft* record() { return record_.empty() ? nullptr : &record_; }
   CellDraft* cells() { return cells_.data(); }
 
@@ -61,7 +63,7 @@ class ValueCopies {
   const DataSet& data_;
   std::vector<LargeValues::Value> copied_;
   LogRing::Draft record_;
-  std::vector<CellDraft> cells_;  // by the place of the change
+  std::vector<CellDraft> cells_;  // Indexed like Draft::changes().
 };
 
 }  // namespace vigil::engine

@@ -1,5 +1,5 @@
-// RunSteps() is the picture of write_path.h. Its steps follow it in their order, and the two kinds
-// of writes come last.
+// RunSteps() implements the picture in write_path.h. The steps are defined after it, in order. The
+// two kinds of writes, commands and transaction bodies, come last.
 #include "engine/transaction/write_path.h"
 
 #include <memory>
@@ -21,8 +21,8 @@
 namespace vigil::engine {
 namespace {
 
-// A write is retried if others took the memory that was freed for it: at least this often,
-// whatever its deadline is.
+// A write is retried if other writers took the memory that was freed for it. It gets at least this
+// many retries, whatever its deadline is.
 constexpr int kRetriesMin = 16;
 
 absl::Status RetriesTimedOut() {
@@ -44,7 +44,8 @@ absl::Status RevokedError() {
           "the store follows another system, and takes no writes until it is promoted"));
 }
 
-// Whether the versions that the caller has read may mean something else by now.
+// Returns kAborted if a failover or a swap of databases has invalidated the versions that the
+// caller has read.
 [[gnu::noinline]] absl::Status CheckReadPoint(const TransactionScope& scope,
                                               const LockPlan& locks) {
   if (scope.lost) {
@@ -66,27 +67,28 @@ struct WritePath::Decision {
   static Decision Refusal(absl::Status why) { return {std::move(why), true}; }
 
   absl::Status verdict;
-  // A write that has failed by itself has an outcome, which its dedup entry may keep. One
-  // that was refused has none, and may be sent again.
+  // True if the write was refused, so that it has no outcome and may be sent again. A write that
+  // ran and failed does have an outcome, which its dedup entry may store.
   bool refused = false;
 };
 
-// One write, through all its attempts. CommandWrite and BodyWrite add RunRules(), which puts
-// the changes into the draft.
+// The state of one write, across all its attempts. CommandWrite and BodyWrite add RunRules(), which
+// collects the pending changes in the draft.
 struct WritePath::Write {
-  // It is about to wait.
+  // Notifies the timer that the write is about to wait.
   void MayBeSlow() const {
     if (timer != nullptr) timer->MayBeSlow();
   }
-  // False for a read and for a proposal, which end when they are decided.
+  // Returns false for a read, and for a replica's transaction whose changes go to the master. Both
+  // end after Decide().
   bool commits() const { return scope.mode == TransactionScope::Mode::kWrite; }
-  // The one change of `draft`, if that can be a record by itself, which costs every node less
-  // than a batch; otherwise null.
+  // Returns the only change of `draft` if it can be logged as a record by itself, which is cheaper
+  // than a batch. Otherwise returns null.
   const RecordView* PlainRecord(const Draft& draft) const {
     return dedup == nullptr ? draft.plain_record() : nullptr;
   }
-  // The large values of a command are copied without the locks, once. A body is not run again
-  // for that.
+  // True if the command has large values that are still to be copied outside the locks. False for a
+  // transaction body, which is not run again just for copying.
   bool MayCopy() const { return value_bytes >= LargeMemory::kBytesMin && copies == nullptr; }
   LargeValues ValuesToCopy(const Draft& draft) const {
     return MayCopy() ? LargeValues::Borrowed(draft, PlainRecord(draft)) : LargeValues{};
@@ -97,7 +99,7 @@ struct WritePath::Write {
   DedupEntry* const dedup;
   absl::Span<const KeyName> keys = scope.keys;
   bool all_keys = scope.all_keys;
-  OperationTimer* timer = nullptr;  // these two of a command
+  OperationTimer* timer = nullptr;  // `timer` and `value_bytes` are set only for a command.
   size_t value_bytes = 0;
   std::unique_ptr<ValueCopies> copies = nullptr;
   bool appended = false;
@@ -135,7 +137,7 @@ absl::StatusOr<uint64_t> WritePath::Run(KindOfWrite& write) {
 
 template <typename KindOfWrite>
 absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
-  // Last, so that the threads that it wakes find no shard locked.
+  // Announce the record last, so that the threads which wake up find no shard locked.
   const absl::Cleanup announce = [&] {
     if (write.appended) log_.Announce(write.scope.manual_flush);
   };
@@ -164,7 +166,8 @@ absl::StatusOr<uint64_t> WritePath::RunSteps(KindOfWrite& write) {
 
 // --- Admit
 
-// Whether the write adds anything is not known yet. Fits() asks again.
+// Waits while there is back-pressure. The wait for disk space, which applies only to writes that
+// add data, is left to Fits() and MakeRoom(), because the changes are not known yet.
 absl::Status WritePath::Admit(Write& write) {
   if (!write.commits() || memory_.Admits(/*adds=*/false)) return absl::OkStatus();
   return AwaitAdmission(write);
@@ -201,7 +204,8 @@ WritePath::Decision WritePath::Decide(KindOfWrite& write, Transaction& transacti
   return write.RunRules(transaction);
 }
 
-// Before room is made, so that a write that is too large evicts nothing.
+// Encodes the record and checks its size. This runs before room is made, so that a write that is
+// too large evicts nothing.
 absl::Status WritePath::Encode(const Write& write, Workspace& workspace) {
   Draft& draft = workspace.draft();
   if (write.PlainRecord(draft) != nullptr || draft.empty()) return absl::OkStatus();
@@ -237,7 +241,8 @@ bool WritePath::Fits(const Write& write, Workspace& workspace) const {
 
 // --- Append and apply
 
-// If the write has failed, the draft is empty, and the record is at most its dedup entry.
+// Appends the draft to the log, and applies it. If `verdict` is an error, the draft is empty, and
+// at most the dedup entry (which detects a repeated write) is logged.
 absl::StatusOr<uint64_t> WritePath::Commit(Write& write, Draft& draft,
                                            const absl::Status& verdict) {
   const bool changes = !draft.empty();
@@ -246,7 +251,8 @@ absl::StatusOr<uint64_t> WritePath::Commit(Write& write, Draft& draft,
     const std::string value = dedup->value(verdict, changes);
     if (changes || dedup->always) draft.Attach(dedup->key, value, dedup->expires_at);
   }
-  // The rules may have seen a data set that has lost its keys.
+  // With nothing to log, return the result. But fail if the data set has dropped its keys after a
+  // failed allocation, because the result may then be wrong.
   if (draft.empty()) return data_.torn() ? OutOfMemory(write) : IndexOrError(0, verdict);
 
   const uint64_t index = Append(write, draft);
@@ -256,7 +262,7 @@ absl::StatusOr<uint64_t> WritePath::Commit(Write& write, Draft& draft,
   return IndexOrError(changes ? index : 0, verdict);
 }
 
-// Returns the index of the record; 0: the gate is closed.
+// Returns the index of the record, or 0 if the log accepts no writes (its gate is closed).
 uint64_t WritePath::Append(Write& write, const Draft& draft) {
   if (write.copies != nullptr || draft.has_gaps()) return AppendCopies(write, draft);
   if (const RecordView* const plain = write.PlainRecord(draft))
@@ -289,8 +295,8 @@ struct WritePath::CommandWrite : Write {
   internal::Outcome& outcome;
 };
 
-// Calls would be a large part of a small write. So all steps are inlined here, except for the
-// rare ones, which say so.
+// Function calls would be a large part of the cost of a small write. So all steps are inlined here,
+// except for the rare ones, which are marked noinline.
 [[gnu::flatten]] absl::StatusOr<uint64_t> WritePath::Execute(const internal::Command& command,
                                                              internal::Outcome& outcome,
                                                              const TransactionScope& scope,
@@ -300,7 +306,7 @@ struct WritePath::CommandWrite : Write {
   if (absl::Status s = call.Decode(limits_.get()); !s.ok()) return s;
   OperationTimer timer = call.StartTimer(stats_, clock_);
   if (timer.sampled() && call.rule->has(Rule::kKeyless) && !call.keys.empty()) {
-    // A random one of them: a caller may write the same keys again and again.
+    // Sample a random key, because a caller may write the same list of keys again and again.
     const KeyName& one = call.keys[static_cast<size_t>(clock_.Mono().ns) % call.keys.size()];
     stats_.hot.Sample(static_cast<uint8_t>(one.database), one.name);
   }
@@ -329,9 +335,10 @@ class WritePath::BodyWrite final : public Write, Transaction::Committer {
     run_ = &run;
     transaction.set_committer(this);
     absl::Status returned = body_(&transaction);
-    // The gate may still be open although the group has another master.
+    // Refuse the commit if the body ran so long that the watchdog revoked it. The group may have
+    // another master by now, even though this node's log still accepts writes.
     if (returned.ok() && commits() && run.revoked()) return Decision::Refusal(RevokedError());
-    // That is likely to be the cause of the body's error.
+    // Prefer the transaction's error, because it is the likely cause of the body's error.
     if (!transaction.status().ok()) return {transaction.status()};
     return {std::move(returned)};
   }
@@ -344,7 +351,7 @@ class WritePath::BodyWrite final : public Write, Transaction::Committer {
  private:
   WritePath& path_;
   const TransactionBody body_;
-  const RunningBodies::Run* run_ = nullptr;  // while the body runs
+  const RunningBodies::Run* run_ = nullptr;  // Valid only while the body runs.
 };
 
 absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope, TransactionBody body,
@@ -353,8 +360,8 @@ absl::StatusOr<uint64_t> WritePath::Transact(const TransactionScope& scope, Tran
   return Run(write);
 }
 
-// The same steps, but none may wait. Whatever is in the way is still there when the body has
-// returned, and Run() deals with it.
+// Takes the same steps as RunSteps(), but returns nullopt instead of waiting or evicting.
+// RunSteps() then does that after the body has returned.
 [[gnu::flatten]] std::optional<uint64_t> WritePath::CommitAndContinue(Write& write,
                                                                       Transaction& transaction) {
   if (data_.contended() || data_.torn() || !transaction.status().ok()) return std::nullopt;

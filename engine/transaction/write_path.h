@@ -1,5 +1,6 @@
-// WritePath: the writes of a master, and whatever else runs rules. Each is a transaction: it
-// is decided and applied under the locks of its shards, and appends one record.
+// WritePath: executes the writes of a master, and any other operation that runs rules (the
+// functions that implement commands). Each write is a transaction: it is decided and applied under
+// the locks of its shards, and appends one record.
 //
 //   admit ─▶ lock ─▶ decide ─▶ fits? ─▶ append ─▶ apply
 //             ▲                  │ no
@@ -16,9 +17,9 @@
 // of its check() is returned. With DedupEntry::always it is stored even if the
 // write itself has an error.
 //
-// Thread-safety: thread-safe. Lifetime: what the constructor gets outlives it.
-// Errors: nothing was applied, except after the last.
-//   kFailedPrecondition  the gate is closed: this node is not the master
+// Thread-safety: thread-safe. Lifetime: the constructor's arguments must outlive this object.
+// Errors: nothing was applied, except after kDeadlineExceeded.
+//   kFailedPrecondition  the log's gate is closed to writes: this node is not the master
 //   kAborted             see TransactionScope::read_at
 //   kResourceExhausted   memory is full and eviction cannot help; an allocation failed; or
 //                        back-pressure lasted until `deadline`
@@ -57,7 +58,7 @@ class RunningBodies;
 class Transaction;
 class Workspace;
 
-// A pointer, because FunctionRef takes no reference to an incomplete type.
+// The body takes a pointer, because FunctionRef accepts no reference to an incomplete type.
 using TransactionBody = absl::FunctionRef<absl::Status(Transaction*)>;
 
 class WritePath {
@@ -65,22 +66,21 @@ class WritePath {
   WritePath(const WriteLimits& limits, DataSet& data, Log& log, MemoryLimit& memory,
             RunningBodies& bodies, Stats& stats, const Clock& clock);
 
-  // Runs `body` under the locks of `scope`, and applies what it wrote as one
-  // record, unless it fails (transaction.h). It runs again if memory had to be
-  // freed. Returns the index of the record; 0: nothing has changed. Only Mode::kWrite
-  // needs an open gate.
+  // Runs `body` under the locks of `scope`, and applies its writes as one record, unless it fails
+  // (transaction.h). The body runs again if memory had to be freed. Returns the index of the
+  // record, or 0 if nothing has changed. Only Mode::kWrite requires this node to be the master.
   absl::StatusOr<uint64_t> Transact(const TransactionScope& scope, TransactionBody body,
                                     const Deadline& deadline = {}, DedupEntry* dedup = nullptr);
-  // Likewise, for one command, whose keys take the place of those of `scope`.
-  // Fills in `outcome`, but for its receipt.
+  // Like Transact(), but runs one command, and locks the command's keys instead of the keys of
+  // `scope`. Fills in `outcome`, except for its receipt.
   absl::StatusOr<uint64_t> Execute(const internal::Command& command, internal::Outcome& outcome,
                                    const TransactionScope& scope = kPlainWrite,
                                    const Deadline& deadline = {}, DedupEntry* dedup = nullptr);
 
-  // A write that has begun may end under the former ones.
+  // The limits may be changed at any time. A write in progress may finish under the old limits.
   Published<WriteLimits>& limits() { return limits_; }
 
-  // As Expirer::ExpireFields.
+  // Deletes expired fields of `hash`, for the Expirer. Returns true if a record was appended.
   bool ExpireFields(const KeyName& hash);
   // Appends a record that changes nothing, and returns its index. Whoever has
   // this record has all records before it.
@@ -97,7 +97,7 @@ class WritePath {
   template <typename KindOfWrite>
   absl::StatusOr<uint64_t> RunSteps(KindOfWrite& write);
   absl::Status OutOfMemory(const Write& write) const;
-  // Its steps.
+  // The steps of a write, as in the picture at the top of this file.
   absl::Status Admit(Write& write);
   absl::Status AwaitAdmission(Write& write);
   static void Lock(Write& write, LockPlan& locks);
@@ -111,7 +111,7 @@ class WritePath {
   uint64_t AppendCopies(Write& write, const Draft& draft);
   void Apply(Write& write, Draft& draft, uint64_t index);
 
-  // As Transaction::CommitAndContinue.
+  // Implements Transaction::CommitAndContinue.
   std::optional<uint64_t> CommitAndContinue(Write& write, Transaction& transaction);
 
   Published<WriteLimits> limits_;
@@ -121,7 +121,7 @@ class WritePath {
   RunningBodies& bodies_;
   Stats& stats_;
   const Clock& clock_;
-  // Made while there is memory for them.
+  // The out-of-memory errors. They are built in advance, because building them allocates.
   const absl::Status not_applied_;
   const absl::Status outcome_unknown_;
 };

@@ -9,12 +9,12 @@ namespace vigil::engine {
 namespace {
 
 struct SortedEntry {
-  uint64_t hash;  // 0 in the other orders
+  uint64_t hash;  // 0 unless the order is TreeOrder::kHash.
   std::string_view key;
   std::string_view encoded;
 };
 
-// How many entries stay in the left half; all: it cannot be split.
+// Returns how many entries stay in the left half, or entries.size() if the leaf cannot be split.
 size_t HalfOf(absl::Span<const SortedEntry> entries, size_t bytes, bool hashed) {
   size_t left = 1;
   for (size_t sum = entries[0].encoded.size(); left + 1 < entries.size() && sum < bytes / 2; ++left)
@@ -89,11 +89,13 @@ void Balancer::AddSibling(uint64_t right, uint64_t count, std::string separator)
     children[parent.child].count -= count;
     children.insert(children.begin() + parent.child + 1, {right, count, separator});
     const std::string whole = InnerPage::Encode(children);
-    // However long the separators are, each half gets two children.
+    // Do not split the parent if it still fits, or if a half would get fewer than two children.
     if (whole.size() <= pages_.page_bytes_max() || children.size() < 4)
       return pages_.Write(parent.page, whole);
 
-    children = InnerPage(whole).Decode();  // views that outlast the writes
+    // Split the parent. Decode the children again, so that their separators point into `whole`
+    // rather than into the page that is overwritten below.
+    children = InnerPage(whole).Decode();
     const auto all = absl::MakeConstSpan(children);
     const auto upper = all.subspan(all.size() / 2);
     pages_.Write(parent.page, InnerPage::Encode(all.first(all.size() / 2)));
@@ -109,7 +111,8 @@ void Balancer::AddSibling(uint64_t right, uint64_t count, std::string separator)
 // --- Shrinking
 
 [[gnu::noinline]] void Balancer::AfterShrinking(size_t leaf_bytes) {
-  // To read the pages would copy them.
+  // Return early if the leaf is still a quarter full. The loop below would find the same, but
+  // reading the changed pages would copy them.
   if (!path_.parents.empty() && leaf_bytes >= pages_.page_bytes_max() / 4) return;
   for (; !path_.parents.empty(); path_.parents.pop_back()) {
     const TreePath::Step& parent = path_.parents.back();
@@ -136,7 +139,7 @@ bool Balancer::Merge(const Pages::Ref& parent, size_t left) {
   const InnerPage inner(pages_.Read(parent));
   const std::string_view lower = pages_.Read(inner.page(left));
   const std::string_view upper = pages_.Read(inner.page(left + 1));
-  // With some room, or the next insertion would split it again.
+  // Merge only if an eighth of the page stays free, or the next insertion would split it again.
   if (lower.size() + upper.size() > pages_.page_bytes_max() / 8 * 7) return false;
   InnerPage::Children children = inner.Decode();
   const auto right = children.begin() + left + 1;
@@ -157,7 +160,8 @@ bool Balancer::Merge(const Pages::Ref& parent, size_t left) {
 
 void Balancer::ShrinkRoot() {
   while (root_.page != 0) {
-    // The lower numbers are the leaves in the head, one of which is written below.
+    // Reject a root number below kFirstPage as damage. Those numbers denote the leaves stored
+    // inline in the collection's value, which the code below overwrites.
     if (root_.page < Head::kFirstPage) return pages_.FailAsDamaged();
     const std::string_view page = pages_.Read(root_.page);
     uint64_t next = 0;

@@ -3,7 +3,8 @@
 // neighbour (Johnson and Shasha, "B-trees with inserts and deletes", 1993).
 //
 // Pure.
-// Invariants: all leaves are equally deep; only the leaf in the head is ever empty.
+// Invariants: all leaves are equally deep. Only the leaf that is stored inline in the collection's
+// head is ever empty.
 #ifndef VIGIL_ENGINE_TREE_BALANCER_H_
 #define VIGIL_ENGINE_TREE_BALANCER_H_
 
@@ -19,27 +20,28 @@
 namespace vigil::engine {
 
 enum class TreeOrder {
-  kRank,  // elements have no keys, and stay where they were inserted
-  kKey,   // by the bytes of the keys
-  // Leaves by a hash of the keys, which is also the cursor of a scan. Within a leaf, as
-  // they came: so a small hash keeps the order of insertion, as in Redis.
+  kRank,  // Elements have no keys, and stay where they were inserted.
+  kKey,   // Elements are sorted by the bytes of their keys.
+  // Leaves are ordered by a hash of the keys, which is also the cursor of a scan. Within a leaf,
+  // elements are in insertion order. So a small hash keeps its insertion order, as in Redis.
   kHash,
 };
 
-// JavaScript's clients keep a cursor in a double.
+// A cursor has only 48 bits, because JavaScript clients store it in a double.
 inline constexpr size_t kCursorBytes = 6;
 
-// The place of a key in TreeOrder::kHash; what separators are compared with there; and back.
+// For TreeOrder::kHash. CursorOfKey() returns the hash by which a key is ordered. HashOrderKey()
+// encodes a cursor for comparison with separators, and CursorOf() decodes a separator.
 uint64_t CursorOfKey(std::string_view key, uint64_t salt);
 std::string_view HashOrderKey(uint64_t cursor, char (&bytes)[kCursorBytes]);
 uint64_t CursorOf(std::string_view separator);
 
-// The way from the root to a page.
+// The path from the root to a page.
 struct TreePath {
   struct Step {
     Pages::Ref page;
     size_t child;
-    uint64_t count;  // of that child, when the path was found
+    uint64_t count;  // The number of elements under that child when the path was found.
     bool is_last;
   };
   SmallVector<Step, 4> parents;
@@ -48,10 +50,12 @@ struct TreePath {
 
 class Balancer {
  public:
-  // A tree that grows at one end leaves full leaves behind.
+  // Where to split a leaf. Splitting at one end keeps the leaves full in a tree that grows at that
+  // end.
   enum class Cut { kInHalf, kAfterFirst, kBeforeLast };
 
-  // `path` leads to the leaf, and is used up. The counts on it are up to date.
+  // `path` leads to the changed leaf, and is consumed by the Balancer.
+  // REQUIRES: the element counts in the pages along the path are up to date.
   Balancer(Pages& pages, size_t which, TreeOrder order, TreePath& path)
       : pages_(pages),
         root_(pages.head.roots[which]),
@@ -63,7 +67,8 @@ class Balancer {
   void AfterShrinking(size_t leaf_bytes);
 
  private:
-  // The page of the path has given the page `right` so many of its elements.
+  // Inserts the new page `right` into the parent. `right` has taken `count` elements from the page
+  // at the end of the path.
   void AddSibling(uint64_t right, uint64_t count, std::string separator);
   // Merges the children `left` and `left` + 1 of `parent`, if they fit into a page.
   bool Merge(const Pages::Ref& parent, size_t left);

@@ -14,7 +14,8 @@ namespace vigil::engine {
                           "Delete the key, or restore a backup"));
 }
 
-// One whose pages are in the shard of the key, which is locked.
+// If the collection has no ID yet, draws random IDs until one maps its pages to the shard of its
+// key, which is already locked.
 uint64_t Pages::Id() {
   const DataSet& data = run_.workspace().locks().data();
   while (head.id == 0) {
@@ -58,7 +59,8 @@ void Pages::Edit(const Ref& page, const Patch::Edit& edit) {
     head.page_bytes += edit.bytes.size() - edit.removed.value_or(edit.bytes.size());
     return With(page, [&](const KeyRef& key) { run_.draft().Edit(key, edit); });
   }
-  // An overwrite of the cell is a patch already. The head need not be encoded and compared.
+  // The page is a leaf stored inline in the collection's value. If this is the first change and
+  // keeps the size, patch that value directly instead of encoding it again.
   if (const Cell* const cell = key_.stored.cell; !edit.removed && !changed_ && !patched() &&
                                                  cell != nullptr &&
                                                  cell->value().data() == stored_) {
@@ -107,7 +109,7 @@ void Pages::Edit(const Ref& page, const Patch::Edit& edit) {
 }
 
 [[gnu::noinline]] uint64_t Pages::Add(std::string_view bytes) {
-  // A few bytes of a command can ask for gigabytes.
+  // Check the size at each new page, because a short command can produce gigabytes.
   run_.workspace().CheckSize();
   if (ok()) {
     Id();
@@ -128,7 +130,7 @@ void Pages::CopyFrom(Pages& source) {
   while (!pending.empty() && ok()) {
     const Ref page = Find(pending.back());
     pending.pop_back();
-    // Pages that refer to each other in a circle.
+    // Fail if this page was already copied, because the pages then do not form a tree.
     if (With(page, [&](const KeyRef& key) {
           return IsInHead(page.number) ? !leaves_[page.number - 1].empty()
                                        : run_.draft().HasChanged(key);

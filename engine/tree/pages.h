@@ -1,7 +1,10 @@
-// Pages: the head and the pages of one collection, by their numbers. A change of a page goes
-// straight into the draft. The head, with the leaves that it holds, is left to the owner.
+// Pages: gives access to the head and the numbered pages of one collection. The head is the value
+// stored under the collection's key, and holds small trees as inline leaves. A change to a page
+// goes straight into the draft (the transaction's pending changes). The owner of this object must
+// save the head.
 //
-// Pure. Thread-safety: for one thread. Lifetime: that of one run of a rule.
+// Pure. Thread-safety: for one thread. Lifetime: valid during one run of a rule, which is the
+// function that executes a command.
 #ifndef VIGIL_ENGINE_TREE_PAGES_H_
 #define VIGIL_ENGINE_TREE_PAGES_H_
 
@@ -25,7 +28,8 @@ class Pages {
     CellRef stored = {};
   };
 
-  // `stored` is the value of `key`; empty: it has none. Errors go to `run`.
+  // `stored` is the value of `key`, or empty if the key does not exist. Errors are reported to
+  // `run`.
   Pages(RuleRun& run, const KeyRef& key, std::string_view stored)
       : head(Head::Decode(stored)), run_(run), key_(key), stored_(stored.data()) {}
   Pages(const Pages&) = delete;
@@ -36,33 +40,34 @@ class Pages {
   size_t page_bytes_max() const { return run_.limits().page_bytes_max; }
   // Whether the head must be written anew.
   bool changed() const { return changed_; }
-  // Whether a leaf in the head has a change that only the draft has, until Unpatch().
+  // True if an inline leaf was edited directly in the draft, so that `head` is stale. Unpatch()
+  // copies the edit into `head`.
   bool patched() const { return patched_ != 0; }
   void Unpatch() {
     if (patched()) CopyPatched();
   }
-  // These two give the head one if it has none.
+  // Return the collection's ID and hash salt. Each is generated if the head has none yet.
   uint64_t Id();
   uint64_t Salt();
 
   Ref Find(uint64_t number);
-  // Never empty: a missing page fails the rule, and reads as an empty leaf. Valid
-  // until that page is changed.
+  // Returns the bytes of a page, which are valid until that page changes. The result is never
+  // empty: a missing page fails the rule, and reads as a leaf without entries.
   std::string_view Read(const Ref& page);
   std::string_view Read(uint64_t number) { return Read(Find(number)); }
   // REQUIRES: the edit is within the page.
   void Edit(const Ref& page, const Patch::Edit& edit);
-  // Empty `bytes` free it. REQUIRES: they are not a view of that page.
+  // Replaces the page, or frees it if `bytes` is empty. REQUIRES: `bytes` does not point into it.
   void Write(const Ref& page, std::string_view bytes);
   uint64_t Add(std::string_view bytes);
   void Free(uint64_t number) { Write(Find(number), {}); }
-  // Takes all trees of `source`. REQUIRES: this collection is new.
+  // Copies all trees of `source`. REQUIRES: this collection is new.
   void CopyFrom(Pages& source);
 
-  // False: what was read is not to be trusted, and changes are ignored.
+  // False once the rule has failed. Reads are then unreliable, and changes are ignored.
   bool ok() const { return run_.ok(); }
   void Fail(const absl::Status& why) { run_.Fail(why); }
-  // Fails if an element cannot have so many bytes.
+  // Returns true if an element may have `bytes` bytes. Otherwise fails the rule.
   bool Admits(size_t bytes) {
     if (bytes <= run_.limits().entry_bytes_max) return true;
     Fail(run_.limits().CheckElement(bytes));
@@ -77,7 +82,7 @@ class Pages {
   }
   void CopyPatched();
   void EditInHead(const Ref& page, const Patch::Edit& edit);
-  // Returns use(the page as the draft names it).
+  // Calls `use` with the key under which the page is stored, and returns its result.
   template <typename Use>
   auto With(const Ref& page, Use use) const {
     const PageKey name(head.id, page.number);
@@ -88,8 +93,8 @@ class Pages {
   const KeyRef key_;
   const char* const stored_;
   bool changed_ = false;
-  uint64_t patched_ = 0;  // that leaf
-  // Of the head, once they have changed.
+  uint64_t patched_ = 0;  // The number of the patched inline leaf, or 0.
+  // Copies of the head's inline leaves, made when they change.
   std::array<SmallBuffer<512>, 2> leaves_;
 };
 

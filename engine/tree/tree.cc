@@ -7,9 +7,9 @@
 namespace vigil::engine {
 namespace {
 
-// As in Redis; and inner pages count in 32 bits.
+// The maximum number of elements in a tree, as in Redis. Inner pages store counts in 32 bits.
 constexpr uint64_t kElementsMax = UINT32_MAX;
-// Only pages that refer to each other in a circle are deeper.
+// A descent fails at this depth, which it reaches only if damaged pages form a cycle.
 constexpr size_t kTreeDepthMax = 100;
 
 }  // namespace
@@ -75,11 +75,12 @@ Tree::Position Tree::LeafOf(std::string_view key) const {
 [[gnu::noinline, gnu::flatten]] Tree::Position Tree::Seek(std::string_view key) const {
   assert(order_ != TreeOrder::kRank);
   Position at = LeafOf(key);
-  // The processor fetches lines in pairs.
+  // Prefetch every second cache line of the leaf, because the processor fetches lines in pairs.
   for (size_t i = 0; paged() && i < at.leaf.size(); i += 2 * kCacheLine)
     __builtin_prefetch(&at.leaf[i]);
   LeafReader leaf(at.leaf);
-  // `surely` is a quick form of `passes`, which may fail to tell.
+  // Skips entries while passes(key) is true. `surely` is a faster test that may give false
+  // negatives.
   const auto find = [&](auto surely, auto passes) {
     for (uint64_t index = 0;; ++index) {
       index += leaf.SkipShortWhile(surely);
@@ -95,7 +96,8 @@ Tree::Position Tree::LeafOf(std::string_view key) const {
     }
   };
   if (order_ == TreeOrder::kHash) {
-    // Names tend to differ at their end. An empty one has its tag there.
+    // Compare the last byte first, because keys tend to differ at their end. For an empty stored
+    // key, this reads the entry's tag byte.
     const char last = key.empty() ? 0 : key.back();
     find(
         [&](std::string_view each) {

@@ -30,53 +30,53 @@ struct Element {
 
 class Tree {
  public:
-  // Returns false to stop. It must not change this tree.
+  // A visitor returns false to stop. It must not change this tree.
   using Visitor = absl::FunctionRef<bool(const Element&)>;
 
-  // `which`: 0 or 1. A tree always has the same order.
+  // `which` selects tree 0 or 1 of the collection. A tree must always be opened with the same
+  // `order`.
   Tree(Pages& pages, size_t which, TreeOrder order) : pages_(pages), which_(which), order_(order) {}
 
   uint64_t size() const { return root().count; }
   bool empty() const { return size() == 0; }
-  // False: it is one leaf, within the head.
+  // False if the whole tree is one leaf, stored inline in the collection's head.
   bool paged() const { return root().page != 0; }
 
-  // --- By key: not in TreeOrder::kRank.
+  // --- Access by key. Not available with TreeOrder::kRank.
   std::optional<std::string_view> Find(std::string_view key) const;
-  // True: it is new. To put what is there already is no change.
+  // Returns true if `key` is new. Storing the present value again changes nothing.
   bool Put(std::string_view key, std::string_view value = {});
-  bool Erase(std::string_view key);  // true: it was there
-  // The number of smaller keys. REQUIRES: TreeOrder::kKey.
+  bool Erase(std::string_view key);  // Returns true if `key` existed.
+  // Returns the number of keys below `key`. REQUIRES: TreeOrder::kKey.
   uint64_t LowerBound(std::string_view key) const;
-  // Put, without the search in the leaf. REQUIRES: `key` is new; and in TreeOrder::kKey,
-  // above all others.
+  // Like Put, but skips the search within the leaf.
+  // REQUIRES: `key` is new. With TreeOrder::kKey it is also greater than all other keys.
   void Append(std::string_view key, std::string_view value);
 
-  // --- By rank.
-  Element At(uint64_t rank) const;  // empty beyond the end
-  // The elements from `begin` to before `end`, as far as there are any; if `reverse`, the
-  // last of them first.
+  // --- Access by rank.
+  Element At(uint64_t rank) const;  // Returns an empty element if rank >= size().
+  // Visits the elements with ranks in [begin, min(end, size())), backwards if `reverse` is true.
   void Visit(uint64_t begin, uint64_t end, bool reverse, Visitor visit) const;
   void Visit(Visitor visit) const { Visit(0, size(), false, visit); }
   void EraseRange(uint64_t begin, uint64_t end);
-  // These two REQUIRE: TreeOrder::kRank; rank <= size(), or rank < size().
+  // REQUIRES: TreeOrder::kRank. Insert needs rank <= size(), and Assign needs rank < size().
   void Insert(uint64_t rank, std::string_view value);
   void Assign(uint64_t rank, std::string_view value);
 
-  // Visits whole leaves, until it has seen `count` elements, and returns the next cursor.
-  // A scan begins and ends with 0, and sees every element that stays, on whichever nodes
-  // it runs. REQUIRES: TreeOrder::kHash.
+  // Visits whole leaves until at least `count` elements were seen, and returns the next cursor. A
+  // scan begins and ends with cursor 0. It sees every element that exists throughout, even if its
+  // calls run on different nodes. REQUIRES: TreeOrder::kHash.
   uint64_t Scan(uint64_t cursor, uint64_t count,
                 absl::FunctionRef<void(const Element&)> visit) const;
 
  private:
-  // Some entries of a leaf, or a place between two.
+  // A range of entries in a leaf. An empty range is an insertion point.
   struct Position {
     TreePath path;
     std::string_view leaf = {};
     uint64_t leaf_count = 0;
-    uint64_t index = 0;  // in the leaf
-    size_t begin = 0;    // offsets in the leaf
+    uint64_t index = 0;  // The rank within the leaf.
+    size_t begin = 0;    // `begin` and `end` are byte offsets in the leaf.
     size_t end = 0;
     LeafEntry entry = {};
 
@@ -84,7 +84,8 @@ class Tree {
   };
 
   Head::Root& root() const { return pages_.head.roots[which_]; }
-  // These three find only the leaf. choose(inner page) returns the child to go on with.
+  // Descend() and LeafOf() find the leaf, but not the entry in it. choose(inner_page) returns the
+  // child to descend into.
   template <typename Choose>
   Position Descend(Choose choose) const;
   Position LeafOf(uint64_t rank) const;
@@ -93,9 +94,9 @@ class Tree {
   Position Seek(std::string_view key) const;
   Position Seek(uint64_t rank, bool with_entry) const;
   Element ElementOf(const LeafEntry& entry) const;
-  // False: the entry has no value of this size.
+  // Overwrites the value in place. Returns false unless the entry has an inline value of that size.
   bool Overwrite(const Position& at, std::string_view value);
-  // In place of the entry, if it was found.
+  // Stores an element at `at`. Replaces the entry there if at.found(), and inserts otherwise.
   void Store(Position& at, std::string_view key, std::string_view value);
   void Splice(Position& at, std::string_view entries, int64_t added);
 

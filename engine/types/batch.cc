@@ -8,9 +8,9 @@
 namespace vigil::engine {
 namespace {
 
-// A batch holds up the readers of its shards while it is decided, and each of its
-// commands may copy a whole value. So much beyond what it logs takes about a tenth of a
-// second.
+// Limits how much a batch may copy beyond what it logs. A batch blocks the readers of its shards
+// while it runs, and each of its commands may copy a whole value. Copying this much takes about a
+// tenth of a second.
 constexpr size_t kCopiedBytesMax = 256 << 20;
 
 absl::Status CheckCopied(size_t bytes, size_t logged) {
@@ -21,9 +21,10 @@ absl::Status CheckCopied(size_t bytes, size_t logged) {
                                     ". Nothing was applied; split the batch"));
 }
 
-// All of its commands or none. A proposal has the time at which it was made; its maker has
-// the results already.
-// optional time ─▶ the result of each command, as a string
+// Applies all commands of a batch, or none. A replica that has run a transaction sends its commands
+// to the master as a batch, with the time of that run. Such a batch returns no results, because the
+// replica already has them.
+// Arguments: optional time. Result: the result of each command, as a string.
 void RunBatch(Invocation& op) {
   if (const int database = op.command().key.database; database != 0) {
     return op.Fail(absl::InvalidArgumentError(absl::StrCat(
@@ -47,7 +48,7 @@ void RunBatch(Invocation& op) {
   }
 }
 
-// The key is the channel, and the value the message. ─▶ true
+// The command's key is the channel, and its value is the message. Result: true.
 void Publish(Invocation& op) {
   op.draft().Publish(op.command().key.name, op.value());
   op.out.Add(true);
@@ -67,18 +68,19 @@ bool HasCacheEntries(const LockPlan& locks) {
       locks.shards(), [&](size_t shard) { return locks.at()(shard).keys(kCacheDatabase) > 0; });
 }
 
-// whether all, and not only that of the key ─▶
+// Arguments: whether to flush all databases instead of only the command's. Result: none.
 void FlushDatabases(Invocation& op) {
   const bool all = op.in.Bool();
   const int first = all ? 0 : op.command().key.database;
   const int end = all ? op.limits().databases : first + 1;
   for (int i = first; i < end && MayEmpty(op, i); ++i) op.workspace().Flush(i);
-  // Without entries the format gate may be closed.
+  // Flush the caches only if they have entries. A group without any may still have nodes of an
+  // older version, which could not apply that flush.
   if (all && op.ok() && HasCacheEntries(op.workspace().locks()))
     op.workspace().Flush(kCacheDatabase);
 }
 
-// two databases ─▶
+// Arguments: the numbers of the two databases. Result: none.
 void SwapDatabases(Invocation& op) {
   const int a = op.in.Read<int>(), b = op.in.Read<int>();
   if (MayEmpty(op, a) && MayEmpty(op, b)) op.workspace().SwapDatabases(a, b);

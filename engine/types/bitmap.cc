@@ -27,12 +27,12 @@ void OnBitmap(Invocation& op) {
   if (const auto key = op.FindString(op.key(0))) rule(op, *key);
 }
 
-// offset ─▶ the bit
+// Arguments: bit offset. Result: the bit.
 void BitmapGet(Invocation& op, const KeyState& key) {
   op.out.Add(BitAt(StringEditor(key), op.in.Unsigned()));
 }
 
-// offset, bit ─▶ what it was
+// Arguments: bit offset, new bit. Result: the previous bit.
 void BitmapSet(Invocation& op, const KeyState& key) {
   StringEditor bytes(key);
   const uint64_t offset = op.in.Unsigned();
@@ -54,7 +54,8 @@ struct BitSpan : StringRange {
   }
 
   bool operator[](int64_t bit) const { return BitAt(bytes, static_cast<uint64_t>(bit)); }
-  // The 64 bits from `bit` on, in any order, if they are whole bytes within the range.
+  // Returns the 64 bits from `bit` on, in unspecified order, or nullopt unless they are whole bytes
+  // within the range.
   std::optional<uint64_t> WordAt(int64_t bit) const {
     if (bit % 8 != 0 || bit + 63 > last) return std::nullopt;
     uint64_t word = 0;
@@ -66,7 +67,7 @@ struct BitSpan : StringRange {
   bool has_end;
 };
 
-// range ─▶ how many bits are set
+// Arguments: a BitSpan. Result: the number of set bits.
 void BitmapCount(Invocation& op, const KeyState& key) {
   const BitSpan span = BitSpan::Read(op.in, key.value);
   int64_t count = 0;
@@ -78,7 +79,7 @@ void BitmapCount(Invocation& op, const KeyState& key) {
   op.out.Add(count);
 }
 
-// bit, range ─▶ optional offset
+// Arguments: the wanted bit, a BitSpan. Result: the offset of the first such bit, if any.
 void BitmapFind(Invocation& op, const KeyState& key) {
   const bool wanted = op.in.Bool();
   if (!key.exists && !wanted) return op.out.Add(true, 0);
@@ -104,7 +105,7 @@ void StoreBitmap(Invocation& op, std::string_view bytes) {
   op.out.Add(bytes.size());
 }
 
-// Keys: destination, sources ─▶ its size
+// Keys: the destination, then the sources. Result: the size of the destination.
 template <typename Operator>
 void BitmapCombine(Invocation& op) {
   std::string result;
@@ -123,7 +124,7 @@ void BitmapCombine(Invocation& op) {
   StoreBitmap(op, result);
 }
 
-// Keys: destination, source ─▶ its size
+// Keys: the destination, then the source. Result: the size of the destination.
 void BitmapInvert(Invocation& op) {
   const auto source = op.FindString(op.key(1));
   if (!source) return;
@@ -132,7 +133,7 @@ void BitmapInvert(Invocation& op) {
   StoreBitmap(op, result);
 }
 
-// A vigil::BitField.
+// One operation of BITFIELD, decoded from a vigil::BitField.
 struct BitmapField {
   enum class Action : int64_t { kGet = 0, kSet = 1, kIncrement = 2 };
   enum class Overflow : int64_t { kWrap = 0, kSaturate = 1, kFail = 2 };
@@ -151,7 +152,7 @@ struct BitmapField {
     return is_signed ? static_cast<int64_t>(bits << unused) >> unused
                      : static_cast<int64_t>(bits << unused >> unused);
   }
-  // What the field holds afterwards; nullopt: it overflows, and shall fail.
+  // Returns the field's new value, or nullopt on an overflow with Overflow::kFail.
   std::optional<int64_t> After(int64_t before) const {
     const bool sets = action == Action::kSet;
     const auto max = static_cast<int64_t>((uint64_t{1} << (width - is_signed)) - 1);
@@ -161,7 +162,7 @@ struct BitmapField {
     if (!carry && sum >= min && sum <= max) return sum;
     if (overflow == Overflow::kFail) return std::nullopt;
     if (overflow == Overflow::kWrap) return Wrap(static_cast<uint64_t>(sum));
-    // Redis' SET reads a negative number as a large one, if the field is unsigned.
+    // Saturate. As in Redis, setting an unsigned field to a negative number gives the maximum.
     return value > 0 || (sets && !is_signed) ? max : min;
   }
   std::optional<int64_t> ApplyTo(StringEditor& bytes) const {
@@ -170,7 +171,7 @@ struct BitmapField {
     const int64_t before = Wrap(bits);
     if (action == Action::kGet) return before;
     const std::optional<int64_t> after = After(before);
-    // As in Redis, one that fails still lengthens the string.
+    // As in Redis, an operation that fails on overflow still lengthens the string.
     bits = static_cast<uint64_t>(after.value_or(before));
     for (uint64_t i = width; i-- > 0; bits >>= 1) SetBitAt(bytes, offset + i, (bits & 1) != 0);
     return after && action == Action::kSet ? before : after;
@@ -184,8 +185,8 @@ struct BitmapField {
   Overflow overflow;
 };
 
-// list of fields ─▶ if it `writes`: list of optional numbers, whether it has changed
-// anything; otherwise: list of numbers
+// Arguments: a list of BitmapFields. Result if `writes`: a list of optional numbers, and whether
+// anything has changed. Result otherwise: a list of numbers.
 template <bool writes>
 void BitmapFields(Invocation& op, const KeyState& key) {
   StringEditor bytes(key);

@@ -17,7 +17,8 @@ void Collection::CopyFrom(Collection& source) {
 }
 
 void Collection::Report(const ElementEffect& change) {
-  if (!pages_.ok()) return;  // the element may be refused for its size
+  // Report nothing if the change has failed, for example because the element was too large.
+  if (!pages_.ok()) return;
   if (reports_ == Reports::kNone && !existed_) TellOnly(ElementChange::Kind::kCreated);
   if (reports_ == Reports::kOneForAll) return;
   Tell(change);
@@ -51,7 +52,8 @@ void Collection::Save() {
 }
 
 [[gnu::noinline, gnu::flatten]] void Collection::SaveHead() {
-  // One without a leaf. To compare it with the old one costs more than to log it.
+  // A head (the value stored under the collection's own key) up to this size is logged whole, which
+  // is cheaper than computing a diff. This is about the size of a head without inline elements.
   constexpr size_t kLoggedWholeBytesMax = 96;
   pages_.Unpatch();
   Head& head = pages_.head;
@@ -61,7 +63,7 @@ void Collection::Save() {
   Draft& draft = run_.draft();
   if (existed_ && encoded.size() > kLoggedWholeBytesMax)
     return draft.Rewrite(pages_.key(), encoded.view(), expires_at_);
-  // The key may hold a collection that has expired, or is replaced.
+  // Free the pages of any expired or replaced collection that the key still holds.
   if (!existed_ && !run_.Orphan(pages_.key())) return;
   draft.Put(pages_.key(), encoded.view(), expires_at_, type());
 }

@@ -1,9 +1,10 @@
-// Collection: one key as a rule sees it: two trees, and some bytes of its own.
+// Collection: a key as a rule (the implementation of a command) sees it: two trees, and some bytes
+// of metadata. The value stored under the key itself is called the head.
 //
-// A key that does not exist is an empty collection, and the first change creates it. One
+// A key that does not exist is an empty collection, and the first change creates it. A collection
 // whose tree 0 is left empty is deleted, unless it is a stream.
 //
-// Pure. Lifetime: that of its Invocation.
+// Pure. Lifetime: valid as long as its Invocation.
 #ifndef VIGIL_ENGINE_TYPES_COLLECTION_H_
 #define VIGIL_ENGINE_TYPES_COLLECTION_H_
 
@@ -21,9 +22,9 @@ class Collection {
  public:
   struct Origin {
     ValueType type;
-    // It begins empty, and takes the place of whatever the key is.
+    // True if the collection begins empty, and replaces any present value of the key.
     bool replaces;
-    size_t first_report;  // Draft::report_bytes() before its rule
+    size_t first_report;  // Draft::report_bytes() before the rule began.
   };
   Collection(RuleRun& run, const KeyRef& key, const KeyState& state, const Origin& origin)
       : run_(run),
@@ -35,27 +36,31 @@ class Collection {
         reports_(origin.replaces ? Reports::kOneForAll : Reports::kNone) {}
 
   ValueType type() const { return origin_.type; }
-  bool existed() const { return existed_; }  // before this operation
-  // A string that was opened by mistake has no head, and so no format.
+  bool existed() const { return existed_; }  // True if the key existed before this operation.
+  // False if the head has a format that this version does not know. True for a string that was
+  // opened by mistake, because a string has no head.
   bool has_known_format() const { return pages_.head.known || type() == ValueType::kString; }
   Tree tree(size_t which, TreeOrder order) { return Tree(pages_, which, order); }
 
   std::string_view metadata() const { return pages_.head.metadata; }
   void set_metadata(std::string_view bytes);
-  // From this time on the master runs the rule kTimerRule on the key, again and again,
-  // until that sets a later one. Zero: never.
+  // The collection's timer. From this time on, the master runs kTimerRule on the key repeatedly,
+  // until that rule sets a later time. Zero means no timer.
   WallTime due() const { return pages_.head.due; }
   void set_due(WallTime due) { pages_.head.due = due; }
-  // The key loses its expiry.
+  // Removes the key's expiry.
   void Persist() { changed_ |= std::exchange(expires_at_, {}) != WallTime{}; }
-  // With its expiry. REQUIRES: this one is from Invocation::Replace, and unchanged.
+  // Copies `source`, including its expiry.
+  // REQUIRES: this collection comes from Invocation::Replace, and is unchanged.
   void CopyFrom(Collection& source);
 
-  // Tells subscribers of a change. A rule reports each, except in a replacement. If the
-  // reports would crowd the pages out of the record, one kReplaced stands for them all.
+  // Reports a change of an element to subscribers. A rule must report every change, unless it
+  // replaces the collection. If the reports take too much of the record, a single kReplaced report
+  // replaces them.
   void Report(const ElementEffect& change);
 
-  // For the Invocation: writes the head, if anything has changed. That ends its views.
+  // Writes the head, if anything has changed. Called by Invocation. Invalidates views into the
+  // head.
   void Save();
 
  private:
@@ -79,7 +84,7 @@ class Collection {
   const WallTime stored_due_;
   Reports reports_;
   bool reported_ = false;
-  bool changed_ = false;  // its metadata or expiry
+  bool changed_ = false;  // True if the metadata or the expiry has changed.
   std::optional<SmallBuffer<64>> new_metadata_;
 };
 

@@ -48,7 +48,8 @@ KeyState Fields::StateOf(std::string_view field) const {
 }
 
 bool Fields::Put(std::string_view field, std::string_view value, WallTime expires_at) {
-  // The key has ended with its last field, whether the timer has run or not.
+  // Remove the key's expiry if the hash has no live fields. Such a hash counts as deleted, even if
+  // its expired fields are still stored, so this write creates a new hash.
   if (values_.empty() || (IsPast(hash_.due()) && size() == 0)) hash_.Persist();
   if (HasExpired(field)) Remove(field, ElementChange::Kind::kFieldExpired);
   const bool is_new = values_.Put(field, value);
@@ -63,7 +64,7 @@ bool Fields::Erase(std::string_view field) {
 }
 
 [[gnu::noinline]] void Fields::SetExpiry(std::string_view field, WallTime at) {
-  // Or its deletion might not fit into a record.
+  // Refuse a long name, because the later deletion of the field might not fit into a log record.
   if (field.size() > op_.limits().max_key_bytes)
     return op_.Fail(TooLargeError("the name of a field that expires is longer than max_key_bytes"));
   Schedule(field, at);
@@ -73,9 +74,10 @@ bool Fields::Erase(std::string_view field) {
 }
 
 void Fields::DeleteSomeExpired() {
-  // A field is in three leaves. Each may be merged with a neighbour, and change its parent.
+  // The most pages that deleting a field changes. The field is in three leaves. Each may be merged
+  // with a neighbour, which also changes its parent.
   constexpr size_t kPagesPerField = 9;
-  constexpr size_t kTurnBytesMax = 1 << 20;  // about 60 fields
+  constexpr size_t kTurnBytesMax = 1 << 20;  // Enough for about 60 fields.
   const WriteLimits& limits = op_.limits();
   const size_t bytes_max = std::min(kTurnBytesMax, limits.entry_bytes_max);
   for (size_t bytes = 0;;) {

@@ -1,14 +1,14 @@
-// Fields: a hash without the fields that have expired. Every node hides those by its own
-// clock, until the master deletes them.
+// Fields: a view of a hash that hides expired fields. Each node hides them by its own clock, until
+// the master deletes them.
 //
 //   tree 0   field ─▶ value
 //   tree 1   'd' time field           the deadlines, from rank 0 on, the earliest first
 //            'f' field ─▶ time
 //
-// A hash without expiries has no tree 1, and never asks for the time. Writes report their
-// changes, and keep the hash due with its first deadline.
+// A hash without expiries has no tree 1, and never reads the clock. Writes report their changes,
+// and keep the hash's timer set to the earliest deadline.
 //
-// Pure. Lifetime: that of its Invocation.
+// Pure. Lifetime: valid as long as its Invocation.
 #ifndef VIGIL_ENGINE_TYPES_FIELDS_H_
 #define VIGIL_ENGINE_TYPES_FIELDS_H_
 
@@ -30,20 +30,20 @@ class Fields {
 
   uint64_t size() const { return values_.size() - CountExpired(); }
   std::optional<std::string_view> Find(std::string_view field) const;
-  // As if it were a key, for updates.h.
+  // Returns the field as a KeyState, so that the functions of updates.h can work on it.
   KeyState StateOf(std::string_view field) const;
-  // Whoever reads this tree skips what HasExpired().
+  // Returns all stored fields. The caller must skip those for which HasExpired() is true.
   const Tree& stored() const { return values_; }
   bool HasExpired(std::string_view field) const {
     return IsPast(hash_.due()) && IsPast(ExpiryOf(field));
   }
 
-  // A time of zero is never. True: the field is new.
+  // Returns true if the field is new. An `expires_at` of zero means never.
   bool Put(std::string_view field, std::string_view value, WallTime expires_at);
-  bool Erase(std::string_view field);  // true: it was there
+  bool Erase(std::string_view field);  // Returns true if the field existed.
   // REQUIRES: the field exists.
   void SetExpiry(std::string_view field, WallTime at);
-  // As many as a short turn and one record allow.
+  // Deletes as many expired fields as fit into a short time slice and one record.
   void DeleteSomeExpired();
 
  private:

@@ -16,7 +16,7 @@ template <void (*rule)(Invocation&, Fields&)>
 void OnHash(Invocation& op) {
   Collection* const hash = op.Open(ValueType::kHash);
   if (hash == nullptr) return;
-  // Only its own rules change a queue (recipes/queue.cc).
+  // A hash with metadata is a job queue, which only the rules in recipes/queue.cc may change.
   if (!hash->metadata().empty() && op.rule().has(Rule::kWrites)) [[unlikely]]
     return op.rule().name == kTimerRule ? RunQueueTimer(op) : op.Fail(WrongTypeError());
   Fields fields(op, *hash);
@@ -25,27 +25,27 @@ void OnHash(Invocation& op) {
 
 // --- Reads
 
-// field ─▶ optional value
+// Arguments: field. Result: optional value.
 [[gnu::flatten]] void HashGet(Invocation& op, Fields& hash) {
   op.out.Add(hash.Find(op.in.String()));
 }
 
-// list of fields ─▶ list of optional values
+// Arguments: list of fields. Result: list of optional values.
 void HashGetMany(Invocation& op, Fields& hash) {
   while (op.in.More()) op.out.Item(hash.Find(op.in.String()));
 }
 
-// field ─▶ optional size of its value
+// Arguments: field. Result: the size of its value, if it exists.
 void HashValueSize(Invocation& op, Fields& hash) {
   const std::optional<std::string_view> value = hash.Find(op.in.String());
   op.out.Add(value.has_value(), value.value_or("").size());
 }
 
-// ─▶ number of fields
+// Result: the number of fields.
 void HashSize(Invocation& op, Fields& hash) { op.out.Add(hash.size()); }
 
-// Reads the *parts*: whether names are wanted, and whether values. The function that it
-// returns adds those of a field to the result; false: that has expired.
+// Reads two arguments: whether to return names, and whether to return values. Returns a function
+// that adds those parts of a field to the result, or returns false if the field has expired.
 auto FieldLister(Invocation& op, const Fields& hash) {
   const bool names = op.in.Bool();
   const bool values = op.in.Bool();
@@ -58,7 +58,7 @@ auto FieldLister(Invocation& op, const Fields& hash) {
   };
 }
 
-// parts ─▶ list
+// Arguments: those of FieldLister. Result: list of all fields.
 void HashAll(Invocation& op, Fields& hash) {
   const auto list = FieldLister(op, hash);
   hash.stored().Visit([&](const Element& field) {
@@ -67,13 +67,13 @@ void HashAll(Invocation& op, Fields& hash) {
   });
 }
 
-// parts, MemberScan ─▶ list, cursor
+// Arguments: those of FieldLister and of MemberScan. Result: list of fields, next cursor.
 void HashScan(Invocation& op, Fields& hash) {
   const auto list = FieldLister(op, hash);
   MemberScan(op).Run(hash.stored(), list);
 }
 
-// parts, Sample ─▶ list
+// Arguments: those of FieldLister, a Sample. Result: list of random fields.
 void HashSample(Invocation& op, Fields& hash) {
   const auto list = FieldLister(op, hash);
   Sample::Read(op.in).Draw(op, hash.stored().size(),
@@ -82,7 +82,8 @@ void HashSample(Invocation& op, Fields& hash) {
 
 // --- Writes
 
-// optional (only if absent, keep the ttl, expiry), list of (field, value) ─▶ how many are new
+// Arguments: optional (only_if_absent, keep_ttl, expiry), list of (field, value).
+// Result: the number of new fields.
 [[gnu::flatten]] void HashSet(Invocation& op, Fields& hash) {
   const bool has_options = op.in.More();
   const bool only_if_absent = has_options && op.in.Bool();
@@ -98,14 +99,14 @@ void HashSample(Invocation& op, Fields& hash) {
   op.out.Add(added);
 }
 
-// list of fields ─▶ how many were there
+// Arguments: list of fields. Result: the number of fields removed.
 void HashRemove(Invocation& op, Fields& hash) {
   uint64_t removed = 0;
   while (op.in.More()) removed += hash.Erase(op.in.String());
   op.out.Add(removed);
 }
 
-// list of fields ─▶ list of their optional values
+// Removes fields. Arguments: list of fields. Result: list of their optional values.
 void HashPop(Invocation& op, Fields& hash) {
   while (op.in.More()) {
     const std::string_view field = op.in.String();
@@ -114,7 +115,7 @@ void HashPop(Invocation& op, Fields& hash) {
   }
 }
 
-// field, integer ─▶ sum
+// Arguments: field, integer to add. Result: the new value.
 void HashIncrement(Invocation& op, Fields& hash) {
   const std::string_view field = op.in.String();
   const KeyState present = hash.StateOf(field);
@@ -124,7 +125,8 @@ void HashIncrement(Invocation& op, Fields& hash) {
   op.out.Add(*sum);
 }
 
-// field, number ─▶ sum; both as text, or both as doubles
+// Arguments: field, number to add. Result: the new value. Both numbers are text if `as_text`, and
+// doubles otherwise.
 template <bool as_text>
 void HashIncrementDecimal(Invocation& op, Fields& hash) {
   const std::string_view field = op.in.String();
@@ -142,7 +144,7 @@ void HashIncrementDecimal(Invocation& op, Fields& hash) {
 
 // --- Expiry
 
-// The numbers of vigil::FieldExpiry, which are Redis'.
+// Mirrors vigil::FieldExpiry. The numbers are those that Redis' HEXPIRE returns.
 enum class FieldExpiry { kNoSuchField = -2, kUnchanged = 0, kSet = 1, kDeleted = 2 };
 
 FieldExpiry ExpireField(Invocation& op, Fields& hash, std::string_view field, WallTime at,
@@ -159,14 +161,15 @@ FieldExpiry ExpireField(Invocation& op, Fields& hash, std::string_view field, Wa
   return FieldExpiry::kSet;
 }
 
-// ExpireIf, expiry, list of fields ─▶ list of FieldExpiry
+// Arguments: ExpireIf, expiry, list of fields. Result: list of FieldExpiry.
 void HashExpire(Invocation& op, Fields& hash) {
   const auto when = op.in.Read<ExpireIf>();
   const WallTime at = ReadExpiry(op);
   while (op.in.More()) op.out.Item(ExpireField(op, hash, op.in.String(), at, when));
 }
 
-// from now, list of fields ─▶ list of optional milliseconds; INT64_MAX: never
+// Arguments: whether times are relative to now, list of fields.
+// Result: list of optional expiry times in milliseconds, where INT64_MAX means never.
 void HashExpiries(Invocation& op, Fields& hash) {
   const int64_t base = op.in.Bool() ? op.now().ms : 0;
   while (op.in.More()) {

@@ -7,7 +7,7 @@
 //   sparse   runs of equal registers; l is the length and v the value, both less 1:
 //            00llllll and 01llllll llllllll are zeros, 1vvvvvll is any other
 //
-// A count is a read, so it uses a cache that Redis has filled, but never fills one.
+// Counting is a read. So it uses a cached count that Redis has stored, but never stores one.
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -55,7 +55,7 @@ Observation Observe(std::string_view element) {
   return {hash % kRegisters, static_cast<uint8_t>(zeros + 1)};
 }
 
-// These three are algorithm 6 of Ertl, "New cardinality estimation algorithms for
+// Sigma, Tau and Estimate implement algorithm 6 of Ertl, "New cardinality estimation algorithms for
 // HyperLogLog sketches" (2017). Each series is summed until it no longer changes.
 double Sigma(double x) {
   if (x == 1) return INFINITY;
@@ -95,7 +95,7 @@ int64_t Estimate(const Registers& registers) {
 constexpr std::string_view kMagic = "HYLL";
 constexpr size_t kEncodingAt = 4, kCacheAt = 8, kHeaderBytes = 16;
 constexpr char kDense = 0, kSparse = 1;
-constexpr uint8_t kCacheIsStale = 0x80;  // in the last byte of the header
+constexpr uint8_t kCacheIsStale = 0x80;  // A flag in the last byte of the header.
 constexpr size_t kDenseBytes = kHeaderBytes + kRegisters * 6 / 8;
 constexpr size_t kSparseBytesMax = 3000;  // the default of hll-sparse-max-bytes
 
@@ -119,7 +119,7 @@ void SetDenseRegister(StringEditor& bytes, size_t index, unsigned rank) {
   if (shift > 2) bytes.Set(at + 1, 63u >> (8 - shift), rank >> (8 - shift));
 }
 
-// False: the runs do not add up to all registers.
+// Merges a sparse value into `into`. Returns false unless its runs cover exactly all registers.
 bool MergeSparse(std::string_view value, Registers& into) {
   size_t index = 0;
   for (size_t at = kHeaderBytes; at < value.size();) {
@@ -155,7 +155,7 @@ std::string EncodeDense(const Registers& registers) {
   return value;
 }
 
-// Sparse, if that can hold them and is short.
+// Uses the sparse encoding if it can represent the registers and is short, and else the dense one.
 std::string Encode(const Registers& registers) {
   std::string value = Header(kSparse);
   for (size_t i = 0; i < kRegisters; ++i) {
@@ -170,7 +170,7 @@ std::string Encode(const Registers& registers) {
   return value;
 }
 
-// --- The rules. With nullopt and false the rule has failed.
+// --- The commands. On an error, Find and Load call op.Fail(), and return nullopt and false.
 
 std::optional<KeyState> Find(Invocation& op, size_t i) {
   const auto key = op.FindString(op.key(i));
@@ -203,7 +203,7 @@ void AddToDense(Invocation& op, const KeyState& key) {
   bytes.Save(op);
 }
 
-// list of elements ─▶ whether the key has changed
+// Arguments: list of elements. Result: whether the key has changed.
 void Add(Invocation& op) {
   const auto key = Find(op, 0);
   if (!key) return;
@@ -220,7 +220,7 @@ void Add(Invocation& op) {
   if (changed) op.Set(op.Locate(), Encode(registers), key->expires_at);
 }
 
-// Any number of keys ─▶ the estimate for their union
+// Takes any number of keys. Result: the estimated size of their union.
 void Count(Invocation& op) {
   Registers registers = {};
   for (size_t i = 0; i < op.key_count(); ++i) {
@@ -233,7 +233,7 @@ void Count(Invocation& op) {
   op.out.Add(Estimate(registers));
 }
 
-// Keys: destination, sources ─▶ the estimate for their union
+// Keys: the destination, then the sources. Result: the estimated size of their union.
 void Merge(Invocation& op) {
   Registers registers = {};
   bool dense = false;

@@ -19,7 +19,7 @@ absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace, Operati
   outcome.tuple.clear();
   outcome.popped = false;
   const bool writes = call.rule->has(Rule::kWrites);
-  // The result of a write may have to be stored in its record.
+  // Limit the result of a write to the size of a log record, because it may be stored in one.
   Invocation op(call, workspace, timer, outcome,
                 writes ? workspace.limits().record_bytes_max : workspace.ResultBytesMax(), nested);
   if (writes && workspace.read_only()) return workspace.ReadOnlyError();
@@ -32,7 +32,7 @@ absl::Status Invocation::Run(const RuleCall& call, Workspace& workspace, Operati
   }
   if (op.ok()) return absl::OkStatus();
   if (call.rule->has(Rule::kOnMaster)) workspace.Fail(op.status());
-  // That of the workspace is likely to be the cause of the rule's.
+  // Prefer the error of the whole transaction, which probably caused this command's error.
   return workspace.status().ok() ? op.status() : workspace.status();
 }
 
@@ -62,7 +62,7 @@ bool Invocation::MayWrite() {
 void Invocation::RunAndSave() {
   const Rule& rule = *call_.rule;
   if (rule.has(Rule::kOnMaster) && workspace().proposes()) [[unlikely]] {
-    Locate();  // it must be declared
+    Locate();  // Fails if the transaction has not declared the key.
     return workspace().Propose(command(), 0);
   }
   const uint64_t revision = draft().revision();
@@ -73,11 +73,12 @@ void Invocation::RunAndSave() {
     if (first_ && ok()) first_->Save();
     if (others_ && ok()) SaveOthers();
   } catch (...) {
-    // The body may catch it and go on, with half a change in the draft.
-    workspace().Fail(absl::ResourceExhaustedError(""));  // allocates nothing
+    // Fail the transaction. Its body might catch the exception and continue, with a partial change
+    // pending.
+    workspace().Fail(absl::ResourceExhaustedError(""));  // An empty message needs no allocation.
     throw;
   }
-  // A batch takes back all its commands at once.
+  // A command in a batch is not rolled back here. The batch rolls back all its commands at once.
   if (!ok()) return nested_ ? void() : TakeBack(revision, proposed);
   if (draft().has_savepoint() && !nested_) draft().ReleaseSavepoint();
   if (draft().revision() == revision) return;
@@ -91,9 +92,9 @@ void Invocation::RunAndSave() {
   if (workspace().proposes() && !rule.has(Rule::kBatch)) workspace().Propose(command(), seed());
 }
 
-// The arguments are those from before the rule.
+// Rolls back a failed command. `revision` and `proposed_bytes` are the values from before it ran.
 [[gnu::noinline]] void Invocation::TakeBack(uint64_t revision, size_t proposed_bytes) {
-  // Half a write must never be committed.
+  // If the changes cannot be undone, fail the whole transaction, so that they are never committed.
   if (!draft().CanRollBackTo(revision)) workspace().Fail(status());
   if (!draft().has_savepoint()) return;
   draft().RollBackToSavepoint();
@@ -178,7 +179,7 @@ void Invocation::Delete(const KeyRef& key) {
 void Invocation::Edit(const KeyRef& key, const KeyState& present,
                       absl::Span<const Patch::Edit> edits) {
   if (edits.empty()) return;
-  // The offset comes first, because the sum may overflow.
+  // Check the offset alone first, because the sum may overflow.
   Fail(limits().CheckValue(edits.back().offset));
   Fail(limits().CheckValue(edits.back().offset + edits.back().bytes.size()));
   if (!present.exists) Set(key, {}, {});

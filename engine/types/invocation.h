@@ -1,4 +1,5 @@
-// Invocation: what a rule is written against: its keys, its arguments and its result.
+// Invocation: the interface through which a rule (the function that implements one command)
+// accesses its keys, its arguments and its result.
 //
 //   void HashValueSize(Invocation& op) {
 //     Collection* const hash = op.Open(ValueType::kHash);
@@ -6,9 +7,9 @@
 //     op.out.Add(hash->tree(0, TreeOrder::kHash).Find(op.in.String()).value_or("").size());
 //   }
 //
-// Changes of collections count only if the rule ends without having failed. The arguments
-// may come from the network, and be anything. A result without bytes means that there was
-// nothing to return yet: a caller that waits tries again when a key has changed.
+// Changes to collections take effect only if the rule does not fail. The arguments may come from
+// the network, and must not be trusted. An empty result means that there was nothing to return yet:
+// a blocking caller tries again when a key has changed.
 //
 // Pure: on the same data, with the same time and seed, a rule does the same on every node.
 #ifndef VIGIL_ENGINE_TYPES_INVOCATION_H_
@@ -34,24 +35,25 @@ namespace vigil::engine {
 
 class Invocation : public RuleRun {
  public:
-  // Runs the rule, and leaves its changes in the draft, unless it fails. REQUIRES: `call`
-  // was decoded.
+  // Runs the rule. On success its changes are left in the draft, the workspace's pending changes.
+  // REQUIRES: `call` was decoded.
   static absl::Status Run(const RuleCall& call, Workspace& workspace, OperationTimer& timer,
                           internal::Outcome& outcome, bool nested = false);
-  // For a batch, which must fail if this does.
+  // Runs one command of a batch. If the command fails, the caller must fail the batch.
   absl::Status RunNested(const internal::Command& command, internal::Outcome& outcome);
 
   TupleReader in;
-  // A loop that the arguments bound must end when this is full(). The rule then fails.
+  // The result. A loop whose length depends on the arguments must stop when out.full() is true. The
+  // rule then fails.
   TupleWriter<> out;
 
   const internal::Command& command() const { return call_.command; }
   const Rule& rule() const { return *call_.rule; }
   std::string_view value() const { return command().value; }
   size_t key_count() const { return call_.keys.size(); }
-  // Beyond the last key, that one.
+  // Returns key `i`, or the last key if `i` is out of range.
   const KeyName& key(size_t i) const { return call_.keys[std::min(i, key_count() - 1)]; }
-  // Returns `condition`. If it does not hold, a batch fails; a lone command does not.
+  // Returns `condition`. A false condition fails a batch, but not a single command.
   bool Require(bool condition);
   bool in_batch() const { return nested_; }
 
@@ -59,43 +61,44 @@ class Invocation : public RuleRun {
   WallTime expiry_cutoff() { return workspace().expiry_cutoff(); }
 
   // --- Collections.
-  // Null: the key has another type or an unknown format, and the rule has failed. The same key gives
-  // the same object.
+  // Opens a collection. Fails the rule and returns null if the key has another type or an unknown
+  // format. Opening a key again returns the same object.
   Collection* Open(ValueType type, const KeyName& name) {
     return Open(type, name, /*replaces=*/false);
   }
   Collection* Open(ValueType type) { return Open(type, key(0)); }
-  // An empty collection, which in the end replaces the key and its expiry, or deletes it.
-  // Until then Open() gives what it was.
+  // Returns an empty collection, which replaces the key and its expiry when the rule ends. If it
+  // stays empty, the key is deleted. Until then Open() returns the old collection.
   Collection& Replace(ValueType type, const KeyName& name) {
     return *Open(type, name, /*replaces=*/true);
   }
-  // Frees an object of Open() that has not changed. Its views stay valid.
+  // Frees an unchanged collection that Open() has returned. Views of its elements stay valid.
   void Close(const KeyName& name) {
     if (others_) others_->erase(NameOf(name, /*replaces=*/false));
   }
 
-  // --- Keys of any type, without this rule's changes of collections.
+  // --- Keys of any type. These methods do not see this rule's changes to collections.
   KeyState Find(const KeyName& name);
-  // Nullopt: it is a collection, and the rule has failed.
+  // Fails the rule and returns nullopt if the key is a collection.
   std::optional<KeyState> FindString(const KeyName& name) { return StringIn(Find(name)); }
-  // For a write: unlike Find, these do not count as a use of the key.
+  // Lookups for a write. Unlike Find, they do not count as an access for the eviction policy.
   KeyRef Locate(size_t i = 0) { return workspace().Locate(key(i)); }
   KeyState Peek(const KeyRef& key) { return workspace().Read(key); }
   std::optional<KeyState> PeekString(const KeyRef& key) { return StringIn(Peek(key)); }
 
-  // False: the rule has failed, as it does now if its result is too large.
+  // Returns false if the rule has failed. First fails the rule if its result is too large.
   bool MayWrite();
-  // These write at once, and only if MayWrite(). They fail the rule if a value is too long.
-  // Check everything before, and give a result that may be large before, or else call
-  // Draft::SetSavepoint. Otherwise a later failure is that of the whole transaction.
+  // Set, Delete and Edit change the draft at once, and only if MayWrite(). They fail the rule if a
+  // value is too long. Before calling them, either do all checks and write any large result, or
+  // call Draft::SetSavepoint. Otherwise a later failure of the rule fails the whole transaction.
   void Set(const KeyRef& key, std::string_view value, WallTime expires_at);
   void Delete(const KeyRef& key);
-  // Of the string that is `present`, which need not exist. REQUIRES: `edits` ascend.
+  // Edits the string whose state is `present`, and creates it if it does not exist.
+  // REQUIRES: `edits` are sorted by offset.
   void Edit(const KeyRef& key, const KeyState& present, absl::Span<const Patch::Edit> edits);
 
  private:
-  // Whether it replaces, which is saved last; database; key.
+  // A tuple of (replaces, database, key). Replacements sort last, so they are saved last.
   using Name = std::tuple<bool, int, std::string>;
   using Others = std::map<Name, std::optional<Collection>>;
 
@@ -126,17 +129,17 @@ class Invocation : public RuleRun {
   const bool nested_;
   const size_t first_report_;
   std::unique_ptr<Others> others_;
-  std::optional<Collection> first_;  // of key(0)
+  std::optional<Collection> first_;  // The collection of key(0), once opened.
 };
 
-// For what a rule stores. A TupleReader reads it again.
+// Encodes values that a rule wants to store. A TupleReader decodes them.
 std::string TupleOf(const auto&... values) {
   std::string bytes;
   TupleWriter(bytes).Add(values...);
   return bytes;
 }
 
-// The *condition* of a command: whether the key must exist, and its version.
+// The precondition of a command: whether the key must exist, and which version it must have.
 class Condition {
  public:
   explicit Condition(TupleReader& in) { in.Read(when_), in.Read(version_); }

@@ -4,12 +4,12 @@
 namespace vigil::engine {
 namespace {
 
-// condition ─▶ whether it holds
+// Arguments: a Condition. Result: whether it holds.
 void KeyCheck(Invocation& op) {
   op.out.Add(op.Require(Condition(op.in).HoldsFor(op.Peek(op.Locate()))));
 }
 
-// condition ─▶ whether it was deleted
+// Arguments: a Condition. Result: whether the key was deleted.
 void KeyDelete(Invocation& op) {
   const KeyRef key = op.Locate();
   const KeyState present = op.Peek(key);
@@ -18,7 +18,7 @@ void KeyDelete(Invocation& op) {
   op.out.Add(deletes);
 }
 
-// Any number of keys ─▶ how many were deleted
+// Takes any number of keys. Result: the number of keys deleted.
 void KeyDeleteMany(Invocation& op) {
   uint64_t deleted = 0;
   for (size_t i = 0; i < op.key_count(); ++i) {
@@ -30,7 +30,7 @@ void KeyDeleteMany(Invocation& op) {
   op.out.Add(deleted);
 }
 
-// condition, ExpireIf, expiry ─▶ whether it was applied
+// Arguments: a Condition, ExpireIf, expiry. Result: whether the expiry was applied.
 void KeyExpire(Invocation& op) {
   const KeyRef key = op.Locate();
   const KeyState present = op.Peek(key);
@@ -39,7 +39,8 @@ void KeyExpire(Invocation& op) {
   op.out.Add(holds && ExpireKey(op, key, present, ReadExpiry(op), when));
 }
 
-// Keys: the old name and the new. Condition of the latter ─▶ whether it holds
+// Keys: the old name, then the new name. Arguments: a Condition on the new name.
+// Result: whether the condition holds.
 void KeyRename(Invocation& op) {
   const KeyRef from = op.Locate(0);
   const KeyRef to = op.workspace().Locate({op.key(1).name, {op.key(0).database}});
@@ -60,7 +61,8 @@ void CopyString(Invocation& op, const KeyState& source, bool moves) {
   if (moves) op.Delete(op.Locate(0));
 }
 
-// Pages belong to a database, so a move copies them, too.
+// Copies or moves a collection. Even a move copies all its pages, because they belong to a
+// database.
 void CopyCollection(Invocation& op, const KeyState& source, bool moves) {
   const Head head = Head::Decode(source.value);
   if (!head.known) return op.FailAsUnknownHead();
@@ -70,7 +72,8 @@ void CopyCollection(Invocation& op, const KeyState& source, bool moves) {
   if (moves) op.Replace(source.type, op.key(0));
 }
 
-// Keys: source, destination. Whether it replaces, whether it moves ─▶ whether it did
+// Keys: the source, then the destination. Arguments: whether to replace an existing destination,
+// whether to delete the source. Result: whether the key was copied.
 void KeyCopy(Invocation& op) {
   const bool replaces = op.in.Bool();
   const bool moves = op.in.Bool();
@@ -92,7 +95,8 @@ constexpr Rule kKeyRules[] = {
     {"key.delete", "2(i)", Rule::kWrites, KeyDelete, OperationKind::kDelete},
     {"key.delete_many", "", Rule::kWrites | Rule::kKeyless, KeyDeleteMany, OperationKind::kBatch},
     {"key.expire", "2(i)4(i)(i)", Rule::kWrites, KeyExpire, OperationKind::kExpire},
-    {"key.persist", "", Rule::kWrites, KeyExpire, OperationKind::kPersist},  // without arguments
+    // KeyExpire without arguments removes the expiry.
+    {"key.persist", "", Rule::kWrites, KeyExpire, OperationKind::kPersist},
     {"key.rename", "2(i)", Rule::kWrites, KeyRename, OperationKind::kRename},
     {"key.copy", "bb", Rule::kWrites, KeyCopy},
 };

@@ -13,13 +13,13 @@
 namespace vigil::engine {
 namespace {
 
-// From `begin` to before `end`.
+// The half-open range of ranks [begin, end).
 struct ListRanks {
   uint64_t begin = 0;
   uint64_t end = 0;
 };
 
-// A list that reports its changes.
+// Wraps a list, and reports each change to subscribers.
 class OpenList {
  public:
   static std::optional<OpenList> Of(Invocation& op, size_t key = 0) {
@@ -31,7 +31,7 @@ class OpenList {
   uint64_t size() const { return tree_.size(); }
   bool empty() const { return tree_.empty(); }
 
-  // Both are included.
+  // Returns the ranks from index `first` to index `last`, both inclusive.
   ListRanks Between(int64_t first, int64_t last) const {
     const auto n = static_cast<int64_t>(size());
     first = first < 0 ? std::max<int64_t>(first + n, 0) : first;
@@ -43,7 +43,8 @@ class OpenList {
     count = std::min(count, size());
     return back ? ListRanks{size() - count, size()} : ListRanks{0, count};
   }
-  // Calls `found` with each rank that has `value`, until that returns false.
+  // Calls `found` with the rank of each element equal to `value`, until `found` returns false.
+  // Searches at most `within` elements.
   void Find(std::string_view value, bool back, uint64_t within,
             absl::FunctionRef<bool(uint64_t)> found) const {
     ListRanks rest = AtEnd(back, within);
@@ -89,17 +90,18 @@ void OnList(Invocation& op) {
   if (auto list = OpenList::Of(op)) rule(op, *list);
 }
 
-// ─▶ size
+// Result: the size of the list.
 void ListSize(Invocation& op, OpenList& list) { op.out.Add(list.size()); }
 
-// first index, last index ─▶ list of values
+// Arguments: first index, last index. Result: list of values.
 void ListRange(Invocation& op, OpenList& list) {
   const int64_t first = op.in.Integer();
   const int64_t last = op.in.Integer();
   list.CopyTo(op.out, list.Between(first, last), /*reverse=*/false);
 }
 
-// value, back, matches to skip, matches to return, elements to search ─▶ list of ranks
+// Arguments: value, `back`, number of matches to skip, number of matches to return, number of
+// elements to search. Result: list of ranks.
 void ListFind(Invocation& op, OpenList& list) {
   const std::string_view value = op.in.String();
   const bool back = op.in.Bool();
@@ -115,7 +117,7 @@ void ListFind(Invocation& op, OpenList& list) {
   op.out.End();
 }
 
-// back, only if the list exists, list of values ─▶ size
+// Arguments: `back`, whether the list must exist, list of values. Result: the new size.
 void ListPush(Invocation& op, OpenList& list) {
   const bool back = op.in.Bool();
   const bool only_if_exists = op.in.Bool();
@@ -124,7 +126,8 @@ void ListPush(Invocation& op, OpenList& list) {
   op.out.Add(list.size());
 }
 
-// From the first key that exists. back, count ─▶ list of values, that key, its size
+// Pops from the first key that exists. Arguments: `back`, count.
+// Result: list of values, the name of that key, its new size.
 void ListPop(Invocation& op) {
   const bool back = op.in.Bool();
   const uint64_t count = op.in.Unsigned();
@@ -139,7 +142,8 @@ void ListPop(Invocation& op) {
   }
 }
 
-// From the first key to the second. from the back, to the back ─▶ optional value
+// Moves an element from the first key to the second. Arguments: whether to pop from the back,
+// whether to push to the back. Result: the value, if there was one.
 void ListMove(Invocation& op) {
   auto source = OpenList::Of(op, 0);
   if (!source || source->empty()) return;
@@ -152,7 +156,8 @@ void ListMove(Invocation& op) {
   op.out.Item(value);
 }
 
-// after, pivot, value ─▶ the size, if the pivot was found
+// Arguments: whether to insert after the pivot, pivot, value.
+// Result: the new size, if the pivot was found.
 void ListInsert(Invocation& op, OpenList& list) {
   const bool after = op.in.Bool();
   std::optional<uint64_t> pivot;
@@ -165,7 +170,7 @@ void ListInsert(Invocation& op, OpenList& list) {
   op.out.Item(list.size());
 }
 
-// index, value ─▶ size
+// Arguments: index, value. Result: the size of the list.
 void ListSet(Invocation& op, OpenList& list) {
   if (list.empty()) return op.Fail(absl::NotFoundError("no such key"));
   const int64_t index = op.in.Integer();
@@ -175,7 +180,7 @@ void ListSet(Invocation& op, OpenList& list) {
   op.out.Add(list.size());
 }
 
-// value, back, at most how many ─▶ how many were removed
+// Arguments: value, `back`, maximum count. Result: the number of elements removed.
 void ListRemove(Invocation& op, OpenList& list) {
   const std::string_view value = op.in.String();
   const bool back = op.in.Bool();
@@ -192,20 +197,20 @@ void ListRemove(Invocation& op, OpenList& list) {
     }
     return ++removed < count;
   });
-  // From the back, so that the other ranks stay true.
+  // Erase from the back, so that the remaining ranks stay valid.
   if (!back) std::reverse(runs.begin(), runs.end());
   for (const ListRanks run : runs) list.Erase(run);
   op.out.Add(removed);
 }
 
-// first and last index to keep ─▶ how many were removed
+// Arguments: first and last index to keep. Result: the number of elements removed.
 void ListTrim(Invocation& op, OpenList& list) {
   const int64_t first = op.in.Integer();
   const int64_t last = op.in.Integer();
   const uint64_t size = list.size();
   const ListRanks kept = list.Between(first, last);
   if (size > 0 && kept.begin == kept.end) {
-    // Unlike Erase, this leaves the pages to the background.
+    // Unlike Erase, deleting the key frees the pages in the background.
     op.Delete(op.Locate());
   } else {
     list.Erase({kept.end, size});

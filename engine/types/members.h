@@ -17,7 +17,7 @@
 
 namespace vigil::engine {
 
-// cursor, pattern, count ─▶ list, next cursor
+// One step of a scan. Arguments: cursor, pattern, count. Result: list of elements, next cursor.
 class MemberScan {
  public:
   // Reads the arguments.
@@ -53,11 +53,11 @@ class MemberScan {
 struct Sample {
   static Sample Read(TupleReader& in) { return {in.Unsigned(), in.Bool()}; }
 
-  // Offers uniformly random ranks below `size`, until `take` has returned true `count` times.
-  // If all are wanted, they come in order. A rank that was refused is not offered again.
-  // A Fisher-Yates shuffle that stores only the places that it has changed.
+  // Offers uniformly random ranks below `size`, until `take` has returned true `count` times. If
+  // all ranks are wanted, they come in order. A rank that was refused is not offered again. The
+  // algorithm is a Fisher-Yates shuffle that stores only the slots that it has changed.
   void Draw(Invocation& op, uint64_t size, absl::FunctionRef<bool(uint64_t rank)> take) const {
-    // Nothing else bounds the time and the memory that a few bytes can ask for.
+    // Without this limit, a short command could use unbounded time and memory.
     constexpr uint64_t kRepeatedMax = 1'000'000;
     if (repeat && size > 0 && count > kRepeatedMax)
       return op.Fail(TooLargeError(

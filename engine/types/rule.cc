@@ -11,7 +11,7 @@ namespace {
 
 class RuleTable {
  public:
-  // Never destroyed: reads go on while the process exits.
+  // The table is never destroyed, because reads may continue while the process exits.
   static const RuleTable& Get() {
     static const RuleTable* const table = new RuleTable;
     return *table;
@@ -40,7 +40,7 @@ class RuleTable {
       slots_[SlotOf(id)] = {id, &rule};
     }
   }
-  // By linear probing: that of `id`, or an empty one.
+  // Returns the slot that holds `id`, or else an empty slot. Uses linear probing.
   size_t SlotOf(internal::RuleId id) const {
     size_t i = id.number % slots_.size();
     while (slots_[i].id != id && slots_[i].rule != nullptr) i = (i + 1) % slots_.size();

@@ -1,4 +1,4 @@
-// Rule: what one operation does, written once for every way to call it.
+// Rule: the function that implements one operation. All ways of calling the operation share it.
 //
 //   a call (vigil/types/hash.h) ─▶ Command ─▶ [forwarded] ─▶ Rule ─▶ Tree ─▶ Draft
 //
@@ -30,49 +30,51 @@ struct Rule {
   enum Flags : uint16_t {
     kReads = 0,
     kWrites = 1,
-    // Its result is what it has taken away, as that of a pop. If it has changed anything,
-    // the result must reach the caller.
+    // The rule returns what it has removed, like a pop. If it has changed anything, the result must
+    // reach the caller.
     kPops = 2 | kWrites,
-    kAnyKey = 4,  // it uses keys that it was not given, so all are locked
-    // What it adds is not refused at max_memory: a full stream could never be drained.
+    kAnyKey = 4,  // The rule uses keys that it was not given, so all keys are locked.
+    // The rule's growth is allowed even at max_memory. Otherwise a full stream could never be
+    // drained.
     kDrains = 8,
-    kAwaitsFirstKey = 16,  // a caller that waits does not mind the other keys
-    // Its first argument, a string, ends the name of its queue.
+    kAwaitsFirstKey = 16,  // A blocking caller waits for changes of the first key only.
+    // The first argument, a string, is appended to the name of the wait queue.
     kQueueByArgument = 32,
-    kKeyless = 64,               // Command::key is no key
-    kBatch = 128,                // Command::value is further commands
-    kDatabases = 256 | kAnyKey,  // it changes whole databases
-    // A dry run only proposes it, and reads nothing, so that it conflicts with no other write.
-    // The body then has no result. Therefore a failure is that of the whole transaction.
+    kKeyless = 64,               // Command::key does not name a key.
+    kBatch = 128,                // Command::value holds further commands.
+    kDatabases = 256 | kAnyKey,  // The rule changes whole databases.
+    // The rule runs only on the master. A replica's dry run of a transaction just records the
+    // command, and reads nothing, so that it conflicts with no other write. The transaction's body
+    // then sees no result, so a failure of the rule fails the whole transaction.
     kOnMaster = 512,
-    // A read that has a result for one caller at a time. Without arguments, its result is the
-    // arguments of that caller. So a change need not wake all who wait.
+    // A read that has a result for one waiting caller at a time. Called without arguments, it
+    // returns that caller's arguments. So a change need not wake all waiters.
     kTakesTurns = 1024 | kAwaitsFirstKey,
-    kOfCaches = 2048,  // its keys may be of kCacheDatabase
+    kOfCaches = 2048,  // The rule's keys may be in kCacheDatabase.
   };
 
   constexpr bool has(Flags wanted) const { return (flags & wanted) == wanted; }
 
   std::string_view name;
-  std::string_view signature;  // of its arguments: signature.h
+  std::string_view signature;  // The types of the arguments (signature.h).
   int flags;
   void (*run)(Invocation&);
   OperationKind counted_as = has(kWrites) ? OperationKind::kCollection : OperationKind::kGet;
-  // In which its callers wait for elements, as WakeOnChange names it.
+  // The name of the wait queue in which blocking callers wait, as used by WakeOnChange.
   std::string_view queue = {};
 };
 
-// Without arguments; see Collection::set_due.
+// The rule that runs, without arguments, when a collection's timer is due (Collection::set_due).
 inline constexpr char kTimerRule[] = "hash.delete_expired";
 
-// Longer durations count as this long, some 35,000 years, so that no sum overflows.
+// Durations are clamped to this value, about 35,000 years, so that no sum overflows.
 inline constexpr int64_t kDurationMsMax = int64_t{1} << 50;
 
-// Of all types.
+// Returns the rules of all data types.
 absl::Span<const Rule> AllRules();
-const Rule* FindRule(internal::RuleId id);  // null: there is none
+const Rule* FindRule(internal::RuleId id);  // Returns null if there is no such rule.
 
-// A command with its rule and its keys. Lifetime: that of the command.
+// A command with its rule and its keys. Lifetime: the command must outlive it.
 class RuleCall {
  public:
   explicit RuleCall(const internal::Command& called) : command(called) {}
@@ -98,7 +100,7 @@ class RuleCall {
             rule->has(Rule::kKeyless) ? std::string_view() : command.key.name,
             command.value.size()};
   }
-  // For WaitQueues::Join.
+  // Returns the keys that a blocking caller waits on, for WaitQueues::Join.
   absl::Span<const KeyName> AwaitedKeys() const {
     return {keys.data(), rule->has(Rule::kAwaitsFirstKey) ? 1 : keys.size()};
   }
@@ -106,7 +108,7 @@ class RuleCall {
 
   const internal::Command& command;
   const Rule* rule = nullptr;
-  absl::Span<const KeyName> keys;  // at least one, unless it is kKeyless
+  absl::Span<const KeyName> keys;  // Not empty, unless the rule is kKeyless.
   bool all_keys = false;
 
  private:
@@ -122,7 +124,7 @@ class RuleCall {
   std::optional<absl::InlinedVector<KeyName, 4>> several_;
 };
 
-// Each is in the file of its type.
+// Each of these functions is defined in the source file of its data type.
 absl::Span<const Rule> KeyRules();
 absl::Span<const Rule> BatchRules();
 absl::Span<const Rule> StringRules();
@@ -141,7 +143,7 @@ absl::Span<const Rule> QueueRules();
 absl::Span<const Rule> LockRules();
 absl::Span<const Rule> RateLimiterRules();
 absl::Span<const Rule> CacheRules();
-// kTimerRule, for a hash that is a queue.
+// Implements kTimerRule for a hash that is a job queue.
 void RunQueueTimer(Invocation& op);
 
 }  // namespace vigil::engine

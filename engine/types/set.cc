@@ -34,7 +34,7 @@ bool RemoveFromSet(Collection& set, std::string_view member) {
   return removed;
 }
 
-// list of members ─▶ how many were added, or removed
+// Arguments: list of members. Result: the number of members added or removed.
 template <bool (*change)(Collection&, std::string_view)>
 void SetChangeEach(Invocation& op, Collection& set) {
   uint64_t changed = 0;
@@ -42,16 +42,16 @@ void SetChangeEach(Invocation& op, Collection& set) {
   op.out.Add(changed);
 }
 
-// member ─▶ whether it was in key 0, and so is in key 1
+// Moves a member from key 0 to key 1. Arguments: member. Result: whether it was in key 0.
 void SetMove(Invocation& op, Collection& from) {
   const std::string_view member = op.in.String();
   op.out.Add(SetTree(from).Find(member).has_value());
-  if (!from.existed()) return;  // as in Redis, whatever the other key is
+  if (!from.existed()) return;  // As in Redis, the destination's type is then not checked.
   Collection* const to = op.Open(ValueType::kSet, op.key(1));
   if (to != nullptr && to != &from && RemoveFromSet(from, member)) AddToSet(*to, member);
 }
 
-// count ─▶ list of random members, which are gone
+// Arguments: count. Result: list of the random members that were removed.
 void SetPop(Invocation& op, Collection& set) {
   const Tree members = SetTree(set);
   for (uint64_t count = op.in.Unsigned(); count > 0 && !members.empty() && !op.out.full();
@@ -62,25 +62,25 @@ void SetPop(Invocation& op, Collection& set) {
   }
 }
 
-// member ─▶ bool
+// Arguments: member. Result: whether it is in the set.
 void SetContains(Invocation& op, Collection& set) {
   op.out.Add(SetTree(set).Find(op.in.String()).has_value());
 }
 
-// list of members ─▶ list of bools
+// Arguments: list of members. Result: for each, whether it is in the set.
 void SetContainsMany(Invocation& op, Collection& set) {
   while (op.in.More()) op.out.Item(SetTree(set).Find(op.in.String()).has_value());
 }
 
-// ─▶ number of members
+// Result: the number of members.
 void SetSize(Invocation& op, Collection& set) { op.out.Add(SetTree(set).size()); }
 
-// MemberScan ─▶ list, cursor
+// Arguments: those of MemberScan. Result: list of members, next cursor.
 void SetScan(Invocation& op, Collection& set) {
   MemberScan(op).Run(SetTree(set), [&](const Element& member) { op.out.Item(member.key); });
 }
 
-// Sample ─▶ list
+// Arguments: a Sample. Result: list of random members.
 void SetSample(Invocation& op, Collection& set) {
   Sample::Read(op.in).Draw(op, SetTree(set).size(), [&](uint64_t rank) {
     op.out.Item(SetTree(set).At(rank).key);
@@ -90,8 +90,8 @@ void SetSample(Invocation& op, Collection& set) {
 
 // --- Algebra
 
-using SetOperands = std::vector<Collection*>;  // at least one
-// Visits each member of its result once.
+using SetOperands = std::vector<Collection*>;  // Never empty.
+// A set operator calls `visit` once for each member of its result.
 using SetOperator = void(SetOperands sets, Tree::Visitor visit);
 
 void IntersectSets(SetOperands sets, Tree::Visitor visit) {
@@ -114,7 +114,7 @@ void UniteSets(SetOperands sets, Tree::Visitor visit) {
   }
 }
 
-// Each of the other sets is read or probed, whichever takes fewer steps.
+// Each subtracted set is either read whole or searched per member, whichever takes fewer steps.
 void SubtractSets(SetOperands sets, Tree::Visitor visit) {
   const Tree first = SetTree(*sets[0]);
   std::unordered_set<std::string_view, SeededHash> excluded;
@@ -135,10 +135,11 @@ void SubtractSets(SetOperands sets, Tree::Visitor visit) {
   });
 }
 
-// Of the keys from `first` on.
+// Applies `combine` to the sets at the keys from index `first` on.
 void CombineSets(Invocation& op, SetOperator combine, size_t first, Tree::Visitor visit) {
   SetOperands sets;
-  std::unordered_set<Collection*> others;  // to repeat one changes no result
+  // Used to skip repeated operands, which change no result.
+  std::unordered_set<Collection*> others;
   for (size_t i = first; i < op.key_count(); ++i) {
     Collection* const set = op.Open(ValueType::kSet, op.key(i));
     if (set == nullptr) return;
@@ -148,10 +149,11 @@ void CombineSets(Invocation& op, SetOperator combine, size_t first, Tree::Visito
   combine(std::move(sets), visit);
 }
 
-// ─▶ list of members. Redis keeps small sets of integers sorted, and programs rely on it.
+// Result: list of members. Up to 512 integers are sorted, because Redis keeps small sets of
+// integers sorted, and programs rely on that.
 template <SetOperator combine>
 void SetList(Invocation& op) {
-  constexpr size_t kSortedMax = 512;  // set-max-intset-entries
+  constexpr size_t kSortedMax = 512;  // Redis' default for set-max-intset-entries.
   std::multimap<int64_t, std::string_view> integers;
   CombineSets(op, combine, 0, [&](const Element& member) {
     const char* const end = member.key.data() + member.key.size();
@@ -166,7 +168,7 @@ void SetList(Invocation& op) {
   for (const auto& [number, member] : integers) op.out.Item(member);
 }
 
-// ─▶ size of the result, which replaces key 0
+// Stores the combination of the other keys in key 0. Result: its size.
 template <SetOperator combine>
 void SetStore(Invocation& op) {
   Tree result = SetTree(op.Replace(ValueType::kSet, op.key(0)));
@@ -177,7 +179,7 @@ void SetStore(Invocation& op) {
   op.out.Add(result.size());
 }
 
-// limit, or 0 ─▶ size of the intersection, at most that
+// Arguments: limit, or 0 for none. Result: the size of the intersection, capped at the limit.
 void SetIntersectionSize(Invocation& op) {
   const uint64_t limit = op.in.Unsigned();
   uint64_t size = 0;

@@ -10,7 +10,8 @@
 namespace vigil::engine {
 namespace {
 
-// Removes the rest of a bracket from the front of `signature`, and returns what the bracket holds.
+// Consumes `signature` through the bracket that closes the one just read, and returns the text
+// between the two.
 std::string_view TakeBracket(std::string_view& signature) {
   size_t size = 0;
   for (int depth = 1; depth > 0; ++size) {

@@ -25,11 +25,12 @@ namespace vigil::engine {
 // Returns whether the tuple `arguments` has nothing but what `signature` describes.
 bool FitsSignature(std::string_view arguments, std::string_view signature);
 
-// For a command from another node or a client. Returns UnknownArgumentsError() if the command, or
-// a command of its batch, does not fit its signature. An unknown rule is left to RuleCall::Decode.
+// Checks a command from another node or a client. Returns UnknownArgumentsError() if the command,
+// or a command of its batch, does not fit its signature. RuleCall::Decode rejects unknown rules
+// later.
 absl::Status CheckArguments(const internal::Command& command);
 
-// kUnimplemented.
+// Returns the kUnimplemented error for arguments that this version does not know.
 absl::Status UnknownArgumentsError();
 
 }  // namespace vigil::engine

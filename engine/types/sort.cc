@@ -19,7 +19,7 @@ namespace {
 using OptionalText = std::optional<std::string_view>;
 constexpr size_t kNowhere = std::string_view::npos;
 
-// A vigil::SortOptions.
+// The decoded form of a vigil::SortOptions.
 struct Query {
   explicit Query(TupleReader& in) {
     if (in.More()) by = in.String();
@@ -40,7 +40,7 @@ struct Query {
   bool as_text;
 };
 
-// Ordered by its members, from the first on.
+// An element to sort. Rows are compared by number, then by text, then by original rank.
 struct Row {
   double number = 0;
   OptionalText text = {};
@@ -48,7 +48,7 @@ struct Row {
   std::string_view element;
 };
 
-// What "#", "name:*" or "user:*->name" stands for.
+// Returns the value that a pattern such as "#", "name:*" or "user:*->name" gives for `element`.
 OptionalText Resolve(Invocation& op, std::string_view pattern, std::string_view element) {
   if (pattern == "#") return element;
   const size_t star = pattern.find('*');
@@ -67,7 +67,8 @@ OptionalText Resolve(Invocation& op, std::string_view pattern, std::string_view 
   return field;
 }
 
-// Redis' SORT takes whatever strtod does: also "", " 1", and anything behind a zero byte.
+// Parses a sort weight as Redis does with strtod: "" is 0, and leading spaces and anything after a
+// zero byte are ignored.
 std::optional<double> ParseWeight(std::string_view text) {
   text = text.substr(0, text.find('\0'));
   if (text.empty()) return 0;
@@ -78,7 +79,7 @@ std::optional<double> ParseWeight(std::string_view text) {
   return static_cast<double>(*exact);
 }
 
-// False: it is not a number.
+// Sets the sort key of `row`. Returns false if a numeric sort finds a weight that is not a number.
 bool Weigh(Invocation& op, const Query& query, Row& row) {
   const OptionalText weight = Resolve(op, query.by.value_or("#"), row.element);
   row.text = query.as_text ? weight : row.element;
@@ -94,7 +95,7 @@ Tree TreeOf(Collection& source) {
                                                            : TreeOrder::kKey);
 }
 
-// As Tree::Visit.
+// Returns the elements with ranks in [begin, end) as rows, backwards if `reverse` is true.
 std::vector<Row> RowsOf(Collection& source, uint64_t begin, uint64_t end, bool reverse) {
   const size_t score_bytes = source.type() == ValueType::kSortedSet ? sizeof(double) : 0;
   std::vector<Row> rows;
@@ -108,7 +109,7 @@ std::vector<Row> RowsOf(Collection& source, uint64_t begin, uint64_t end, bool r
   return rows;
 }
 
-// None if the rule has failed.
+// Returns the requested range of sorted rows, or no rows if the rule has failed.
 std::vector<Row> Select(Invocation& op, Query query) {
   const ValueType type = op.Find(op.key(0)).type;
   Collection* const source =
@@ -121,7 +122,7 @@ std::vector<Row> Select(Invocation& op, Query query) {
     if (type != ValueType::kSet)
       return query.reverse ? RowsOf(*source, size - end, size - begin, true)
                            : RowsOf(*source, begin, end, false);
-    // A set has no order to keep. Redis gives it this one for STORE and in scripts.
+    // A set has no order to keep, so sort it as text. Redis does so for STORE and in scripts.
     query.by.reset();
     query.as_text = true;
   }
@@ -140,7 +141,7 @@ std::vector<Row> Select(Invocation& op, Query query) {
   return {rows.data() + begin, rows.data() + end};
 }
 
-// Until `take` returns false.
+// Runs the query, and calls `take` for each resulting value until `take` returns false.
 void ForEachResult(Invocation& op, absl::FunctionRef<bool(OptionalText)> take) {
   const Query query(op.in);
   for (const Row& row : Select(op, query)) {
@@ -150,9 +151,9 @@ void ForEachResult(Invocation& op, absl::FunctionRef<bool(OptionalText)> take) {
   }
 }
 
-// query ─▶ list of optional values
+// Arguments: a Query. Result: list of optional values.
 void Sort(Invocation& op) {
-  // The caller unpacks each into a string of its own, however short it is.
+  // The count is limited because the caller allocates a string for each value, however short.
   constexpr size_t kResultsMax = 8 << 20;
   size_t results = 0;
   ForEachResult(op, [&](OptionalText value) {
@@ -164,7 +165,7 @@ void Sort(Invocation& op) {
     op.Fail(TooLargeError("the sorted result has too many values; ask for fewer at a time"));
 }
 
-// Keys: source, destination. query ─▶ the size of that list
+// Keys: the source, then the destination. Arguments: a Query. Result: the size of the stored list.
 void SortInto(Invocation& op) {
   Tree list = TreeOf(op.Replace(ValueType::kList, op.key(1)));
   ForEachResult(op, [&](OptionalText value) {

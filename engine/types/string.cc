@@ -1,4 +1,5 @@
-// The rules of strings. Those that a Batch can have return the front of an OperationResult.
+// The rules of strings. The rules that a Batch can contain return the leading fields of an
+// OperationResult.
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -10,14 +11,15 @@
 namespace vigil::engine {
 namespace {
 
-// condition, whether to return the previous value, whether to keep the expiry, expiry
-// ─▶ whether it was applied, optional Value
+// Arguments: a Condition, whether to return the previous value, whether to keep the expiry, expiry.
+// Result: whether the write was applied, the optional previous Value.
 [[gnu::noinline, gnu::flatten]] void SetWithOptions(Invocation& op) {
   const Condition condition(op.in);
   const bool returns = op.in.Bool(), keeps = op.in.Bool();
   const WallTime expires_at = ReadExpiryOfValue(op, keeps);
   const KeyRef key = op.Locate();
-  // A proposal must not depend on a value that it only overwrites.
+  // A plain overwrite does not read the key. In a transaction that runs on a replica and is
+  // validated by the master, the read would cause needless conflicts.
   const bool is_blind = condition.always_holds() && !returns && !keeps;
   const KeyState present = is_blind ? KeyState{} : op.Peek(key);
   if (returns && present.type != ValueType::kString) return op.Fail(WrongTypeError());
@@ -36,7 +38,7 @@ namespace {
   op.Set(op.Locate(), op.value(), {});
 }
 
-// delta, the largest sum, expiry of a new key ─▶ OperationResult
+// Arguments: delta, the largest allowed sum, the expiry for a new key. Result: an OperationResult.
 void StringIncrement(Invocation& op) {
   const int64_t delta = op.in.Integer(), most = op.in.Integer();
   WallTime expires_at = ReadExpiryOfValue(op, /*keep=*/false);
@@ -51,7 +53,8 @@ void StringIncrement(Invocation& op) {
   if (expires_at != WallTime{}) op.out.Add(expires_at.ms);
 }
 
-// delta as text ─▶ sum as text; or double ─▶ OperationResult
+// If `as_text`, takes the delta and returns the sum as text. Otherwise takes a double, and returns
+// an OperationResult.
 template <bool as_text>
 void StringIncrementDecimal(Invocation& op) {
   const KeyRef key = op.Locate();
@@ -68,7 +71,7 @@ void StringIncrementDecimal(Invocation& op) {
   }
 }
 
-// ─▶ true, the new size
+// Result: true, the new size.
 void StringAppend(Invocation& op) {
   const KeyRef key = op.Locate();
   const auto present = op.PeekString(key);
@@ -77,7 +80,7 @@ void StringAppend(Invocation& op) {
   op.out.Add(true, present->value.size() + op.value().size());
 }
 
-// offset ─▶ true, the new size
+// Arguments: offset. Result: true, the new size.
 void StringSetRange(Invocation& op) {
   const Patch::Edit edit{op.in.Unsigned(), op.value()};
   const KeyRef key = op.Locate();
@@ -89,7 +92,7 @@ void StringSetRange(Invocation& op) {
   op.out.Add(true, edit.SizeAfter(present->value.size()));
 }
 
-// Returns the key's state if it exists. ─▶ optional value
+// Adds the key's optional value to the result, and returns the key's state if it exists.
 std::optional<KeyState> ReturnString(Invocation& op) {
   const auto key = op.FindString(op.key(0));
   op.out.Add(key && key->exists);
@@ -98,31 +101,31 @@ std::optional<KeyState> ReturnString(Invocation& op) {
   return key;
 }
 
-// ─▶ optional value
+// Result: optional value.
 void StringGetAndDelete(Invocation& op) {
   if (ReturnString(op)) op.Delete(op.Locate());
 }
 
-// expiry ─▶ optional value
+// Arguments: expiry. Result: optional value.
 void StringGetAndExpire(Invocation& op) {
   if (const auto present = ReturnString(op))
     ExpireKey(op, op.Locate(), *present, ReadExpiry(op), ExpireIf::kAlways);
 }
 
-// The two keys stay locked while so many cells are filled. Redis' limit.
+// The maximum size of the LCS table, as in Redis. Both keys stay locked while it is filled.
 constexpr size_t kLcsCellsMax = (512 << 20) / 4;
 
-// Bytes that follow each other in both values.
+// A run of consecutive bytes that both values have.
 struct CommonRun {
   size_t in_a;
   size_t in_b;
   size_t size;
 };
 
-// The textbook's table of the lengths for all prefixes, walked back from its end.
-// So the last run comes first. Of equally long answers it finds Redis'.
+// Finds a longest common subsequence by dynamic programming. The table is walked back from its end,
+// so the last run comes first. Ties are broken as in Redis.
 std::vector<CommonRun> CommonRuns(std::string_view a, std::string_view b) {
-  // The shorter value has fewer than 2^14 bytes.
+  // 16 bits suffice: with kLcsCellsMax, the shorter value has fewer than 2^14 bytes.
   std::vector<uint16_t> table((a.size() + 1) * (b.size() + 1));
   const auto cell = [&](size_t i, size_t j) -> uint16_t& { return table[i * (b.size() + 1) + j]; };
   for (size_t i = 1; i <= a.size(); ++i) {
@@ -150,7 +153,8 @@ std::vector<CommonRun> CommonRuns(std::string_view a, std::string_view b) {
   return runs;
 }
 
-// Two keys ─▶ list of (offset, offset in the other, size), the subsequence
+// Takes two keys. Result: list of (offset in the first, offset in the second, size), the
+// subsequence.
 void StringCommonSubsequence(Invocation& op) {
   const auto a = op.FindString(op.key(0)), b = op.FindString(op.key(1));
   if (!a || !b) return;
@@ -168,7 +172,7 @@ void StringCommonSubsequence(Invocation& op) {
   op.out.Add(common);
 }
 
-// ─▶ as vigil::Value
+// Result: the fields of vigil::Value.
 void StringGet(Invocation& op) {
   const std::optional<KeyState> found = op.FindString(op.key(0));
   if (!found) return;

@@ -1,6 +1,6 @@
 // StringEditor: changes some bytes of a string that may be large, without copying it.
 //
-// Pure. Lifetime: that of the view of the string.
+// Pure. Lifetime: the string's bytes must stay valid while the editor is used.
 #ifndef VIGIL_ENGINE_TYPES_STRING_EDITOR_H_
 #define VIGIL_ENGINE_TYPES_STRING_EDITOR_H_
 
@@ -18,12 +18,13 @@ class StringEditor {
  public:
   explicit StringEditor(const KeyState& state) : original_(state) {}
 
-  // Zero beyond the end.
+  // Returns the byte at `offset`, or zero beyond the end of the string.
   uint8_t operator[](size_t offset) const {
     if (const auto edit = edits_.find(offset); edit != edits_.end()) return edit->second;
     return offset < original_.value.size() ? static_cast<uint8_t>(original_.value[offset]) : 0;
   }
-  // Replaces the bits of `mask`. Beyond the end, it lengthens the string.
+  // Replaces the bits selected by `mask` in one byte. An offset beyond the end lengthens the
+  // string.
   void Set(size_t offset, unsigned mask, unsigned bits) {
     const uint8_t before = (*this)[offset];
     const auto after = static_cast<uint8_t>((before & ~mask) | (bits & mask));
@@ -31,10 +32,10 @@ class StringEditor {
   }
 
   bool changed() const { return !edits_.empty(); }
-  // Stores the changes. REQUIRES: it began with the first key of `op`, as that is now.
+  // Stores the changes. REQUIRES: the editor was built from the current state of op.key(0).
   void Save(Invocation& op) const {
     std::string bytes;
-    bytes.reserve(edits_.size());  // so that the views stay valid
+    bytes.reserve(edits_.size());  // Prevents a reallocation, which would invalidate `runs`.
     std::vector<Patch::Edit> runs;
     for (const auto& [offset, byte] : edits_) {
       bytes += static_cast<char>(byte);
@@ -47,7 +48,7 @@ class StringEditor {
 
  private:
   const KeyState original_;
-  std::map<size_t, uint8_t> edits_;  // by offset
+  std::map<size_t, uint8_t> edits_;  // The changed bytes, by offset.
 };
 
 }  // namespace vigil::engine

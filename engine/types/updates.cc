@@ -20,11 +20,11 @@ std::nullopt_t FailAsOverflow(Invocation& op, const char* why) {
   return std::nullopt;
 }
 
-// In milliseconds.
+// An expiry argument: a time to live or an absolute time, in milliseconds.
 struct GivenExpiry {
   explicit GivenExpiry(TupleReader& in) { in.Read(ttl), in.Read(at); }
 
-  // Zero means never, so a time up to the start of 1970 becomes 1 ms after it.
+  // Returns the absolute time. Zero means never, so a given time is raised to at least 1 ms.
   WallTime Time(Invocation& op) const {
     if (!ttl && !at) return {};
     const int64_t base = ttl ? op.now().ms : 0;
@@ -59,7 +59,7 @@ std::optional<int64_t> AddInteger(Invocation& op, const KeyState& present, int64
   int64_t sum = 0;
   const std::string_view text = present.exists ? present.value : "0";
   std::from_chars(text.data(), text.data() + text.size(), sum);
-  // As in Redis, it reads only what an increment writes: no spaces, no leading zeros.
+  // As in Redis, accept only the canonical form: no spaces and no leading zeros.
   if (std::to_string(sum) != text)
     return FailAs(op, Reason::kNotAnInteger, "the value is not a 64-bit integer");
   if (__builtin_add_overflow(sum, delta, &sum))

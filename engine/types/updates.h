@@ -13,23 +13,25 @@
 
 namespace vigil::engine {
 
-// These two return the sum, or fail the rule. A value that does not exist counts as 0.
+// AddInteger and AddDecimal return the sum, or fail the rule and return nullopt. A value that does
+// not exist counts as 0.
 std::optional<int64_t> AddInteger(Invocation& op, const KeyState& present, int64_t delta);
-// As text. A `delta` of nullopt was no number.
+// Returns the sum as text. A `delta` of nullopt means that the argument was not a number.
 std::optional<std::string> AddDecimal(Invocation& op, const KeyState& present,
                                       std::optional<long double> delta);
 
-// These two read an *expiry* (engine/command/requests.h), and return its time; zero: never.
-// The second is for a new value, which may `keep` the old expiry instead. It fails the rule
-// if more than one is given, or if the ttl is not positive.
+// Read an expiry argument (engine/command/requests.h), and return its time, or zero for never.
+// ReadExpiryOfValue is for a new value, which may `keep` the old expiry instead. It fails the rule
+// if the ttl is not positive, or if more than one of ttl, time and `keep` is given.
 WallTime ReadExpiry(Invocation& op);
 WallTime ReadExpiryOfValue(Invocation& op, bool keep);
 
-// What it means to give `present` the expiry `next`. As in Redis, it is not applied to
-// persist a value that never expires; it is to set the present expiry once more.
+// DecideExpiry returns the effect of giving `present` the expiry `next`. As in Redis, persisting a
+// value without an expiry counts as not applied, but setting the same expiry again counts as
+// applied.
 enum class ExpiryChange { kNotApplied, kSame, kNewTime, kDeletion };
 ExpiryChange DecideExpiry(Invocation& op, const KeyState& present, WallTime next, ExpireIf when);
-// Does that to a key of any type, and returns whether it was applied.
+// Gives a key of any type the expiry `next`, as DecideExpiry says. Returns whether it was applied.
 bool ExpireKey(Invocation& op, const KeyRef& key, const KeyState& present, WallTime next,
                ExpireIf when);
 

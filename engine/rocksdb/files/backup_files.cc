@@ -58,7 +58,7 @@ class File {
     return absl::OkStatus();
   }
   absl::Status Sync() {
-    // Some file systems do not sync at all, and say so.
+    // Ignore EINVAL, which comes from file systems that do not support fsync.
     if (fsync(fd_.get()) == 0 || errno == EINVAL) return absl::OkStatus();
     return Failed(path_, "synced", errno);
   }
@@ -136,7 +136,8 @@ absl::Status RemoveTree(const std::string& dir) {
 }
 
 absl::StatusOr<DirectoryLock> ClaimDirectory(const std::string& dir) {
-  unlink(dir.c_str());  // a link: what it points to is not ours to empty
+  // If `dir` is a symbolic link, remove the link so that its target is not emptied.
+  unlink(dir.c_str());
   absl::StatusOr<DirectoryLock> lock = DirectoryLock::Acquire(dir);
   if (lock.status() == DirectoryInUse(dir)) {
     return absl::FailedPreconditionError(absl::StrCat(
@@ -144,7 +145,7 @@ absl::StatusOr<DirectoryLock> ClaimDirectory(const std::string& dir) {
         "' is in use: another restore is running, or was cancelled and has not ended yet"));
   }
   if (!lock.ok()) return lock;
-  chmod(dir.c_str(), 0700);  // it fails on a file system without permissions
+  chmod(dir.c_str(), 0700);  // Errors are ignored: some file systems have no permissions.
   const auto names = ListDirectory(dir);
   if (!names.ok()) return names.status();
   for (const std::string& name : *names) {

@@ -17,8 +17,8 @@
 
 namespace vigil::engine {
 
-// Returns the size and the checksum of dir/name, and syncs it if `sync`.
-// kNotFound: it does not exist.
+// Returns the size and the checksum of dir/name, and syncs the file if `sync` is true. Returns
+// kNotFound if the file does not exist.
 absl::StatusOr<BackupFile> MeasureFile(const std::string& dir, const std::string& name, bool sync,
                                        const Limit& limit, TaskRegistry::Task& task);
 
@@ -28,7 +28,7 @@ absl::StatusOr<BackupFile> CopyFile(const std::string& from_dir, const std::stri
                                     const std::string& name, const Limit& limit,
                                     TaskRegistry::Task& task);
 
-// Returns the content of dir/name. kNotFound: it does not exist.
+// Returns the content of dir/name, or kNotFound if the file does not exist.
 absl::StatusOr<std::string> ReadWholeFile(const std::string& dir, const std::string& name);
 
 absl::Status RemoveTree(const std::string& dir);

@@ -1,13 +1,12 @@
-// DirectTables: RocksDB's file system, which writes the tables of the log past
-// the system's cache.
+// DirectTables: a RocksDB file system that writes the tables of the log with O_DIRECT, bypassing
+// the page cache.
 //
-// Every byte of the log is written to a table, which is read again only for a
-// replica that is far behind, or after a restart. Through the cache, writing it
-// takes twice the CPU time, most of it for getting and copying pages, and evicts
-// what the application wants there.
+// Every byte of the log is written to a table, which is read again only for a replica that is far
+// behind, or after a restart. Writing through the page cache takes twice the CPU time, mostly for
+// allocating and copying pages. It also evicts the application's pages.
 //
-// Where the file system refuses O_DIRECT, files are written as usual, also those
-// for which the caller has asked for direct writes.
+// If the file system refuses O_DIRECT, files are written with buffered I/O, even if the caller has
+// asked for direct writes.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_DIRECT_TABLES_H_
@@ -30,8 +29,8 @@ class DirectTables final : public rocksdb::FileSystemWrapper {
   explicit DirectTables(const std::shared_ptr<rocksdb::FileSystem>& target)
       : rocksdb::FileSystemWrapper(target), log_tables_(std::make_shared<LogTables>()) {}
 
-  // For the options of the database: only a listener is told to which column
-  // family a new table belongs.
+  // Returns a listener that must be added to the options of the database. Only a listener learns
+  // which column family a new table belongs to.
   std::shared_ptr<rocksdb::EventListener> listener() const { return log_tables_; }
 
   const char* Name() const override { return "VigilDirectTables"; }
@@ -47,7 +46,8 @@ class DirectTables final : public rocksdb::FileSystemWrapper {
     return target()->NewWritableFile(path, how, file, debug);
   }
 
-  // RocksDB moves a table in by a link, and deletes the old name. Not every file system has links.
+  // RocksDB ingests a table by creating a hard link and deleting the old name. Not every file
+  // system has hard links, so a staged table is renamed instead.
   rocksdb::IOStatus LinkFile(const std::string& from, const std::string& to,
                              const rocksdb::IOOptions& options,
                              rocksdb::IODebugContext* debug) override {
@@ -57,8 +57,8 @@ class DirectTables final : public rocksdb::FileSystemWrapper {
   }
 
  private:
-  // Knows which files of the log RocksDB is about to create. It announces each on
-  // the thread that creates it next, unless it turns out to be empty.
+  // Tracks which tables of the log RocksDB is about to create. RocksDB announces each table on the
+  // thread that then creates the file. No file is created if the table turns out to be empty.
   class LogTables final : public rocksdb::EventListener {
    public:
     bool Has(const std::string& path) const {

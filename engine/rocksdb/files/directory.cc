@@ -32,11 +32,13 @@ absl::Status FileOfDirectoryError(const char* name, const char* what, int error)
                                           std::generic_category().message(error)));
 }
 
-// access() would only guess: read-only mounts, quotas and root differ.
+// Checks that `dir` is writable by creating a file. access() is unreliable with read-only mounts,
+// with quotas, and for root.
 absl::Status CheckWritable(const std::string& dir) {
-  const std::string probe = dir + "/probe.dbtmp";  // RocksDB cleans these up
+  const std::string probe = dir + "/probe.dbtmp";  // RocksDB deletes leftover *.dbtmp files.
   const int fd = open(probe.c_str(), O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
-  // Opening frees the ballast, and says if that is not enough.
+  // A full volume is not an error yet. Opening the database frees the space reserved by the ballast
+  // file, and reports an error if that is not enough.
   if (fd < 0 && (errno == ENOSPC || errno == EDQUOT)) return absl::OkStatus();
   if (fd < 0) return Denied(dir, "cannot be written", errno);
   close(fd);
@@ -46,8 +48,8 @@ absl::Status CheckWritable(const std::string& dir) {
 
 constinit std::atomic<int> locks_held{0};
 
-// All databases of a process share some of RocksDB's locks, and a thread. A child
-// that was forked while one was open would wait for them for ever.
+// Fails if this process was forked while a database was open. All databases of a process share some
+// of RocksDB's locks and a thread, and the child would wait for them for ever.
 absl::Status CheckNoneHeldAtFork() {
   static constinit std::atomic<bool> held_at_fork{false};
   [[maybe_unused]] static const int registered =
@@ -90,8 +92,8 @@ DirectoryLock::DirectoryLock(int fd) : fd_(fd) {
 DirectoryLock::DirectoryLock(DirectoryLock&& other) noexcept
     : fd_(std::exchange(other.fd_, -1)), origin_(other.origin_) {}
 
-// A child that has just been forked or spawned still shares the open file, and
-// with it the lock. So closing is not enough.
+// Unlocks explicitly before closing. A child that has just been forked or spawned still shares the
+// open file, and would otherwise keep the lock.
 DirectoryLock::~DirectoryLock() {
   if (fd_ < 0 || origin_.forked()) return;
   flock(fd_, LOCK_UN);
@@ -102,7 +104,7 @@ DirectoryLock::~DirectoryLock() {
 
 absl::Status DirectoryLock::CreateEmptyFile(const char* name) const {
   const Descriptor file(openat(fd_, name, O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
-  // Some file systems cannot sync directories, and return EINVAL.
+  // Ignore EINVAL, which comes from file systems that cannot sync directories.
   if (file.get() >= 0 && fsync(file.get()) == 0 && (fsync(fd_) == 0 || errno == EINVAL))
     return absl::OkStatus();
   return FileOfDirectoryError(name, "created", errno);

@@ -33,11 +33,11 @@ class DirectoryLock {
   DirectoryLock& operator=(DirectoryLock&&) = delete;
   ~DirectoryLock();
 
-  // These act on the directory that was locked, even if its path now leads elsewhere, as it does
-  // after its volume was unmounted. Errors are kInternal.
-  absl::Status CreateEmptyFile(const char* name) const;  // durably
-  absl::Status RemoveFile(const char* name) const;       // it need not exist
-  bool MayHaveFile(const char* name) const;              // false only if it is certainly missing
+  // The next three methods act on the directory that was locked, even if its path now leads
+  // elsewhere, for example after its volume was unmounted. Errors are kInternal.
+  absl::Status CreateEmptyFile(const char* name) const;  // The file is durable on return.
+  absl::Status RemoveFile(const char* name) const;       // A missing file is not an error.
+  bool MayHaveFile(const char* name) const;  // False only if the file is certainly missing.
 
  private:
   explicit DirectoryLock(int fd);
@@ -53,7 +53,7 @@ absl::Status DirectoryInUse(const std::string& dir);
 // operator can do.
 absl::Status DirectoryDamaged(const std::string& dir, const std::string& what);
 
-// The name of the file `path` if it lies in `dir` itself; otherwise empty.
+// Returns the file name of `path` if the file is directly in `dir`, and otherwise an empty string.
 std::string_view NameIn(std::string_view dir, std::string_view path);
 
 // The names in `dir`, without "." and "..", sorted.

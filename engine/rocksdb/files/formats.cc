@@ -24,12 +24,12 @@ constexpr uint32_t kTableFormatMax = kRocksDbVersion >= 1004 ? 7 : kRocksDbVersi
 
 rocksdb::DBOptions PinnedDatabaseOptions() {
   rocksdb::DBOptions options;
-  // The write-ahead log, which wal/ reads, too.
+  // The format of the write-ahead log, which the code in wal/ also parses.
   options.wal_compression = rocksdb::kNoCompression;
   options.recycle_log_file_num = 0;
   options.allow_2pc = false;
   VIGIL_PIN_IF_PRESENT(options, track_and_verify_wals, false);
-  // The manifest.
+  // The format of the manifest.
   options.track_and_verify_wals_in_manifest = false;
   options.atomic_flush = false;
   options.file_checksum_gen_factory = nullptr;
@@ -49,7 +49,7 @@ rocksdb::ColumnFamilyOptions PinnedFamilyOptions() {
   options.bottommost_compression = rocksdb::kDisableCompressionOption;
   options.enable_blob_files = false;
   VIGIL_PIN_IF_PRESENT(options, enable_blob_direct_write, false);
-  // The manifest names the level of each table.
+  // The levels are part of the format, because the manifest records the level of each table.
   options.compaction_style = rocksdb::kCompactionStyleLevel;
   options.num_levels = 7;
   options.level_compaction_dynamic_level_bytes = false;
@@ -66,7 +66,7 @@ rocksdb::BlockBasedTableOptions PinnedTableOptions() {
   options.filter_policy = nullptr;
   VIGIL_PIN_IF_PRESENT(options, separate_key_value_in_data_block, false);
   VIGIL_PIN_IF_PRESENT(options, super_block_alignment_size, 0);
-  // Another value puts a flag into the footer of an index block.
+  // Disable this option, or RocksDB would put a new flag into the footer of an index block.
   VIGIL_PIN_IF_PRESENT(options, uniform_cv_threshold, -1);
   return options;
 }

@@ -1,5 +1,5 @@
 // The formats of RocksDB's own files. RocksDB's defaults move to newer formats, which its older
-// versions cannot read. So Vigil sets each option that decides a format, to what RocksDB 7.8 writes.
+// versions cannot read. So Vigil sets each option that decides a format to what RocksDB 7.8 writes.
 // A directory or a backup then opens with every supported RocksDB, whichever one wrote it.
 //
 // The file OPTIONS is no concern: RocksDB writes it, but reads it only if it is asked to.
@@ -17,7 +17,7 @@
 
 namespace vigil::engine {
 
-// Each returns RocksDB's defaults, with the formats pinned.
+// Each of these functions returns RocksDB's default options, with the file formats pinned.
 rocksdb::DBOptions PinnedDatabaseOptions();
 rocksdb::ColumnFamilyOptions PinnedFamilyOptions();
 rocksdb::BlockBasedTableOptions PinnedTableOptions();

@@ -5,9 +5,9 @@
 // RocksDB's default threads belong to the whole process: there a disk that hangs
 // would hold up the tables of other databases.
 //
-// Compactions wait until Begin(). A database that is opened often has tables to
-// compact, because it was just written to. They would take time
-// from loading the data, for which somebody waits.
+// Compactions wait until Begin() is called. A newly opened database often has tables to compact.
+// Compacting them at once would slow down the loading of the data, for which the application is
+// waiting.
 //
 // Thread-safety: thread-safe.
 // Lifetime: it must outlive the database.
@@ -28,14 +28,14 @@ class RocksDbJobs final : public rocksdb::EnvWrapper {
  public:
   explicit RocksDbJobs(const std::shared_ptr<rocksdb::FileSystem>& files)
       : rocksdb::EnvWrapper(rocksdb::NewCompositeEnv(files)) {
-    // The wrapper's own file system and clock would reach the target through the
-    // old interface.
+    // Use the target's file system and clock directly. The wrapper's own would forward each call
+    // through RocksDB's legacy Env interface.
     file_system_ = target()->GetFileSystem();
     system_clock_ = target()->GetSystemClock();
   }
 
-  // Lets compactions run from now on. Call it before a write, which may have
-  // to wait for one.
+  // Lets compactions run from now on. Call it before a write, because a write may have to wait for
+  // a compaction.
   void Begin() {
     if (begun_ || begun_.exchange(true)) return;
     compactions_.Begin();
@@ -49,8 +49,9 @@ class RocksDbJobs final : public rocksdb::EnvWrapper {
     AwaitThreadOf(jobs);
   }
 
-  // RocksDB calls this when it closes, and then waits for the jobs that were not
-  // taken back. They see that it is closing, and end at once.
+  // RocksDB calls this when the database closes, and then waits for the jobs that were not
+  // cancelled. No job is cancelled here: each runs, sees that the database is closing, and ends at
+  // once.
   int UnSchedule(void*, Priority) override {
     Begin();
     return 0;
@@ -63,11 +64,11 @@ class RocksDbJobs final : public rocksdb::EnvWrapper {
   void IncBackgroundThreadsIfNeeded(int, Priority) override {}
 
  private:
-  // Between two attempts to start a thread.
+  // The pause between two attempts to start a thread.
   static constexpr absl::Duration kStartPause = absl::Milliseconds(20);
 
-  // RocksDB cannot be told that a job was refused, and would wait for it for
-  // ever. So until there is a thread, the storage is like a disk that hangs.
+  // Blocks until the executor's thread can be started. RocksDB cannot be told that a job was
+  // refused, and would wait for the job for ever. Meanwhile the storage behaves like a hung disk.
   static void AwaitThreadOf(Executor& jobs) {
     while (!jobs.Retry()) absl::SleepFor(kStartPause);
   }

@@ -1,8 +1,8 @@
-// PrivateFiles: RocksDB's file system, whose new files only their owner can read.
+// PrivateFiles: a RocksDB file system whose new files are readable only by their owner.
 //
-// RocksDB creates files for all to read. Its switch for that, like the umask,
-// holds for the whole process. And the mode of a directory that exists is its
-// owner's choice. So each file is created here, and RocksDB finds it empty.
+// RocksDB creates world-readable files. Its option to change that, like the umask, affects the
+// whole process. The mode of an existing directory is its owner's choice, and is left alone. So
+// this class creates each file with mode 0600 before RocksDB opens it.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_PRIVATE_FILES_H_
@@ -42,8 +42,8 @@ class PrivateFiles final : public rocksdb::FileSystemWrapper {
   }
 };
 
-// Takes all rights to an existing file from others. Errors are ignored: not
-// every file system has permissions.
+// Removes the group's and others' permissions from an existing file. Errors are ignored, because
+// not every file system has permissions.
 inline void MakePrivate(const std::string& path) {
   struct stat file = {};
   if (stat(path.c_str(), &file) == 0 && (file.st_mode & 077) != 0)

@@ -28,8 +28,8 @@ IOStatus RetryWhileShort(Shortage& shortage, absl::FunctionRef<IOStatus()> opera
   return s;
 }
 
-// An append that fails may have written any part of its bytes. So each is made
-// at an offset, where repeating it does no harm.
+// A file that retries its appends. A failed append may have written any part of its bytes, so each
+// append is made at an explicit offset, where repeating it does no harm.
 class RetryingWriter final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   // `file` is new and empty.
@@ -76,7 +76,7 @@ class RetryingFiles final : public rocksdb::FileSystemWrapper {
     return s;
   }
 
-  // Only the opening waits: RocksDB reopens a file to sync it.
+  // Only the opening is retried, and not later writes: RocksDB reopens a file just to sync it.
   IOStatus ReopenWritableFile(const std::string& path, const FileOptions& options,
                               std::unique_ptr<FSWritableFile>* file,
                               IODebugContext* debug) override {
@@ -106,7 +106,7 @@ class RetryingFiles final : public rocksdb::FileSystemWrapper {
   }
 
 #if ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 1108
-  // Not the target's, which would reopen the file without waiting.
+  // Uses the base implementation, because the target's would reopen the file without retrying.
   IOStatus SyncFile(const std::string& path, const FileOptions& file_options,
                     const IOOptions& options, bool use_fsync, IODebugContext* debug) override {
     return rocksdb::FileSystem::SyncFile(path, file_options, options, use_fsync, debug);
@@ -124,7 +124,7 @@ class RetryingFiles final : public rocksdb::FileSystemWrapper {
 
 }  // namespace
 
-// Of all but ENOSPC, RocksDB keeps only the system's message.
+// RocksDB has an error code only for ENOSPC. The other errors are recognised by their message.
 bool IsShortage(const rocksdb::Status& s) {
   if (!s.IsIOError()) return false;
   if (s.IsNoSpace()) return true;

@@ -1,15 +1,14 @@
-// RetryingFiles: RocksDB's file system, in which an operation that lacks space,
-// descriptors or memory waits, and is repeated (engine/storage/shortage.h).
+// RetryingFiles: a RocksDB file system that waits and retries when an operation fails for lack of
+// space, descriptors or memory (engine/storage/shortage.h).
 //
-// RocksDB never learns of it. Its own recovery from a full disk does not cover
-// descriptors or a torn write-ahead log, and stops all writes for good after
-// most errors.
+// RocksDB never sees such a failure. Its own recovery from a full disk does not cover descriptors
+// or a torn write-ahead log, and stops all writes permanently after most errors.
 //
-// Only what can be repeated exactly is: opening, naming, and writing at an
-// offset. A sync is not: after a failed one the kernel may have dropped the
-// pages, and the next one would succeed without them.
+// Only operations that are safe to repeat are retried: opening, renaming, linking, and writing at
+// an offset. A sync is not retried. After a failed sync the kernel may have dropped the dirty
+// pages, and the next sync would succeed without them.
 //
-// Files outside the database's directory, those of a backup, do not wait.
+// Operations on files outside the database's directory, such as a backup's, are not retried.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_RETRYING_FILES_H_
@@ -26,7 +25,7 @@ namespace vigil::engine {
 // Whether `s` is ENOSPC, EDQUOT, EMFILE, ENFILE or ENOMEM.
 bool IsShortage(const rocksdb::Status& s);
 
-// For the database in `dir`.
+// Returns a RetryingFiles for the database in `dir`.
 std::shared_ptr<rocksdb::FileSystem> NewRetryingFiles(
     const std::shared_ptr<rocksdb::FileSystem>& target, std::string dir,
     std::shared_ptr<Shortage> shortage);

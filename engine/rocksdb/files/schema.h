@@ -7,11 +7,10 @@
 //             ..., kLastPart              ─▶  last u64, offset u64, size u64
 //   state     generation u64, number u64  ─▶  a blob of the snapshot
 //
-// All u64 are big-endian, so that keys sort by number. Whatever is staged gets a new generation.
-// The records of a rewind follow those that are left of the older generations: so the blobs of
-// all generations together are in the order of their records. `offset` is the number of bytes in
-// all blobs of the log before this one. So the size of any part of the log is known without
-// reading it.
+// All u64 are big-endian, so that keys sort by number. A generation is a key prefix: each snapshot,
+// log or log tail that is staged gets a new one. The records of a rewind follow the records that
+// remain in older generations, so key order is also record order. `offset` is the total size of all
+// earlier blobs of the log. It gives the size of any part of the log without reading that part.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_SCHEMA_H_
 #define VIGIL_ENGINE_ROCKSDB_FILES_SCHEMA_H_
 
@@ -36,16 +35,16 @@ inline constexpr char kBackupFile[] = "BACKUP";
 // An empty file that says that the disk has failed since the last start (Storage::SetFailureMark).
 inline constexpr char kFailureMarkFile[] = "DISK_FAILED";
 
-// The folder in a data_dir that has the last data which were found damaged.
+// The folder in a data_dir that keeps the files which were most recently found damaged.
 inline constexpr char kDamagedFolder[] = "damaged";
-inline constexpr char kDamagedFolderTmp[] = "damaged.tmp";  // while it is filled
+inline constexpr char kDamagedFolderTmp[] = "damaged.tmp";  // Its name while files are moved in.
 
-// How the names of a snapshot's files begin, until they are tables of the database.
+// The name prefix of a snapshot's files before they are ingested into the database.
 inline constexpr char kStagedPrefix[] = "staged-";
 
 inline constexpr char kFormat[] = "format";
 inline constexpr char kFormatNow[] = "7";
-inline constexpr char kFormatBefore04[] = "6";  // is refused
+inline constexpr char kFormatBefore04[] = "6";  // The format before version 0.4, which is refused.
 inline constexpr char kSuperblock[] = "superblock";
 
 inline std::string EncodeU64(uint64_t value) {
@@ -66,7 +65,7 @@ inline std::string LogKey(uint64_t generation, uint64_t first) {
   return EncodeU64(generation).append(EncodeU64(first));
 }
 
-// Of a blob that is stored in parts.
+// The part number of the final row of a blob that is stored in parts.
 inline constexpr uint64_t kLastPart = UINT64_MAX;
 inline std::string PartKey(uint64_t generation, uint64_t first, uint64_t part) {
   return LogKey(generation, first).append(EncodeU64(part));

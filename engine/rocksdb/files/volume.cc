@@ -18,7 +18,7 @@ struct VolumeBytes {
   int64_t free = StorageRoom::kUnlimited;
 };
 
-// Some file systems do not tell their size.
+// Returns unlimited sizes if the file system does not report its size.
 VolumeBytes BytesOfVolume(const std::string& dir) {
   struct statvfs volume = {};
   if (statvfs(dir.c_str(), &volume) != 0 || volume.f_blocks == 0 || volume.f_frsize == 0) {
@@ -34,7 +34,7 @@ VolumeBytes BytesOfVolume(const std::string& dir) {
 }  // namespace
 
 uint64_t VolumeUnitBytes(const std::string& dir) {
-  // RocksDB has no smaller write buffers.
+  // The smallest write buffer that RocksDB supports.
   constexpr int64_t kUnitBytesMin = 64 << 10;
   return static_cast<uint64_t>(
       std::clamp(BytesOfVolume(dir).all / 64, kUnitBytesMin, StorageRoom::kUnitBytesMax));
@@ -53,7 +53,8 @@ absl::Status Volume::CheckRoom(size_t bytes) {
   return lack.empty() ? absl::OkStatus() : absl::ResourceExhaustedError(lack);
 }
 
-// Not at each write: on a network file system a look is a round trip.
+// Returns true if enough bytes were added to check the free space again. It is not checked at each
+// write, because on a network file system a check is a round trip.
 bool Volume::IsLookDue(size_t bytes) {
   if ((unmeasured_bytes_ += static_cast<int64_t>(bytes)) < unit_bytes_ / 16) return false;
   unmeasured_bytes_ = 0;

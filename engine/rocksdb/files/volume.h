@@ -1,18 +1,18 @@
 // Volume: the file system that holds a data directory, and how much of it a
 // storage may use.
 //
-// What RocksDB has on disk beside live data is bounded in units (open.cc): a unit
-// is 16 MiB, or a 64th of a volume below 1 GiB. A storage must not fill its
-// volume by itself, because it needs space to free space, and to be opened:
+// RocksDB's disk overhead beyond the live data is bounded in units (open.cc). A unit is 16 MiB, or
+// a 64th of a volume below 1 GiB. A storage must not fill its volume, because both freeing space
+// and opening the database need some free space:
 //
 //   | used ............ | the next snapshot | free ... | reserve: 8 units |
 //                                                      │       | floor: 2 |
-//                             only deletions are admitted      the log waits; a snapshot is given up
+//                             only deletions are admitted      the log waits; a snapshot aborts
 //
-// Between the two there is room for what was admitted before, and for tables that are being
-// written or are about to be deleted. The floor is for
-// the tables that opening makes of the write-ahead log. Other programs may take the floor,
-// so a Ballast holds as much of it as those tables would need.
+// The space between the reserve and the floor is for writes that were already admitted, and for
+// tables that are being written or are about to be deleted. The floor is for the tables into which
+// opening converts the write-ahead log. Other programs may use up the floor, so a Ballast file
+// reserves as much of it as those tables would need.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_ENGINE_ROCKSDB_FILES_VOLUME_H_
@@ -28,7 +28,7 @@
 
 namespace vigil::engine {
 
-// The unit for the volume of `dir`.
+// Returns the size of a unit for the volume that holds `dir`.
 uint64_t VolumeUnitBytes(const std::string& dir);
 
 class Volume {
@@ -37,22 +37,23 @@ class Volume {
       : dir_(dir), unit_bytes_(static_cast<int64_t>(VolumeUnitBytes(dir))) {}
 
   int64_t unit_bytes() const { return unit_bytes_; }
-  // Returns the free bytes beyond the reserve; negative: so many are missing.
+  // Returns the free bytes beyond the reserve. Negative if part of the reserve is in use.
   int64_t FreeBytes() const;
   int64_t reserve_above_floor() const;
   // Call it before `bytes` are added. Waits while the volume is down to its floor.
   void AwaitRoom(size_t bytes, Shortage& shortage);
-  // Returns kResourceExhausted instead. For what is staged: that may itself have
-  // filled the volume, and frees the space only by giving up.
+  // Like AwaitRoom(), but returns kResourceExhausted instead of waiting. Used for staged data,
+  // which may themselves have filled the volume, and whose space is freed only by abandoning them.
   absl::Status CheckRoom(size_t bytes);
 
  private:
   bool IsLookDue(size_t bytes);
-  std::string LackAtFloor(size_t coming_bytes) const;  // empty: there is room
+  // Returns an error message, or "" if there is room.
+  std::string LackAtFloor(size_t coming_bytes) const;
 
   const std::string dir_;
   const int64_t unit_bytes_;
-  std::atomic<int64_t> unmeasured_bytes_{0};  // added since the last look
+  std::atomic<int64_t> unmeasured_bytes_{0};  // Bytes added since the free space was last checked.
 };
 
 }  // namespace vigil::engine

@@ -11,8 +11,8 @@
 namespace vigil::engine {
 namespace {
 
-// Whether `bytes` begin with the content of a part that has this header's
-// checksum: a masked CRC-32C of type and content. RocksDB's headers have none.
+// Returns true if some prefix of `bytes` matches the checksum in `header`, which is a masked
+// CRC-32C of type and content. RocksDB's public headers offer no CRC function.
 bool BeginsWithContentOf(const WalHeader& header, std::string_view bytes) {
   constexpr uint32_t kPolynomial = 0x82f63b78;
   constexpr uint32_t kMask = 0xa282ead8;
@@ -42,7 +42,8 @@ std::optional<size_t> FindDamagedHeader(std::string_view manifest) {
     const std::string_view rest = manifest.substr(at + kWalHeaderBytes);
     if (header.type == 0 && IsZeros(rest)) break;
     if (!IsWalType(header.type) || kWalHeaderBytes + header.length > left_in_block) return at;
-    // If all of its content is there, the record is not torn.
+    // The length reaches beyond the file. If the checksum matches anyway, the record is complete
+    // and its length is damaged.
     if (header.length > rest.size() && BeginsWithContentOf(header, rest)) return at;
     at += kWalHeaderBytes + header.length;
   }

@@ -15,11 +15,12 @@
 
 namespace vigil::engine {
 
-// Returns the offset of such a record. A torn end is no damage. Pure.
+// Returns the offset of the first record with a damaged type or length, or nullopt. A torn end does
+// not count as damage. Does no I/O.
 std::optional<size_t> FindDamagedHeader(std::string_view manifest);
 
-// kDataLoss if the manifest in `dir` has one. OK also if there is no manifest to
-// read: opening knows what that means.
+// Returns kDataLoss if the manifest in `dir` has a damaged record header. Returns OK if the
+// manifest cannot be read, because opening the database handles that case.
 absl::Status CheckManifest(const std::string& dir);
 
 }  // namespace vigil::engine

@@ -11,7 +11,7 @@
 namespace vigil::engine {
 namespace {
 
-// The file. Each part has a word that confirms it.
+// The layout of the file. The sequence number and the content each have a check word.
 struct MarkWords {
   static MarkWords Of(const SyncedMark::Value& value) {
     const auto [serial, last_index] = value.content;
@@ -62,7 +62,7 @@ void SyncedMark::Advance(const Value& synced) {
     if (next == value_) return;
     value_ = next;
   }
-  // Of two threads that write in the wrong order, the one with the older value writes again.
+  // Two threads may write out of order. The thread that wrote the older value then writes again.
   for (Value written; written != next;) {
     written = next;
     const MarkWords words = MarkWords::Of(written);

@@ -1,12 +1,12 @@
 // SyncedMark: a small file that says how far the database was certainly synced.
 //
-// With it a torn end of a write-ahead log (never synced, may be cut off) can be
-// told from damage (was synced, must not be cut off), which RocksDB alone
-// cannot do. And an opening can tell that the newest superblock or the end of the log is missing,
-// whichever file had them. The file is durable before anything is written to the log, so it
-// is missing only if something has removed it. It is written after each sync,
-// and synced itself once a second at most. So after a power cut it may
-// be a second old, but is never ahead; the stamps in the log cover that second
+// The mark distinguishes a torn end of a write-ahead log (never synced, may be truncated) from
+// damage (was synced, must not be truncated). RocksDB alone cannot do that. The mark also shows at
+// opening whether the newest superblock or the end of the log is missing, whichever file had them.
+//
+// The file is durable before anything is written to the log, so it is missing only if something has
+// removed it. It is written after each sync, and is itself synced at most once a second. So after a
+// power cut it may be a second old, but is never ahead. The stamps in the log cover that second
 // (wal_stamps.h).
 //
 // Thread-safety: thread-safe.
@@ -31,14 +31,15 @@ class SyncedMark {
  public:
   static constexpr char kFileName[] = "SYNCED";
 
-  // It only grows: a log gets shorter only with a new superblock.
+  // What the database contained at a sync. In lexicographic order this pair never decreases,
+  // because the log gets shorter only together with a new superblock.
   struct Content {
-    uint64_t serial = 0;      // of the superblock
-    uint64_t last_index = 0;  // of the log
+    uint64_t serial = 0;      // The superblock's serial number.
+    uint64_t last_index = 0;  // The last index of the log.
     friend auto operator<=>(const Content&, const Content&) = default;
   };
   struct Value {
-    uint64_t sequence = 0;  // RocksDB's
+    uint64_t sequence = 0;  // RocksDB's sequence number.
     Content content = {};   // zero if its part of the file is unreadable
     friend bool operator==(const Value&, const Value&) = default;
   };
@@ -46,13 +47,13 @@ class SyncedMark {
   // Returns the mark in `dir`; nothing if the file is missing or damaged.
   static std::optional<Value> Read(const std::string& dir);
 
-  // Makes a durable mark of zeros, unless there is one.
+  // Durably creates the file with all values zero, unless a valid file exists.
   static absl::Status Create(const std::string& dir);
 
   // REQUIRES: there is a mark in `dir`.
   explicit SyncedMark(const std::string& dir);
 
-  // Records that everything up to `synced` is synced. Less than before is ignored.
+  // Records that everything up to `synced` is synced. Lower values than before are ignored.
   void Advance(const Value& synced);
 
   uint64_t sequence() const;

@@ -25,7 +25,8 @@ class WalFailure {
     return rocksdb::IOStatus::OK();
   }
 
-  // The same, but returns `s`: RocksDB must not delete what a lost record replaces.
+  // Like Keep(), but returns `s`. RocksDB must see a failure of the manifest, or it would delete
+  // the files that the lost record was meant to replace.
   rocksdb::IOStatus KeepOfManifest(const rocksdb::IOStatus& s) {
     if (!s.ok()) of_manifest_ = true;
     Keep(s).PermitUncheckedError();
@@ -36,7 +37,8 @@ class WalFailure {
   bool of_manifest() const { return of_manifest_; }
 
   absl::Status status() const {
-    if (!happened_) return absl::OkStatus();  // asked after each write
+    // Avoids the lock, since this is called after each write.
+    if (!happened_) return absl::OkStatus();
     MutexLock lock(mu_);
     return failure_;
   }

@@ -17,7 +17,7 @@ using rocksdb::Slice;
 
 bool IsLog(std::string_view name) { return name.ends_with(".log"); }
 
-// Records a failure before RocksDB learns of it.
+// Writes the manifest, and records any failure in WalFailure before RocksDB sees it.
 class ManifestWriter final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   ManifestWriter(std::unique_ptr<FSWritableFile> file, std::shared_ptr<WalFailure> failure)
@@ -75,9 +75,9 @@ IOStatus WalFiles::NewSequentialFile(const std::string& path, const rocksdb::Fil
                                      std::unique_ptr<FSSequentialFile>* file,
                                      IODebugContext* debug) {
   IOStatus s = target()->NewSequentialFile(path, options, file, debug);
-  // The logs that are read at opening come before the first new one. Later it
-  // is a backup that reads logs, to copy them with their zeros; one of them may
-  // be written meanwhile.
+  // Use WalReader only during opening, which reads all old logs before it creates a new one. A
+  // later reader is a backup, which must copy the logs including their zero padding, while one of
+  // them may still be growing.
   if (s.ok() && IsLog(OwnName(path)) && !begun_)
     *file = std::make_unique<WalReader>(std::move(*file), sequence_);
   return s;

@@ -38,7 +38,7 @@ namespace vigil::engine {
 
 class WalFiles final : public rocksdb::FileSystemWrapper {
  public:
-  // For the logs of the database in `dir`.
+  // Wraps `target`. The guarantees apply to the logs of the database in `dir`.
   WalFiles(const std::shared_ptr<rocksdb::FileSystem>& target, std::string dir)
       : rocksdb::FileSystemWrapper(target), dir_(std::move(dir)) {}
 
@@ -58,16 +58,16 @@ class WalFiles final : public rocksdb::FileSystemWrapper {
   absl::Status failure() const { return failure_->status(); }
 
  private:
-  // The name of a file of the database itself. Empty for any other, such as a
-  // copy that a backup makes.
+  // Returns the file name if `path` belongs to the database itself. Returns an empty string for any
+  // other file, such as a copy that a backup makes.
   std::string_view OwnName(std::string_view path) const { return NameIn(dir_, path); }
 
   const std::string dir_;
   // Shared with the files, which may outlive this object.
   const std::shared_ptr<WalFailure> failure_ = std::make_shared<WalFailure>();
-  // For the logs that one thread reads while the database opens.
+  // Detects gaps between the logs. Only the thread that opens the database uses it.
   const std::shared_ptr<WalSequence> sequence_ = std::make_shared<WalSequence>();
-  std::atomic<bool> begun_{false};  // a log has been created
+  std::atomic<bool> begun_{false};  // True once a new write-ahead log has been created.
 };
 
 }  // namespace vigil::engine

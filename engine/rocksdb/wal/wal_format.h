@@ -24,8 +24,8 @@ inline constexpr uint8_t kWalFull = 1;
 inline constexpr uint8_t kWalFirst = 2;
 inline constexpr uint8_t kWalLast = 4;
 
-// RocksDB would take some other types for the remains of a recycled file, and stop
-// reading there without looking at the checksum.
+// Returns true for the four valid types. RocksDB would mistake some other types for the remains of
+// a recycled file, and stop reading there without looking at the checksum.
 constexpr bool IsWalType(uint8_t type) { return type >= kWalFull && type <= kWalLast; }
 
 inline bool IsZeros(std::string_view bytes) {
@@ -41,7 +41,7 @@ struct WalHeader {
   }
 
   uint32_t checksum;
-  size_t length;  // of the content
+  size_t length;  // The size of the content, in bytes.
   uint8_t type;
 };
 

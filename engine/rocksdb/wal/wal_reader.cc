@@ -13,7 +13,7 @@ size_t RecordsEnd(std::string_view block,
   size_t at = 0;
   while (at + kWalHeaderBytes <= block.size()) {
     const auto [checksum, length, type] = WalHeader::Of(block.substr(at));
-    // At such a header RocksDB would skip the rest of the block.
+    // Stop at a header of zeros. RocksDB would silently skip to the next block.
     if (length == 0 && type == 0) return at;
     if (!accepts(type, block.substr(at + kWalHeaderBytes, length))) return at;
     at += kWalHeaderBytes + length;
@@ -48,7 +48,7 @@ rocksdb::IOStatus WalReader::Read(size_t bytes, const rocksdb::IOOptions& option
       *result = rocksdb::Slice(result->data(), end);
       return s;
     }
-    // No valid header looks like this, so RocksDB finds the break, and stops.
+    // Fill the rest with 0xff. That is no valid header, so RocksDB detects corruption and stops.
     std::memmove(scratch, read.data(), end);
     std::memset(scratch + end, 0xff, read.size() - end);
     *result = rocksdb::Slice(scratch, read.size());

@@ -1,11 +1,10 @@
 // WalReader: reads a write-ahead log, and ends it at the first zeros.
 //
-// There are zeros after the records if they were written ahead
-// (wal_writer.h), and between records if the power failed before a page
-// was written. RocksDB's own reader would take the latter for a gap, go on with
-// the next block, and lose the records between without a word. So WalReader
-// shows it a log that ends at the first zeros if only zeros follow, and
-// otherwise a log that is broken there.
+// Zeros follow the records if WalWriter has padded the file (wal_writer.h). Zeros lie between
+// records if the power failed before a page was written. RocksDB's own reader would skip from such
+// zeros to the next block, and silently lose the records in between. So WalReader presents a log
+// that ends at the first zeros if only zeros follow, and otherwise a log that is corrupt at that
+// point.
 //
 // If records before this log are missing, it is shown as broken from its
 // beginning (wal_sequence.h).
@@ -33,7 +32,7 @@ size_t RecordsEnd(std::string_view block,
 
 class WalReader final : public rocksdb::FSSequentialFileOwnerWrapper {
  public:
-  // Reads the log that comes after those which `sequence` has followed already.
+  // `sequence` must already have seen all earlier logs.
   WalReader(std::unique_ptr<rocksdb::FSSequentialFile> file, std::shared_ptr<WalSequence> sequence);
 
   // REQUIRES: `bytes` are a whole number of blocks.

@@ -63,11 +63,11 @@ class WalSequence {
 
   bool FollowsOn(uint64_t first) const { return next_.has_value() ? first == *next_ : !lost_; }
 
-  std::optional<uint64_t> next_;  // the number after the last record
-  bool fresh_log_ = false;        // no record of it has been read yet
-  bool lost_ = false;             // the first log has no record left
-  std::string head_;              // of the present record
-  uint64_t end_ = 0;              // the number after the present record
+  std::optional<uint64_t> next_;  // The sequence number after the last complete record.
+  bool fresh_log_ = false;        // True until a record of the current log has been read.
+  bool lost_ = false;             // True if the first log had no records.
+  std::string head_;              // The first bytes of the current record.
+  uint64_t end_ = 0;              // The sequence number after the current record.
 };
 
 }  // namespace vigil::engine

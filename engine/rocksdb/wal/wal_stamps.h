@@ -8,10 +8,10 @@
 // Stamps become durable with the log itself, at no cost of a sync. So damage is
 // recognised whenever something survives that was written after its sync.
 //
-// Records cannot be told apart behind a break, so stamps are searched for in the
-// raw bytes. They begin with a part of the database's random identity: a value
-// cannot be made to look like one without access to the directory. If the file
-// IDENTITY is lost, only SYNCED counts.
+// Record boundaries are unknown after a break, so stamps are searched for in the raw bytes. Each
+// stamp begins with a tag, which is a part of the database's random identity. So a stored value
+// cannot imitate a stamp without access to the directory. If the file IDENTITY is lost, only SYNCED
+// counts.
 //
 // Thread-safety: immutable.
 #ifndef VIGIL_ENGINE_ROCKSDB_WAL_WAL_STAMPS_H_
@@ -34,17 +34,17 @@ namespace vigil::engine {
 class WalStamps {
  public:
   explicit WalStamps(const rocksdb::DB& db) {
-    db.GetDbIdentity(tag_).PermitUncheckedError();  // only copies a string
+    db.GetDbIdentity(tag_).PermitUncheckedError();  // Cannot fail: it only copies a string.
     tag_.resize(kTagBytes, '?');
   }
 
-  // The stamp for a sequence number. It has the tag at both ends: a stamp that is
-  // torn anywhere lacks one.
+  // Returns the stamp for a sequence number. The tag is at both ends, so that a torn stamp is
+  // always recognised.
   std::string Encode(uint64_t synced) const {
     return tag_ + schema::EncodeU64(synced) + schema::EncodeU64(~synced) + tag_;
   }
 
-  // The highest number of an intact stamp in the logs of `dir`, or 0.
+  // Returns the highest sequence number in any intact stamp in the logs of `dir`, or 0.
   absl::StatusOr<uint64_t> HighestIn(const std::string& dir) const {
     const auto names = ListDirectory(dir);
     if (!names.ok()) return names.status();
@@ -59,9 +59,9 @@ class WalStamps {
   }
 
  private:
-  static constexpr size_t kTagBytes = 13;  // of a UUID: 48 random bits
+  static constexpr size_t kTagBytes = 13;  // This prefix of a UUID has 48 random bits.
 
-  // Each block begins with a header, which may lie in the middle of a stamp.
+  // Returns `log` without the header at the start of each block, which may split a stamp in two.
   static std::string WithoutBlockHeaders(std::string_view log) {
     std::string bytes;
     bytes.reserve(log.size());

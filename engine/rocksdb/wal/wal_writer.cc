@@ -50,10 +50,9 @@ rocksdb::IOStatus WalWriter::RangeSync(uint64_t offset, uint64_t bytes,
 
 rocksdb::IOStatus WalWriter::Close(const rocksdb::IOOptions& options,
                                    rocksdb::IODebugContext* debug) {
-  // RocksDB's own file object counts the zeros as data, and would now make
-  // the file as long as everything that was ever written to it. So its length
-  // is set here. The zeros stay, because a backup that is copying the log
-  // would miss them.
+  // If zeros were written ahead of the records, set the file's length explicitly. RocksDB's file
+  // object would otherwise extend the file to the sum of all writes, including overwritten zeros.
+  // The trailing zeros are kept, because a backup that is copying the log expects the full length.
   if (ahead_ > 0) {
     const uint64_t length = std::max<uint64_t>(size_, ahead_);
     Do([&] { return target()->Truncate(length, options, debug); }).PermitUncheckedError();
@@ -77,9 +76,8 @@ void WalWriter::Grow(size_t bytes, const rocksdb::IOOptions& options,
   if (!small_syncs_ || disk_full_ || size < ahead_) return;
   ahead_ = (size / kWalBlockBytes + 1) * kWalBlockBytes + kAheadBytes;
   const std::string zeros(ahead_ - size, '\0');
-  // An error here is not a failure of the log: whatever reached the file is
-  // zeros. If the disk is full, the records may still find room in the blocks
-  // that are allocated.
+  // If writing the zeros fails, stop writing them, but do not fail the log. No record is affected,
+  // and on a full disk further records may still fit into the blocks that are allocated.
   disk_full_ = !target()->PositionedAppend(zeros, size, options, debug).ok();
 }
 

@@ -30,8 +30,8 @@ namespace vigil::engine {
 
 class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
-  // After a sync of no more than this, zeros are written ahead for those that
-  // follow. That costs at most 2 % of what a hundred such syncs save.
+  // After a sync of at most this many bytes, zeros are written ahead to speed up later syncs.
+  // Writing them costs at most 2 % of what a hundred such syncs save.
   static constexpr size_t kSmallSyncBytes = 32 << 10;
   static constexpr size_t kAheadBytes = 256 << 10;
 
@@ -69,10 +69,10 @@ class WalWriter final : public rocksdb::FSWritableFileOwnerWrapper {
   void Grow(size_t bytes, const rocksdb::IOOptions& options, rocksdb::IODebugContext* debug);
 
   const std::shared_ptr<WalFailure> failure_;
-  std::atomic<uint64_t> size_{0};    // of the records
+  std::atomic<uint64_t> size_{0};    // Bytes of records written, without the zeros.
   std::atomic<uint64_t> synced_{0};  // size_ when the last sync began
   std::atomic<bool> small_syncs_{false};
-  uint64_t ahead_ = 0;  // where the zeros end; 0: there were none
+  uint64_t ahead_ = 0;  // The offset at which the zeros end, or 0 if none were written.
   bool disk_full_ = false;
 };
 

@@ -1,5 +1,6 @@
-// The rules of caches (vigil/cache.h). Their keys are those of kCacheDatabase. With each such key,
-// LockPlan also locks the bucket of its mark (record/cache_marks.h).
+// The rules of caches (vigil/cache.h). Their keys are in kCacheDatabase. An invalidation leaves a
+// *mark*, its log index, in a bucket (record/cache_marks.h). With each key, LockPlan also locks the
+// bucket of that key's mark.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -33,14 +34,14 @@ uint64_t MarkOfKey(Invocation& op, const KeyRef& key) {
   return FindMark(BucketOf(op, mark), mark.hash);
 }
 
-// A mark does not count as growth, so no memory limit refuses it.
+// Records that `key` is invalidated at this write's log index. No memory limit refuses the mark.
 void LeaveMark(Invocation& op, const KeyRef& key) {
   if (!op.MayWrite()) return;
   const MarkId mark = MarkId::Of(key.key);
   op.draft().PutOwn(BucketKey(mark), WithMark(BucketOf(op, mark), mark));
 }
 
-// Returns the header of the command's value; nullopt: the rule has failed.
+// Returns the header of the command's value, or nullopt if the rule has failed.
 std::optional<CacheEntry> EntryToStore(Invocation& op) {
   CacheEntry entry;
   op.Fail(op.limits().CheckKey(op.key(0).name));
@@ -50,8 +51,9 @@ std::optional<CacheEntry> EntryToStore(Invocation& op) {
   return entry;
 }
 
-// Reads the two arguments of a Set or a fill. The times of the entry are by the sender's clock. If
-// that is ahead of this node's, they are moved back, so that no entry outlives its time to live.
+// Stores the command's value as a cache entry. Reads two arguments: the expiry time and the send
+// time. The entry's times come from the sender's clock. If that clock is ahead of this node's, they
+// are moved back, so that no entry outlives its time to live.
 void StoreEntry(Invocation& op, const KeyRef& key) {
   const WallTime expires_at{op.in.Integer()}, sent_at{op.in.Integer()};
   if (sent_at <= op.now()) return op.Set(key, op.value(), expires_at);
@@ -66,7 +68,8 @@ void StoreEntry(Invocation& op, const KeyRef& key) {
   op.Set(key, entry.Encode(), entry.cell_expiry());
 }
 
-// Under kNoEviction an entry keeps its memory until it expires.
+// Under kNoEviction an entry keeps its memory until it expires. So this returns true if the entry
+// would use the last quarter of max_memory, which is left to ordinary keys.
 bool WouldDisplaceKeys(Invocation& op, const KeyRef& key) {
   const size_t limit = op.workspace().max_memory();
   return limit != 0 && key.stored.shard->options().eviction == Eviction::kNoEviction &&
@@ -74,7 +77,7 @@ bool WouldDisplaceKeys(Invocation& op, const KeyRef& key) {
          op.workspace().locks().data().used_bytes() + op.value().size() > limit / 4 * 3;
 }
 
-// The keys name entries, tags or whole caches. ─▶
+// Invalidates the entries, tags or whole caches that the keys name. Result: none.
 void CacheInvalidate(Invocation& op) {
   if (!MayUseCaches(op)) return;
   op.draft().SetSavepoint();
@@ -86,8 +89,7 @@ void CacheInvalidate(Invocation& op) {
   }
 }
 
-// The value is a CacheEntry.
-// when it expires, when it was sent ─▶
+// The command's value is a CacheEntry. Arguments: expiry time, send time. Result: none.
 void CacheSet(Invocation& op) {
   const KeyRef key = op.Locate();
   if (!MayUseCaches(op) || !EntryToStore(op)) return;
@@ -95,10 +97,11 @@ void CacheSet(Invocation& op) {
   LeaveMark(op, key);
 }
 
-// Stores a loaded value, unless the key was invalidated since the load began, or has a value of a
-// later load. The caller has checked the load's epoch. The marks of tags and of the cache are
-// left to the readers, which must compare them in any case. A second key is a claim, which ends.
-// when it expires, when it was sent ─▶ whether it was stored
+// Stores a loaded value, unless the key was invalidated since the load began, or holds the value of
+// a later load. The caller has checked the load's epoch. The marks of tags and of the cache are not
+// checked here, because readers must check them anyway. An optional second key names a claim (see
+// CacheClaim), which is released.
+// Arguments: expiry time, send time. Result: whether the value was stored.
 void CacheFill(Invocation& op) {
   const KeyRef key = op.Locate();
   const KeyRef claim = op.Locate(1);
@@ -114,8 +117,8 @@ void CacheFill(Invocation& op) {
   CacheEntry present;
   const bool invalidated = MarkOfKey(op, key) > fill->position;
   const KeyState cell = op.Peek(key);
-  // Of two loads that began at one position and overlap, the first to arrive stays. The other may
-  // have hung for long.
+  // If two overlapping loads began at the same position, the first to arrive wins. The other load
+  // may have hung for a long time.
   const bool superseded = present.DecodeHeader(cell) &&
                           (present.position > fill->position ||
                            (present.position == fill->position && cell.version > fill->position));
@@ -124,11 +127,11 @@ void CacheFill(Invocation& op) {
   if (op.key_count() > 1 && op.Peek(claim).exists) op.Delete(claim);
 }
 
-// For CacheOptions::once_per_group. The keys are the claim and its entry. A claim is refused while
-// another owner has one, and if the entry has changed since the caller looked. An invalidation of
-// the key voids older claims.
-// owner, the caller's log index, how long it lasts (0: it ends), whether the owner must have it
-// already ─▶ whether the owner has it
+// Takes, renews or releases a claim: the right to load an entry under CacheOptions::once_per_group.
+// A claim is refused while another owner holds it, or if the entry has changed since the caller
+// read it. An invalidation of the key voids older claims.
+// Keys: the claim, then its entry. Arguments: owner, the caller's log index, duration (0 releases
+// the claim), whether this is a renewal. Result: whether the owner now holds the claim.
 void CacheClaim(Invocation& op) {
   const uint64_t owner = op.in.Unsigned(), seen = op.in.Unsigned();
   const int64_t length_ms = std::min(op.in.Integer(), kDurationMsMax);
@@ -153,9 +156,10 @@ void CacheClaim(Invocation& op) {
   }
 }
 
-// A Set or an invalidation that depends on the present entry. The keys are the entry and its cache.
-// An entry counts as present while it has a fresh value. The command's value is that for kAdd.
-// CacheUpdateKind, the increment or the time to live ─▶ whether it was present, the new number
+// A Set or an invalidation that depends on the present entry. An entry counts as present while it
+// has a fresh value. For kAdd, the command's value is the value to store.
+// Keys: the entry, then its cache. Arguments: CacheUpdateKind, the increment or the time to live.
+// Result: whether the entry was present, the new number.
 void CacheUpdateEntry(Invocation& op) {
   using enum CacheUpdateKind;
   const int64_t code = op.in.Integer(), number = op.in.Integer();
@@ -170,7 +174,8 @@ void CacheUpdateEntry(Invocation& op) {
   const auto value = entry.DecodeHeader(op.Peek(key));
   const bool is_present = value && entry.kind == CacheEntry::Kind::kValue &&
                           op.now() < entry.fresh_until && MarkOfKey(op, cache) <= entry.position;
-  // The marks of its tags are not locked.
+  // Refuse an entry with tags. Whether a tag was invalidated cannot be checked here, because the
+  // buckets with the tags' marks are not locked.
   if (is_present && !entry.tags.empty())
     op.Fail(absl::InvalidArgumentError("an entry with tags can only be set or invalidated"));
   int64_t sum = 0;

@@ -1,10 +1,12 @@
-// The rules of a lock (vigil/recipes/lock.h). A lock has two strings:
+// The rules of a lock (vigil/recipes/lock.h). A lock is stored in two strings:
 //
-//   key 0   the LockState, and the line of waiters
-//   key 1   the *grant*, a random number of the call that took the lock. Its version is the token
+//   key 0   the LockState, and the wait queue
+//   key 1   the *grant*, a random number chosen by the call that took the lock.
+//           The version of this key is the fencing token.
 //
-// The wall clock only takes silent waiters out of the line. A holder loses the lock when
-// somebody names a heartbeat that has stood for a whole ttl (vigil/recipes/README.md).
+// The wall clock is used only to drop unresponsive waiters from the queue. A holder loses the lock
+// when a caller reports a *stale beat*: a value of LockState::beat that the caller has seen
+// unchanged for a whole ttl (vigil/recipes/README.md).
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
@@ -18,9 +20,11 @@
 namespace vigil::engine {
 namespace {
 
-// Each step reads the whole line. Further waiters get their places as it shortens.
+// The maximum length of the wait queue, because each operation reads all of it. Further waiters
+// join as the queue shortens.
 constexpr size_t kLineMax = 1024;
-// The first member of a lock. It must stay below 24, whose byte is the digit '0'.
+// The format number, which is the first field of a stored lock. It must stay below 24, which is
+// encoded as the digit '0' (see IsBlank).
 constexpr int kLockFormat = 1;
 
 // Whether the lock has no state. Version 0.2 stored a text that begins with the ttl, such as
@@ -31,13 +35,13 @@ bool IsBlank(const KeyState& lock) {
 
 int64_t Bounded(int64_t ms) { return std::clamp<int64_t>(ms, 0, kDurationMsMax); }
 
-// When somebody last wrote, and how long that counts.
+// When a holder or a waiter last wrote, and for how long that write keeps it alive.
 struct Heartbeat {
   static auto Members(auto& self) { return std::tie(self.caller, self.ttl_ms, self.at_ms); }
-  // A clock that was set back must not keep the dead alive.
+  // Uses the absolute value, so that setting the clock back does not keep dead waiters alive.
   int64_t AgeAt(WallTime now) const { return std::abs(now.ms - Bounded(at_ms)); }
 
-  uint64_t caller = 0;  // one call of Acquire; 0: nobody
+  uint64_t caller = 0;  // Identifies one call of Acquire. 0 means nobody.
   int64_t ttl_ms = 0;
   int64_t at_ms = 0;
 };
@@ -46,13 +50,14 @@ struct LockState {
   static auto Members(auto& self) { return std::tie(self.holder, self.beat, self.name); }
 
   Heartbeat holder = {};
-  uint64_t beat = 0;  // changes with each renewal, and never returns; 0: the lock is free
+  uint64_t beat = 0;  // Changes with each renewal, and never repeats. 0 if the lock is free.
   std::string name = {};
 };
 
 class OpenLock {
  public:
-  // An unknown format fails the rule. Without `may_fail`, it reads as a lock that nobody holds.
+  // Reads the lock. An unknown format fails the rule or, if `may_fail` is false, reads as a free
+  // lock.
   explicit OpenLock(Invocation& op, bool may_fail = true)
       : op_(op), key_(op.Locate(0)), owner_(op.Locate(1)) {
     const KeyState stored = op.PeekString(key_).value_or(KeyState{});
@@ -60,7 +65,7 @@ class OpenLock {
     if (TupleReader in(stored.value); in.Integer() == kLockFormat) {
       in.Read(state);
       in.Read(line);
-      if (in.read_all()) return;  // or Save() would drop the rest
+      if (in.read_all()) return;  // Extra fields mean an unknown format: Save() would drop them.
     }
     state = {};
     if (may_fail) op.FailAsUnknownFormat("this lock");
@@ -70,7 +75,8 @@ class OpenLock {
   KeyState owner() const { return op_.Peek(owner_); }
   bool WasGranted(uint64_t grant) const { return held() && owner().value == std::to_string(grant); }
 
-  // A waiter writes five times in a ttl. So the next one notices this within the ttl.
+  // Drops waiters that have not written for 4/5 of their ttl. A live waiter writes five times per
+  // ttl, so the next waiter notices a dead one within one ttl.
   void DropSilentWaiters(uint64_t except) {
     std::erase_if(line, [&](const Heartbeat& waiter) {
       return waiter.caller != except && waiter.AgeAt(op_.now()) > Bounded(waiter.ttl_ms) * 4 / 5;
@@ -91,14 +97,14 @@ class OpenLock {
   void Save() {
     const KeyState stored = op_.Peek(key_);
     if (!held() && line.empty()) return stored.exists ? op_.Delete(key_) : void();
-    // Waiters that have all died leave nothing behind.
+    // A free lock expires with its waiters, so that no key is left if they all die.
     WallTime expires_at;
     for (size_t i = 0; i < line.size() && !held(); ++i)
       expires_at = std::max(expires_at, {op_.now().ms + Bounded(line[i].ttl_ms)});
     const std::string bytes = TupleOf(kLockFormat, state, line);
     if (bytes == stored.value) return;
     if (!stored.exists) return op_.Set(key_, bytes, expires_at);
-    // A step changes few places of a long line, and the log gets only those.
+    // An operation changes little of a long wait queue, so log only the difference.
     op_.Fail(op_.limits().CheckValue(bytes.size()));
     if (op_.MayWrite()) op_.draft().Rewrite(key_, bytes, expires_at);
   }
@@ -112,9 +118,9 @@ class OpenLock {
   const KeyRef owner_;
 };
 
-// Takes the lock, or else takes or keeps a place in the line.
-// caller, ttl, grant, whether it waits, a heartbeat that has stood for its ttl, name
-// ─▶ whether it was taken, the holder's heartbeat, its ttl, its age
+// Takes the lock, or else joins or stays in the wait queue.
+// Arguments: caller, ttl, grant, whether to wait, a stale beat, the holder's name.
+// Result: whether the lock was taken; the holder's beat, ttl and heartbeat age.
 void LockAcquire(Invocation& op) {
   const Heartbeat self{std::max<uint64_t>(op.in.Unsigned(), 1), op.in.Integer(), op.now().ms};
   const uint64_t grant = op.in.Unsigned();
@@ -123,7 +129,8 @@ void LockAcquire(Invocation& op) {
   OpenLock lock(op);
   if (op.in.Unsigned() == lock.state.beat) lock.Free();
   lock.DropSilentWaiters(self.caller);
-  // It is the holder already if an answer was lost.
+  // Grant a free lock if nobody waits ahead of the caller. Also grant it again to its holder, which
+  // may be retrying because an earlier answer was lost.
   const bool takes = lock.held() ? lock.state.holder.caller == self.caller
                                  : lock.line.empty() || lock.line[0].caller == self.caller;
   const auto place = std::ranges::find(lock.line, self.caller, &Heartbeat::caller);
@@ -141,7 +148,8 @@ void LockAcquire(Invocation& op) {
   op.out.Add(takes, lock.state.beat, holder.ttl_ms, holder.AgeAt(op.now()));
 }
 
-// It must not fail a batch, which has the renewals of other leases. grant ─▶ whether it still holds
+// Renews the lock. It must not fail a batch, which also holds the renewals of other leases.
+// Arguments: grant. Result: whether that grant still holds the lock.
 void LockRenew(Invocation& op) {
   OpenLock lock(op, /*may_fail=*/!op.in_batch());
   const bool holds = lock.WasGranted(op.in.Unsigned());
@@ -152,7 +160,8 @@ void LockRenew(Invocation& op) {
   lock.Save();
 }
 
-// Gives up the lock, or the place in its line. caller, grant ─▶ whether it still held
+// Releases the lock, or leaves its wait queue.
+// Arguments: caller, grant. Result: whether that grant still held the lock.
 void LockRelease(Invocation& op) {
   const uint64_t caller = op.in.Unsigned();
   op.draft().SetSavepoint();
@@ -164,7 +173,8 @@ void LockRelease(Invocation& op) {
   lock.Save();
 }
 
-// For the LockReaper. a heartbeat that has stood for its ttl ─▶ the holder's heartbeat, its ttl
+// Frees a lock whose holder has stopped renewing it. Called by the LockReaper.
+// Arguments: a stale beat. Result: the holder's beat and ttl.
 void LockReap(Invocation& op) {
   op.draft().SetSavepoint();
   OpenLock lock(op);
@@ -176,8 +186,9 @@ void LockReap(Invocation& op) {
   op.out.Add(lock.state.beat, Bounded(lock.state.holder.ttl_ms));
 }
 
-// A node with waiters asks this at each change, so it reads only the first of the line.
-// caller, or nothing for any ─▶ the caller; nothing unless it may take the lock
+// Checks whose turn it is. A node with waiters runs this at each change, so it decodes only the
+// first waiter. Arguments: a caller, or nothing to match any caller. Result: the first waiter if it
+// matches and the lock is free, and otherwise nothing.
 void LockTurn(Invocation& op) {
   const KeyState stored = op.PeekString(op.Locate()).value_or(KeyState{});
   if (IsBlank(stored)) return;
@@ -188,7 +199,7 @@ void LockTurn(Invocation& op) {
   if (op.in.done() || op.in.Unsigned() == first) op.out.Add(first);
 }
 
-// ─▶ as vigil::LockStatus
+// Result: the fields of vigil::LockStatus.
 void LockDescribe(Invocation& op) {
   OpenLock lock(op);
   lock.DropSilentWaiters(0);

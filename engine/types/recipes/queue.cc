@@ -5,11 +5,11 @@
 //              └───────────────────┴─│───────────────┤
 //                                    └─ redrive ── dead ◀─ after the last attempt
 //
-// A push whose id is running replaces the data, of which the worker has a copy. However that
-// attempt ends, the job then starts over, as if it were pushed at that moment.
+// Pushing the id of a running job replaces the job's data; the worker keeps its own copy. When that
+// attempt ends, with any outcome, the job starts over as if it had just been pushed.
 //
-// A queue is a hash from the id of a job to its data. Its metadata, the last sequence
-// number, tell it from other hashes. Tree 1 has
+// A queue is a hash from the id of a job to its data. Unlike other hashes it has metadata, which
+// hold the last sequence number. Tree 1 is the index:
 //
 //   'j' id                        ─▶ the JobState
 //   'r' priority sequence id      ─▶ since when it is ready
@@ -20,8 +20,8 @@
 // Only the timer compares times, and it runs on the master. So whether there is a job to
 // pop does not depend on the clock of the node that asks.
 //
-// Nothing here has a number for its format. A later version's is known by another stage, or by
-// more members in a JobState or in the metadata.
+// The stored data have no format number. A later version's format is recognised by an unknown
+// stage, or by extra fields in a JobState or in the metadata.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -48,15 +48,15 @@ bool IsKnown(Stage stage) {
   return false;
 }
 
-// Two rules only leave alone what they cannot read. The timer has other jobs to move, and a batch
-// of renewals has other leases.
+// Fails the rule because of an unknown format. Two rules skip such data instead: the timer has
+// other jobs to move, and a batch of renewals has other leases to renew.
 void RefuseFormat(Invocation& op, std::string_view what) {
   const std::string_view rule = op.rule().name;
   if (rule != kTimerRule && !(rule == "queue.extend" && op.in_batch()))
     op.FailAsUnknownFormat(what);
 }
 
-// The start of a key of the index.
+// The part of an index key that precedes the job's id.
 struct JobPlace {
   static constexpr size_t kBytes = 17;
   static JobPlace In(std::string_view key) {
@@ -74,7 +74,7 @@ struct JobPlace {
   uint64_t minor = 0;
 };
 
-// The options of a push, until the job starts over with them.
+// The options of a push. They are kept until the job starts over with them.
 struct Rerun {
   static auto Members(auto& self) { return std::tie(self.priority, self.delay_ms); }
 
@@ -91,10 +91,10 @@ struct JobState {
   std::string id;
   JobPlace place = {};
   int8_t priority = 0;
-  uint32_t attempts = 0;      // that have begun
-  uint32_t max_attempts = 0;  // of the worker that began the last one
-  std::string error = {};     // why the last one failed
-  // Last, because a job that was stored before version 0.4 lacks it.
+  uint32_t attempts = 0;      // The number of attempts that have begun.
+  uint32_t max_attempts = 0;  // The limit set by the worker of the last attempt.
+  std::string error = {};     // Why the last attempt failed.
+  // This field is stored last, because a job from before version 0.4 lacks it.
   std::optional<Rerun> rerun = {};
 };
 
@@ -114,15 +114,15 @@ class Jobs {
 
   uint64_t RankOf(const JobPlace& place) const { return index_.LowerBound(place.KeyOf()); }
   uint64_t Count(Stage stage) const { return RankOf({Stage(stage + 1)}) - RankOf({stage}); }
-  // Fails the rule if a job has an unknown stage, or if the timer cannot get past one. Or else the
-  // queue would seem to have fewer jobs than it has.
+  // Fails the rule if a job has an unknown stage, or if an unreadable job blocks the timer.
+  // Otherwise the queue would seem to have fewer jobs than it has.
   void CheckAllAreSeen() const {
     if (Count(kReady) + Count(kRunning) + Count(kDelayed) + Count(kDead) != data_.size())
       RefuseFormat(op_, "a job of this queue");
     First(kRunning);
     First(kDelayed);
   }
-  // The first entry of the index from `place` on, if it is of that stage.
+  // Returns the index entry that is `skip` entries after `place`, if it has the same stage.
   std::optional<Element> From(const JobPlace& place, uint64_t skip = 0) const {
     const Element entry = index_.At(RankOf(place) + skip);
     return entry.key.starts_with(place.stage) ? std::optional(entry) : std::nullopt;
@@ -141,7 +141,7 @@ class Jobs {
     RefuseFormat(op_, "a job of this queue");
     return std::nullopt;
   }
-  // The job, if the attempt with this token is running. Without an id, any job.
+  // Returns the job if its running attempt has `token`. An empty `id` searches all running jobs.
   std::optional<JobState> FindAttempt(std::string_view id, uint64_t token) const {
     const auto runs = [&](const JobPlace& place) {
       return place.stage == kRunning && place.minor == token;
@@ -155,7 +155,7 @@ class Jobs {
     const std::optional<JobState> job = Find(id);
     return job && runs(job->place) ? job : std::nullopt;
   }
-  // As vigil::Job.
+  // Adds the fields of vigil::Job to the result.
   void Describe(const JobState& job) const {
     op_.out.Add(data_.Find(job.id).value_or(""), job.id, job.attempts, job.error);
   }
@@ -170,7 +170,7 @@ class Jobs {
       StartOver(job);
     }
   }
-  // REQUIRES: it has a rerun.
+  // REQUIRES: job.rerun is set.
   void StartOver(JobState& job) {
     const Rerun push = *job.rerun;
     job = {job.id, job.place, push.priority};
@@ -192,7 +192,8 @@ class Jobs {
     job.place = to;
     index_.Put(to.KeyOf(job.id), to.stage == kReady ? TupleOf(now()) : "");
     index_.Put('j' + job.id, TupleOf(job));
-    // As for the pending entries of a stream. So a failover that drops this tells of it.
+    // Report the move like a change to a stream's pending entries, so that the application is
+    // notified if a failover drops this write.
     hash_.Report({.kind = ElementChange::Kind::kGroup, .name = job.id});
   }
   void Remove(const JobState& job) {
@@ -202,7 +203,7 @@ class Jobs {
     hash_.Report({.kind = ElementChange::Kind::kRemove, .name = job.id});
   }
 
-  // When the first job of a stage that ends by itself does so; zero: there is none.
+  // Returns the earliest deadline among the jobs of `stage` (kRunning or kDelayed), or 0 if none.
   uint64_t EndOf(Stage stage) const {
     const std::optional<Element> first = From({stage});
     return first ? JobPlace::In(first->key).major : 0;
@@ -212,9 +213,9 @@ class Jobs {
     const uint64_t due = lease && delay ? std::min(lease, delay) : lease + delay;
     hash_.set_due({static_cast<int64_t>(due)});
   }
-  // How many jobs a short turn and one record allow to move.
+  // Returns how many jobs can be moved within a short time slice and one record.
   size_t TurnMax() const {
-    constexpr size_t kPagesPerJob = 9;  // as for the field of a hash (fields.cc)
+    constexpr size_t kPagesPerJob = 9;  // The same bound as for a field of a hash (fields.cc).
     const WriteLimits& limits = op_.limits();
     return 1 + std::min<size_t>(1 << 20, limits.entry_bytes_max / 2) /
                    (kPagesPerJob * (limits.page_bytes_max + 256));
@@ -246,7 +247,8 @@ void OnQueue(Invocation& op) {
   if (op.rule().has(Rule::kWrites)) jobs.SetTimer();
 }
 
-// Reads an *attempt*: the job's id, and the token. Fails the rule if that is over.
+// Reads a job's id and an attempt's token, and returns the job. Fails the rule if that attempt is
+// over.
 std::optional<JobState> ReadAttempt(Invocation& op, const Jobs& jobs) {
   const std::string_view id = op.in.String();
   std::optional<JobState> job = jobs.FindAttempt(id, op.in.Unsigned());
@@ -255,7 +257,8 @@ std::optional<JobState> ReadAttempt(Invocation& op, const Jobs& jobs) {
   return job;
 }
 
-// The value is the data. id, priority, delay ─▶ whether it was added: not if such a job waits
+// The command's value is the job's data. Arguments: id, priority, delay.
+// Result: whether the job was added, which is false if a job with this id is ready or delayed.
 void QueuePush(Invocation& op, Jobs& jobs) {
   const std::string_view id = op.in.String();
   op.Fail(op.limits().CheckKey(id));
@@ -267,7 +270,7 @@ void QueuePush(Invocation& op, Jobs& jobs) {
   jobs.Add(*job, op.value(), op.in.Read<Rerun>());
 }
 
-// token, lease, max_attempts ─▶ the job
+// Arguments: token, lease duration, max_attempts. Result: the job.
 void QueuePop(Invocation& op, Jobs& jobs) {
   std::optional<JobState> job = jobs.First(kReady);
   if (!job) return jobs.CheckAllAreSeen();
@@ -279,7 +282,7 @@ void QueuePop(Invocation& op, Jobs& jobs) {
   jobs.Describe(*job);
 }
 
-// attempt ─▶
+// Arguments: id, token. Result: none.
 void QueueDone(Invocation& op, Jobs& jobs) {
   std::optional<JobState> job = ReadAttempt(op, jobs);
   if (job) {
@@ -291,14 +294,14 @@ void QueueDone(Invocation& op, Jobs& jobs) {
   }
 }
 
-// attempt, error, delay ─▶
+// Arguments: id, token, error, delay. Result: none.
 void QueueRetry(Invocation& op, Jobs& jobs) {
   std::optional<JobState> job = ReadAttempt(op, jobs);
   const std::string_view error = op.in.String();
   if (job) jobs.Fail(*job, error, op.in.Integer());
 }
 
-// attempt ─▶
+// Requeues a job without counting the attempt. Arguments: id, token. Result: none.
 void QueueGiveBack(Invocation& op, Jobs& jobs) {
   std::optional<JobState> job = ReadAttempt(op, jobs);
   if (!job) return;
@@ -307,7 +310,8 @@ void QueueGiveBack(Invocation& op, Jobs& jobs) {
   jobs.Enqueue(*job, 0);
 }
 
-// It does not fail, because it shares a batch with others. attempt, lease ─▶ whether it runs
+// Extends a lease. An attempt that has ended is not an error, because the batch has other renewals.
+// Arguments: id, token, lease duration. Result: whether the attempt is still running.
 void QueueExtend(Invocation& op, Jobs& jobs) {
   const std::string_view id = op.in.String();
   std::optional<JobState> job = jobs.FindAttempt(id, op.in.Unsigned());
@@ -315,7 +319,7 @@ void QueueExtend(Invocation& op, Jobs& jobs) {
   op.out.Add(job.has_value());
 }
 
-// id ─▶ true, which version 0.4 expects
+// Arguments: id. Result: always true, which version 0.4 expects.
 void QueueCancel(Invocation& op, Jobs& jobs) {
   const std::optional<JobState> job = jobs.Find(op.in.String());
   if (!job) return op.Fail(absl::NotFoundError("the queue has no such job"));
@@ -323,8 +327,8 @@ void QueueCancel(Invocation& op, Jobs& jobs) {
   op.out.Add(true);
 }
 
-// Some dead letters are queued again, or removed. remove, at most how many, optional id
-// ─▶ how many, how many are left
+// Requeues or removes dead letters. Arguments: whether to remove them, maximum count, optional id.
+// Result: the number handled, the number of dead letters left.
 void QueueRedrive(Invocation& op, Jobs& jobs) {
   const bool removes = op.in.Bool();
   const uint64_t most = std::min<uint64_t>(op.in.Unsigned(), jobs.TurnMax());
@@ -343,7 +347,7 @@ void QueueRedrive(Invocation& op, Jobs& jobs) {
   op.out.Add(count, jobs.Count(kDead));
 }
 
-// at most how many, how many to skip ─▶ list of jobs, the oldest first
+// Arguments: maximum count, number to skip. Result: list of jobs, the oldest first.
 void QueueDeadLetters(Invocation& op, Jobs& jobs) {
   uint64_t count = op.in.Unsigned();
   const uint64_t all = jobs.Count(kDead);
@@ -353,11 +357,11 @@ void QueueDeadLetters(Invocation& op, Jobs& jobs) {
   }
 }
 
-// ─▶ as vigil::QueueStatus
+// Result: the fields of vigil::QueueStatus.
 void QueueCount(Invocation& op, Jobs& jobs) {
   jobs.CheckAllAreSeen();
   uint64_t oldest = jobs.now();
-  for (auto first = jobs.From({kReady}); first;  // of each priority
+  for (auto first = jobs.From({kReady}); first;  // The first ready job of each priority.
        first = jobs.From({kReady, JobPlace::In(first->key).major + 1}))
     oldest = std::min(oldest, TupleReader(first->value).Unsigned());
   op.out.Add(jobs.Count(kReady), jobs.Count(kRunning), jobs.Count(kDelayed), jobs.Count(kDead),
@@ -379,7 +383,7 @@ void QueueTimer(Invocation&, Jobs& jobs) {
   }
 }
 
-// Only a push is refused in a store that is full.
+// The flags of all writes except a push. They are allowed at max_memory, so that a queue can drain.
 constexpr int kMovesJob = Rule::kWrites | Rule::kDrains;
 constexpr Rule kQueueRules[] = {
     {"queue.push", "sii", Rule::kWrites | Rule::kOnMaster, OnQueue<QueuePush>},

@@ -10,15 +10,15 @@ namespace vigil::engine {
 namespace {
 
 // The key is a counter that expires with its window.
-// cost, limit, window ─▶ whether there was room for the counter, whether the call is allowed,
-// the count, the rest of the window
+// Arguments: cost, limit, window length. Result: whether there was memory for the counter, whether
+// the call is allowed, the count, the time left in the window.
 void RateTake(Invocation& op) {
   const uint64_t cost = op.in.Unsigned(), limit = op.in.Unsigned();
   const int64_t window_ms = std::clamp<int64_t>(op.in.Integer(), 1, kDurationMsMax);
   const KeyRef key = op.Locate();
   const std::optional<KeyState> counter = op.PeekString(key);
   if (!counter || !op.ok()) return;
-  // Nothing evicts counters. So they may take a quarter of the memory, in each shard.
+  // Counters are never evicted, so they are limited to a quarter of each shard's share of memory.
   const size_t share = op.workspace().max_memory() / 4 / op.workspace().locks().data().shards();
   if (!counter->exists && share != 0 && key.stored.shard->recipe_keys().counter_bytes >= share)
     return op.out.Add(false);

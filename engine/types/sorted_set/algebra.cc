@@ -30,10 +30,10 @@ struct ScoredOperand {
   double weight = 1;
 };
 
-// Its arguments are: operation, list of weights, aggregate.
+// A union, intersection or difference. Reads the arguments: operation, list of weights, aggregate.
 class ScoredCombination {
  public:
-  // Of the keys from `first` on. If the rule has failed, it has no operands.
+  // The operands are the keys from index `first` on. If the rule fails, there are no operands.
   ScoredCombination(Invocation& op, size_t first) : operation_(op.in.Integer()) {
     std::vector<double> weights;
     while (op.in.More()) weights.push_back(op.in.Real());
@@ -52,11 +52,12 @@ class ScoredCombination {
       operands_.clear();
       return;
     }
-    // An intersection walks the smallest. A union gets the rounding errors of Redis.
+    // Sort by size. An intersection then iterates over the smallest set, and a union adds scores in
+    // Redis' order, which gives the same rounding errors.
     if (operation_ != kDifference) std::ranges::stable_sort(operands_, {}, &ScoredOperand::size);
   }
 
-  // In no order.
+  // Visits the entries of the result in unspecified order.
   void Visit(SortedSet::Visitor visit) const {
     if (!operands_.empty()) {
       if (operation_ == kUnion) {
@@ -78,7 +79,7 @@ class ScoredCombination {
   }
 
  private:
-  // As in vigil/types/sorted_set.h.
+  // These numbers match the enums in vigil/types/sorted_set.h.
   enum Operation : int64_t { kUnion = 0, kIntersection = 1, kDifference = 2 };
   enum Aggregate : int64_t { kSum = 0, kMin = 1, kMax = 2 };
 
@@ -93,7 +94,7 @@ class ScoredCombination {
 
   void Unite(SortedSet::Visitor visit) const {
     std::unordered_map<std::string_view, size_t, SeededHash> places;
-    // In the order of their first occurrence, so that the record does not depend on the seed.
+    // Keep the order of first occurrence, so that the record does not depend on the hash seed.
     std::vector<SortedSet::Entry> united;
     for (const ScoredOperand& operand : operands_) {
       operand.Visit([&](const SortedSet::Entry& entry) {
@@ -113,7 +114,8 @@ class ScoredCombination {
     }
   }
 
-  // The members of the first operand that are in all others, or in none.
+  // Visits the members of the first operand that are in all others (intersection) or in none
+  // (difference).
   void Filter(SortedSet::Visitor visit) const {
     operands_[0].Visit([&](const SortedSet::Entry& entry) {
       double score = Defined(entry.score * operands_[0].weight);
@@ -131,14 +133,15 @@ class ScoredCombination {
   std::vector<ScoredOperand> operands_;
 };
 
-// combination ─▶ list of (member, score)
+// Arguments: a ScoredCombination. Result: list of (member, score).
 void SortedSetCombine(Invocation& op) {
   for (const SortedSet::Entry& entry : ScoredCombination(op, 0).Sorted())
     op.out.Item(entry.member, entry.score);
   op.out.End();
 }
 
-// combination of the other keys ─▶ the size of the first key
+// Stores the combination of the other keys in the first key.
+// Arguments: a ScoredCombination. Result: the size of the stored set.
 void SortedSetStoreCombined(Invocation& op) {
   if (op.key_count() == 1)
     return op.Fail(absl::InvalidArgumentError("at least one source is needed"));
@@ -147,7 +150,7 @@ void SortedSetStoreCombined(Invocation& op) {
   op.out.Add(result.size());
 }
 
-// limit (0: none), combination ─▶ its size, up to the limit
+// Arguments: limit (0 for none), a ScoredCombination. Result: its size, capped at the limit.
 void SortedSetCountCombined(Invocation& op) {
   const uint64_t limit = op.in.Unsigned();
   uint64_t count = 0;

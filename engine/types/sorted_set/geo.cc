@@ -1,5 +1,5 @@
-// The rules of places: sorted sets whose scores are geohashes. A point is a longitude and a
-// latitude; a query is a vigil::GeoQuery.
+// The rules of geospatial indexes: sorted sets whose scores are geohashes. A point is a longitude
+// and a latitude. A query is a vigil::GeoQuery.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -13,7 +13,7 @@
 namespace vigil::engine {
 namespace {
 
-// These return nullopt if the rule has failed.
+// GeoRefuse and the GeoTake functions return nullopt after failing the rule.
 std::nullopt_t GeoRefuse(Invocation& op, const std::string& why) {
   op.Fail(absl::InvalidArgumentError(why));
   return std::nullopt;
@@ -58,7 +58,8 @@ struct GeoHit {
 
 // Runs the query on the key `i`.
 std::vector<GeoHit> GeoFind(Invocation& op, size_t i) {
-  enum Order : int64_t { kNearestFirst = 0, kFarthestFirst = 1, kUnsorted = 2 };  // vigil::GeoOrder
+  // Mirrors vigil::GeoOrder.
+  enum Order : int64_t { kNearestFirst = 0, kFarthestFirst = 1, kUnsorted = 2 };
   const auto set = SortedSet::Open(op, i);
   const double unit = op.in.Real();
   const auto area = set ? GeoTakeArea(op, *set, unit) : std::nullopt;
@@ -86,7 +87,8 @@ std::vector<GeoHit> GeoFind(Invocation& op, size_t i) {
   return hits;
 }
 
-// when, list of (member, point) ─▶ how many are new, how many have moved
+// Arguments: ScoreUpdate::When, list of (member, point).
+// Result: the number of members added, the number moved.
 void GeoAdd(Invocation& op, SortedSet& set) {
   ScoreUpdate update{.when = op.in.Integer()};
   while (op.in.More()) {
@@ -98,7 +100,7 @@ void GeoAdd(Invocation& op, SortedSet& set) {
   op.out.Add(update.added, update.updated);
 }
 
-// as_text, list of members ─▶ list of optional points, or geohashes
+// Arguments: as_text, list of members. Result: list of optional points, or of geohashes if as_text.
 void GeoPositions(Invocation& op, SortedSet& set) {
   const bool as_text = op.in.Bool();
   while (op.in.More()) {
@@ -115,7 +117,7 @@ void GeoPositions(Invocation& op, SortedSet& set) {
   op.out.End();
 }
 
-// member, member ─▶ optional meters
+// Arguments: two members. Result: their distance in meters, if both exist.
 void GeoDistance(Invocation& op, SortedSet& set) {
   const std::optional<double> from = set.Score(op.in.String());
   const std::optional<double> to = set.Score(op.in.String());
@@ -123,7 +125,7 @@ void GeoDistance(Invocation& op, SortedSet& set) {
   if (from && to) op.out.Add(Coordinates::Of(*from).MetersTo(Coordinates::Of(*to)));
 }
 
-// query ─▶ list of (member, distance, point, score)
+// Arguments: query. Result: list of (member, distance, point, score).
 void GeoSearch(Invocation& op) {
   for (const auto& [distance, entry] : GeoFind(op, 0)) {
     const Coordinates point = Coordinates::Of(entry.score);
@@ -132,7 +134,8 @@ void GeoSearch(Invocation& op) {
   op.out.End();
 }
 
-// whether distances become the scores, query on the second key ─▶ the size of the first
+// Searches the second key, and stores the hits in the first key.
+// Arguments: whether to store distances as scores, query. Result: the number of hits.
 void GeoStoreSearch(Invocation& op) {
   const bool distances = op.in.Bool();
   SortedSet result = SortedSet::Replace(op);

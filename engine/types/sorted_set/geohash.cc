@@ -10,12 +10,13 @@ namespace {
 
 constexpr int kGeoLevels = 26;
 constexpr double kLongitudeMax = 180;
-constexpr double kLatitudeMax = 85.05112878;  // of Web Mercator, EPSG:3857
+constexpr double kLatitudeMax = 85.05112878;  // The limit of Web Mercator, EPSG:3857.
 constexpr double kEarthRadiusMeters = 6372797.560856;
 constexpr double kHalfEquatorMeters = 20037726.37;
 constexpr double kDegree = std::numbers::pi / 180;
 
-// Which of the 2^level parts of [-max, max) has `degrees`; beyond the map, the count goes on.
+// Divides [-max, max) into 2^level parts, and returns the index of the part that contains
+// `degrees`. The index is not clamped if `degrees` is outside that range.
 int64_t UnboundedPart(double degrees, double max, int level) {
   return static_cast<int64_t>(std::floor(std::ldexp((degrees + max) / (2 * max), level)));
 }
@@ -29,7 +30,7 @@ double MiddleOf(double part, double max) {
   return std::min((edge(part) + edge(part + 1)) / 2, max);
 }
 
-// Of the low `level` bits, so columns wrap around the earth.
+// Interleaves only the low `level` bits of `column` and `row`, so columns wrap around the earth.
 int64_t Interleave(int64_t column, int64_t row, int level = kGeoLevels) {
   int64_t bits = 0;
   while (level-- > 0) bits = bits << 2 | (column >> level & 1) << 1 | (row >> level & 1);
@@ -42,8 +43,8 @@ uint32_t EvenBits(uint64_t bits) {
   return even;
 }
 
-// A cell of this level is two to four times as wide as `meters` at the equator. Redis begins
-// with the same, so that unsorted results mostly have its order.
+// Returns the level whose cells are two to four times as wide as `meters` at the equator. Redis
+// starts at the same level, so unsorted results mostly come in Redis' order.
 int LevelFor(double meters) {
   int level = 1;
   while (level < kGeoLevels && std::ldexp(meters, level + 1) < kHalfEquatorMeters) ++level;
@@ -89,7 +90,8 @@ std::vector<std::pair<double, double>> GeoArea::Cells() const {
   const auto angle = [](double meters) {
     return std::min(meters / kEarthRadiusMeters, std::numbers::pi);
   };
-  // How many degrees the area reaches. Those of longitude are shortest nearest to a pole.
+  // Compute the extent of the area in degrees. A degree of longitude is shortest at the edge
+  // nearest to a pole, so measure the width there.
   const double up = angle(half_height) / kDegree;
   const double polar = std::min(std::abs(center.latitude) + up, kLatitudeMax);
   const double sine = std::sin(angle(half_width) / 2) / std::cos(polar * kDegree);

@@ -15,15 +15,15 @@
 
 namespace vigil::engine {
 
-// In degrees.
+// A point on the earth, in degrees.
 struct Coordinates {
-  // The middle of the smallest cell. Any score is some place.
+  // Returns the center of the smallest cell that `score` encodes. Accepts any score.
   static Coordinates Of(double score);
 
   bool on_map() const;
-  // These two REQUIRE: on_map().
+  // REQUIRES, for Score() and Geohash(): on_map().
   double Score() const;
-  std::string Geohash() const;  // the standard text, whose map includes the poles
+  std::string Geohash() const;  // Returns the standard geohash, whose map includes the poles.
 
   double MetersTo(const Coordinates& other) const;
 
@@ -33,14 +33,14 @@ struct Coordinates {
 
 // A circle or a box. Invariant: the center is on the map, and the lengths are at least 0.
 struct GeoArea {
-  // The ranges of scores, each without its end, of at most nine cells that cover the area.
+  // Returns the half-open score ranges of at most nine cells that cover the area.
   std::vector<std::pair<double, double>> Cells() const;
-  // From the center. nullopt: it is outside.
+  // Returns the distance from the center to `place`, or nullopt if `place` is outside the area.
   std::optional<double> MetersTo(const Coordinates& place) const;
 
   Coordinates center;
   bool is_box;
-  // In meters. Of a circle, both are the radius.
+  // The extent in meters. For a circle, both values are the radius.
   double half_width;
   double half_height;
 };

@@ -12,7 +12,7 @@
 namespace vigil::engine {
 namespace {
 
-// --- Ranges. Each of the first three functions reads a part of one, and narrows `ranks`.
+// --- Ranges. Each NarrowBy function reads one part of a range argument, and narrows `ranks`.
 
 void NarrowByScores(Invocation& op, const SortedSet& set, SortedSet::Ranks& ranks) {
   for (const bool upper : {false, true}) {
@@ -24,7 +24,8 @@ void NarrowByScores(Invocation& op, const SortedSet& set, SortedSet::Ranks& rank
   }
 }
 
-// By bisection, which also works where the scores rise with the members, as it does in Redis.
+// Applies lexicographic bounds (BYLEX) by binary search. As in Redis, this works if all scores are
+// equal, or rise with the members.
 void NarrowByMembers(Invocation& op, const SortedSet& set, SortedSet::Ranks& ranks) {
   for (const bool upper : {false, true}) {
     const bool or_equal = op.in.Bool() != upper;
@@ -73,19 +74,19 @@ void ReturnScoredEntries(Invocation& op, const SortedSet& set, const SortedSet::
 
 // --- Reading
 
-// ─▶ size
+// Result: the number of members.
 void SortedSetSize(Invocation& op, SortedSet& set) { op.out.Add(set.size()); }
 
-// member ─▶ optional score
+// Arguments: member. Result: optional score.
 void SortedSetScore(Invocation& op, SortedSet& set) { op.out.Add(set.Score(op.in.String())); }
 
-// list of members ─▶ list of optional scores
+// Arguments: list of members. Result: list of optional scores.
 void SortedSetScores(Invocation& op, SortedSet& set) {
   while (op.in.More()) op.out.Item(set.Score(op.in.String()));
   op.out.End();
 }
 
-// member, reverse ─▶ optional rank
+// Arguments: member, whether to count from the highest score. Result: optional rank.
 void SortedSetRank(Invocation& op, SortedSet& set) {
   const std::string_view member = op.in.String();
   const std::optional<double> score = set.Score(member);
@@ -95,15 +96,15 @@ void SortedSetRank(Invocation& op, SortedSet& set) {
   op.out.Add(op.in.Bool() ? set.size() - 1 - rank : rank);
 }
 
-// range ─▶ its size
+// Arguments: range. Result: the number of entries in the range.
 void SortedSetCount(Invocation& op, SortedSet& set) { op.out.Add(TakeSortedRange(op, set).size()); }
 
-// range ─▶ list of entries
+// Arguments: range. Result: list of entries.
 void SortedSetRange(Invocation& op, SortedSet& set) {
   ReturnScoredEntries(op, set, TakeSortedRange(op, set));
 }
 
-// sample ─▶ list of entries
+// Arguments: a Sample. Result: list of random entries.
 void SortedSetSample(Invocation& op, SortedSet& set) {
   Sample::Read(op.in).Draw(op, set.size(), [&](uint64_t rank) {
     const SortedSet::Entry entry = set.At(rank);
@@ -113,7 +114,7 @@ void SortedSetSample(Invocation& op, SortedSet& set) {
   op.out.End();
 }
 
-// scan ─▶ list of entries, next cursor
+// Arguments: those of MemberScan. Result: list of entries, next cursor.
 void SortedSetScan(Invocation& op, SortedSet& set) {
   MemberScan scan(op);
   if (!set.index().empty()) {
@@ -130,7 +131,8 @@ void SortedSetScan(Invocation& op, SortedSet& set) {
 
 // --- Writing
 
-// when, only_if, increment, list of entries ─▶ added, updated, optional score of the last
+// Arguments: when, only_if and increment (see ScoreUpdate), list of entries.
+// Result: the number added, the number updated, the optional new score of the last entry.
 void SortedSetAdd(Invocation& op, SortedSet& set) {
   ScoreUpdate update{op.in.Integer(), op.in.Integer(), op.in.Bool()};
   std::optional<double> score;
@@ -141,31 +143,32 @@ void SortedSetAdd(Invocation& op, SortedSet& set) {
   op.out.Add(update.added, update.updated, score);
 }
 
-// delta, member ─▶ score
+// Arguments: delta, member. Result: the new score.
 void SortedSetIncrement(Invocation& op, SortedSet& set) {
   ScoreUpdate update{.increment = true};
   op.out.Add(update.Apply(op, set, {op.in.Real(), op.in.String()}).value_or(0));
 }
 
-// list of members ─▶ how many were there
+// Arguments: list of members. Result: the number of members removed.
 void SortedSetRemove(Invocation& op, SortedSet& set) {
   uint64_t removed = 0;
   while (op.in.More()) removed += set.Erase(op.in.String());
   op.out.Add(removed);
 }
 
-// range ─▶ its size
+// Arguments: range. Result: the number of entries removed.
 void SortedSetRemoveRange(Invocation& op, SortedSet& set) {
   const SortedSet::Ranks ranks = TakeSortedRange(op, set);
   op.out.Add(ranks.size());
   if (ranks.size() == set.size()) {
-    SortedSet::Replace(op);  // by nothing: the pages are freed in the background
+    SortedSet::Replace(op);  // Deletes the key. Its pages are freed in the background.
   } else {
     set.Erase(ranks);
   }
 }
 
-// from the highest, count ─▶ list of entries, the first key that had any
+// Pops from the first key that is not empty. Arguments: whether to pop the highest scores, count.
+// Result: list of entries, the name of that key.
 void SortedSetPop(Invocation& op) {
   const bool highest = op.in.Bool();
   const uint64_t count = op.in.Unsigned();
@@ -181,7 +184,7 @@ void SortedSetPop(Invocation& op) {
   }
 }
 
-// range of the second key ─▶ the size of the first
+// Stores a range of the second key in the first key. Arguments: range. Result: the number stored.
 void SortedSetStoreRange(Invocation& op) {
   const auto source = SortedSet::Open(op, 1);
   if (!source) return;

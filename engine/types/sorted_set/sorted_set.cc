@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kScoreBytes = 8;
 constexpr uint64_t kSignBit = uint64_t{1} << 63;
 
-// Integers in the order of the scores.
+// Maps a score to an integer, such that the integers sort like the scores.
 uint64_t OrdinalOf(double score) {
   const auto bits = std::bit_cast<uint64_t>(score);
   return score < 0 ? ~bits : bits | kSignBit;
@@ -30,7 +30,8 @@ std::string_view MemberIn(std::string_view key) {
   return key.substr(std::min(kScoreBytes, key.size()));
 }
 
-// The index leaves out trailing zero bytes: half of those of most integers.
+// Returns the score in `key` without its trailing zero bytes, for the index. That halves the size
+// of most integer scores.
 std::string_view IndexValueIn(std::string_view key) {
   return key.substr(0, key.find_last_not_of('\0', kScoreBytes - 1) + 1);
 }

@@ -1,9 +1,9 @@
-// SortedSet: a collection as members in the order of their scores, then of their bytes.
+// SortedSet: a view of a collection whose members are ordered by score, and then by their bytes.
 //
-//   tree 0, the order   score · member ─▶ nothing   a score is 8 bytes that sort as it does
+//   tree 0, the order   score · member ─▶ nothing   the score is 8 order-preserving bytes
 //   tree 1, the index   member ─▶ score             empty until tree 0 outgrows one page
 //
-// It reports its changes. A score is never NaN, and -0 is stored as 0.
+// Changes are reported to subscribers. A score is never NaN, and -0 is stored as 0.
 //
 // Pure. Lifetime: a view of its Collection. Members are valid until the next change.
 // Invariant: the index has all members or none.
@@ -29,22 +29,22 @@ class SortedSet {
 
     auto operator<=>(const Entry&) const = default;
   };
-  // From `begin` to before `end`. If `reverse`, they are visited from the last to the first.
+  // The ranks [begin, end). If `reverse` is true, they are visited from the last to the first.
   struct Ranks {
     uint64_t begin = 0;
     uint64_t end = 0;
     bool reverse = false;
 
     uint64_t size() const { return end > begin ? end - begin : 0; }
-    // In the order of a visit: at most `count`, after the first `offset`.
+    // Skips `offset` ranks in visiting order, and returns at most the next `count`.
     Ranks Slice(uint64_t offset, uint64_t count) const;
   };
-  // Returns false to stop.
+  // A visitor returns false to stop.
   using Visitor = absl::FunctionRef<bool(const Entry&)>;
 
-  // The key `i` of the rule. nullopt: the rule has failed.
+  // Opens key `i` of the command. Returns nullopt if the rule has failed.
   static std::optional<SortedSet> Open(Invocation& op, size_t i = 0);
-  // What takes the place of the rule's first key.
+  // Returns an empty set, which will replace the command's first key.
   static SortedSet Replace(Invocation& op) {
     return SortedSet(op.Replace(ValueType::kSortedSet, op.key(0)));
   }
@@ -56,20 +56,20 @@ class SortedSet {
   uint64_t size() const { return order_.size(); }
   Ranks all(bool reverse = false) const { return {0, size(), reverse}; }
   const Tree& index() const { return index_; }
-  // Of a key of the order, or a value of the index.
+  // Decodes the score in a key of tree 0, or in a value of tree 1.
   static double ScoreIn(std::string_view bytes);
 
   Entry At(uint64_t rank) const;
   std::optional<double> Score(std::string_view member) const;
-  // The number of entries before this one, which need not exist.
+  // Returns the number of entries before `entry`, which need not exist.
   uint64_t Rank(const Entry& entry) const;
-  // The number of entries with a lower score, or also with an equal one.
+  // Returns the number of entries with a lower score, including equal scores if `or_equal` is true.
   uint64_t CountBelow(double score, bool or_equal) const;
   void Visit(const Ranks& ranks, Visitor visit) const;
 
   // REQUIRES: `former` is Score(entry.member).
   void Put(const Entry& entry, std::optional<double> former = std::nullopt);
-  bool Erase(std::string_view member);  // true: it was there
+  bool Erase(std::string_view member);  // Returns true if the member existed.
   void Erase(const Ranks& ranks);
 
  private:
@@ -78,7 +78,7 @@ class SortedSet {
   Tree index_;
 };
 
-// Makes a rule of a function on the first key.
+// Adapts `body` to a rule that opens the command's first key as a sorted set.
 template <void (*body)(Invocation&, SortedSet&)>
 void OnSortedSet(Invocation& op) {
   if (auto set = SortedSet::Open(op)) body(op, *set);
@@ -86,11 +86,11 @@ void OnSortedSet(Invocation& op) {
 
 // Adds members under the conditions of ZADD, and counts them.
 struct ScoreUpdate {
-  // As vigil::When and vigil::ScoreIf.
+  // These enums mirror vigil::When and vigil::ScoreIf.
   enum When : int64_t { kAlways = 0, kIfAbsent = 1, kIfPresent = 2 };
   enum ScoreIf : int64_t { kAny = 0, kGreater = 1, kLess = 2 };
 
-  // The member's score afterwards. nullopt: a condition does not hold, or the rule has failed.
+  // Returns the member's new score, or nullopt if a condition does not hold or the rule has failed.
   std::optional<double> Apply(Invocation& op, SortedSet& set, SortedSet::Entry entry);
 
   int64_t when = kAlways;

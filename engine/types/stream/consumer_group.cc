@@ -5,7 +5,7 @@
 namespace vigil::engine {
 namespace {
 
-// A key of a damaged page may be shorter than its prefix.
+// Returns `key` without `prefix`. Tolerates a key that is too short, as in a damaged page.
 std::string_view WithoutPrefix(std::string_view key, std::string_view prefix) {
   return key.substr(std::min(key.size(), prefix.size()));
 }
@@ -13,7 +13,7 @@ std::string_view WithoutPrefix(std::string_view key, std::string_view prefix) {
 ConsumerGroup::Consumer DecodeConsumer(std::string_view name, std::string_view value) {
   TupleReader in(value);
   ConsumerGroup::Consumer consumer{name, in.Unsigned(), {in.Integer()}, {}};
-  // The time is left out if it is that of the last contact.
+  // active_at is not stored if it equals seen_at.
   if (!in.Bool()) {
     consumer.active_at = consumer.seen_at;
   } else if (in.More()) {
@@ -68,17 +68,17 @@ void ConsumerGroup::Save() {
   if (changed_) stream_.collection().Report({ElementChange::Kind::kGroup, name_});
 }
 
-// --- The position
+// --- The cursor
 
 void ConsumerGroup::Advance(EntryId id) {
-  // Counting on is right only if nothing was trimmed or deleted behind the position.
+  // Incrementing the count is correct only if no entry from the cursor on was trimmed or deleted.
   entries_read = entries_read && last_id >= stream_.IdAt(0) && !stream_.HasGapFrom(last_id)
                      ? *entries_read + 1
                      : stream_.AddedUpTo(id);
   last_id = id;
 }
 
-// By rank. Redis 7.0 goes by entries_read, and is wrong after XTRIM and XDEL.
+// Computes the lag from ranks. Redis 7.0 uses entries_read, which is wrong after XTRIM and XDEL.
 uint64_t ConsumerGroup::Lag() const {
   if (last_id >= stream_.last_id) return 0;
   return stream_.entries().size() - stream_.entries().LowerBound(last_id.KeyAfter());

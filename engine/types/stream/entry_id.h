@@ -1,4 +1,5 @@
-// EntryId: the id of a stream's entry; and keys of trees that sort by numbers.
+// EntryId, the id of a stream's entry, and an encoding of numbers as tree keys that sort
+// numerically.
 //
 // In a key, a number is big-endian, and begins with a one bit for each byte after its first,
 // as in UTF-8. So an id from the clock takes seven or eight bytes.
@@ -47,15 +48,15 @@ struct EntryId {
   static constexpr EntryId Max() { return {UINT64_MAX, UINT64_MAX}; }
   static EntryId Read(TupleReader& in) { return {in.Unsigned(), in.Unsigned()}; }
 
-  // Any bytes are some id.
+  // Decodes a key. Never fails: malformed bytes give an arbitrary id.
   static EntryId OfKey(std::string_view key) { return {TakeKeyNumber(key), TakeKeyNumber(key)}; }
 
   void WriteTo(TupleWriter<>& out) const { out.Add(ms, sequence); }
   std::string Key() const { return NumericKey({ms, sequence}); }
-  // Above Key(), and below that of the next id.
+  // Returns a key that sorts after Key(), and before the key of the next id.
   std::string KeyAfter() const { return Key() + '\0'; }
   std::string Text() const { return absl::StrCat(ms, "-", sequence); }
-  // After Max() comes 0-0.
+  // Returns the next id. Max() wraps around to 0-0.
   EntryId Next() const { return {ms + (sequence == UINT64_MAX), sequence + 1}; }
 
   friend auto operator<=>(const EntryId&, const EntryId&) = default;

@@ -8,7 +8,7 @@
 namespace vigil::engine {
 namespace {
 
-// StreamTrim of vigil/types/stream.h.
+// The decoded form of a StreamTrim (vigil/types/stream.h).
 struct Retention {
   static Retention Read(TupleReader& in) {
     return {in.Unsigned(), EntryId::Read(in), in.Bool(), in.Unsigned()};
@@ -20,7 +20,8 @@ struct Retention {
   uint64_t max_count;
 };
 
-// About as many entries as Redis has in the first node of its radix tree.
+// Returns the granularity of an approximate trim. Redis trims whole nodes of its radix tree, so
+// this estimates the number of entries in the first node.
 uint64_t ApproximateTrimStep(const Tree& entries) {
   constexpr uint64_t kNodeBytes = 4096, kNodeEntries = 100, kEntryOverhead = 8;
   return std::clamp<uint64_t>(kNodeBytes / (entries.At(0).value.size() + kEntryOverhead), 1,
@@ -39,7 +40,8 @@ uint64_t TrimTo(const Retention& retention, Stream& stream) {
   return count;
 }
 
-// Reads: optional id, whether to choose its sequence number.
+// Returns the id for a new entry. Reads two arguments: an optional id, and whether to generate its
+// sequence number.
 absl::StatusOr<EntryId> NewEntryId(Invocation& op, EntryId last) {
   const bool given = op.in.More();
   EntryId id = given ? EntryId::Read(op.in)
@@ -52,8 +54,8 @@ absl::StatusOr<EntryId> NewEntryId(Invocation& op, EntryId last) {
           : "The ID specified in XADD is equal or smaller than the target stream top item");
 }
 
-// create, optional id, choose its sequence number, optional retention, list of (name, value)
-// ─▶ id, how many were trimmed
+// Arguments: whether to create the stream, those of NewEntryId, optional Retention, list of (name,
+// value). Result: the new id, the number of entries trimmed.
 void StreamAdd(Invocation& op) {
   auto stream = op.in.Bool() ? Stream::Open(op) : Stream::OpenExisting(op);
   if (!stream) return;
@@ -68,19 +70,20 @@ void StreamAdd(Invocation& op) {
   op.out.Add(trims ? TrimTo(retention, *stream) : 0);
 }
 
-// retention ─▶ how many were removed
+// Arguments: a Retention. Result: the number of entries removed.
 void StreamTrim(Invocation& op, Stream& stream) {
   op.out.Add(TrimTo(Retention::Read(op.in), stream));
 }
 
-// list of ids ─▶ how many were removed
+// Arguments: list of ids. Result: the number of entries removed.
 void StreamRemove(Invocation& op, Stream& stream) {
   uint64_t removed = 0;
   while (op.in.More()) removed += stream.Erase(EntryId::Read(op.in));
   op.out.Add(removed);
 }
 
-// last id, optional entries added, optional highest deleted id ─▶ whether that is a change
+// Arguments: last id, optional entries_added, optional highest deleted id.
+// Result: whether anything has changed.
 void StreamSetLastId(Invocation& op) {
   auto stream = Stream::OpenExisting(op);
   if (!stream) return;
@@ -102,7 +105,7 @@ void StreamSetLastId(Invocation& op) {
   op.out.Add(changed);
 }
 
-// first id, last id, count, reverse ─▶ list of entries
+// Arguments: first id, last id, count, whether to reverse the order. Result: list of entries.
 void StreamRange(Invocation& op, Stream& stream) {
   const Tree entries = stream.entries();
   const uint64_t begin = entries.LowerBound(EntryId::Read(op.in).Key());
@@ -116,8 +119,9 @@ void StreamRange(Invocation& op, Stream& stream) {
   op.out.End();
 }
 
-// with keys, count, an id for each key as a list ─▶ list of ([key,] entry after that id),
-// without its end, so that a caller can wait
+// Arguments: whether to return keys, count, a list with one id for each key.
+// Result: list of the entries after those ids, each preceded by its key if requested. The list has
+// no end marker, so without entries the result is empty, and a blocking caller waits.
 void StreamRead(Invocation& op) {
   const bool with_keys = op.in.Bool();
   const uint64_t count = op.in.Unsigned();
@@ -135,10 +139,11 @@ void StreamRead(Invocation& op) {
   }
 }
 
-// ─▶ how many entries
+// Result: the number of entries.
 void StreamSize(Invocation& op, Stream& stream) { op.out.Add(stream.entries().size()); }
 
-// ─▶ exists, entries, entries added, groups, first id, last id, highest deleted id
+// Result: whether the stream exists, its size, entries_added, the number of groups, first id, last
+// id, highest deleted id.
 void StreamInfo(Invocation& op, Stream& stream) {
   op.out.Add(stream.collection().existed(), stream.entries().size(), stream.entries_added,
              ConsumerGroup::CountIn(stream));

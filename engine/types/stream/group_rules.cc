@@ -1,5 +1,5 @@
-// The rules of consumer groups. Before the arguments that are told, all but "stream.groups"
-// take the name of the group. For ids and entries, see entry_rules.cc.
+// The rules of consumer groups. Every rule except "stream.groups" takes the name of the group
+// before the arguments listed below. For the encoding of ids and entries, see entry_rules.cc.
 #include <algorithm>
 #include <optional>
 #include <string_view>
@@ -15,7 +15,7 @@ using PendingEntry = ConsumerGroup::Pending;
 
 enum class IfNoGroup { kFail, kReturnZero };
 
-// Makes a rule of a function on a group. It runs for each key, with the same arguments.
+// Adapts `kRun` to a rule that runs on the named group of each key, with the same arguments.
 template <void (*kRun)(Invocation&, ConsumerGroup&), IfNoGroup kOtherwise = IfNoGroup::kFail>
 void OnGroup(Invocation& op) {
   const std::string_view name = op.in.String();
@@ -34,14 +34,16 @@ void OnGroup(Invocation& op) {
   }
 }
 
-// After a failover, a delivery may seem to lie in the future.
+// Returns true if the entry was delivered at least `idle_ms_min` ago. A minimum of 0 always
+// matches, even if the delivery seems to lie in the future after a failover.
 bool IsIdle(const PendingEntry& pending, int64_t idle_ms_min, WallTime now) {
   return idle_ms_min <= 0 || pending.delivered_at.ms <= now.ms - idle_ms_min;
 }
 
 // --- Groups and consumers
 
-// optional id (else the stream's last), optional entries read ─▶ that id
+// Sets the group's cursor. Arguments: optional id (by default the stream's last id), optional
+// entries_read. Result: the id that was set.
 void GroupSeek(Invocation& op, ConsumerGroup& group) {
   group.last_id = op.in.More() ? EntryId::Read(op.in) : group.stream().last_id;
   group.entries_read.reset();
@@ -49,7 +51,7 @@ void GroupSeek(Invocation& op, ConsumerGroup& group) {
   group.last_id.WriteTo(op.out);
 }
 
-// as GroupSeek ─▶ whether it is new; if so, as GroupSeek
+// Arguments: those of GroupSeek. Result: whether the group is new, and if so its last id.
 void GroupCreate(Invocation& op, Stream& stream) {
   ConsumerGroup group(stream, op.in.String());
   op.out.Add(!group.exists());
@@ -59,13 +61,13 @@ void GroupCreate(Invocation& op, Stream& stream) {
   group.Save();
 }
 
-// ─▶ whether it existed
+// Result: whether the group existed.
 void GroupDestroy(Invocation& op, ConsumerGroup& group) {
   group.Destroy();
   op.out.Add(true);
 }
 
-// consumer ─▶ whether it is new
+// Arguments: consumer. Result: whether the consumer is new.
 void GroupAddConsumer(Invocation& op, ConsumerGroup& group) {
   const std::string_view name = op.in.String();
   const bool is_new = !group.FindConsumer(name);
@@ -73,9 +75,9 @@ void GroupAddConsumer(Invocation& op, ConsumerGroup& group) {
   op.out.Add(is_new);
 }
 
-// For data that come from elsewhere. The entries need not be in the stream.
-// consumer, when it was seen, optional when it was active, list of pending (id, when it was
-// delivered, how often) ─▶ true
+// Recreates a consumer from imported data. Its pending entries need not be in the stream.
+// Arguments: consumer, time last seen, optional time last active, list of pending (id, delivery
+// time, delivery count). Result: true.
 void GroupRestoreConsumer(Invocation& op, ConsumerGroup& group) {
   const auto read_time = [&] {
     return WallTime{std::max<int64_t>(0, std::min(op.in.Integer(), op.now().ms))};
@@ -89,7 +91,7 @@ void GroupRestoreConsumer(Invocation& op, ConsumerGroup& group) {
   op.out.Add(true);
 }
 
-// consumer ─▶ optional count of its pending entries
+// Arguments: consumer. Result: the number of its pending entries, if the consumer existed.
 void GroupRemoveConsumer(Invocation& op, ConsumerGroup& group) {
   const auto consumer = group.FindConsumer(op.in.String());
   op.out.Add(consumer.has_value());
@@ -100,11 +102,11 @@ void GroupRemoveConsumer(Invocation& op, ConsumerGroup& group) {
 
 // --- Deliveries
 
-// The consumer of a read or a claim. Only once it gets an entry is it created, or marked as
-// seen: a write that found nothing would fill the log, and wake all who wait for the key.
+// The consumer of a read or a claim. It is created, or marked as seen, only when it gets an entry.
+// Otherwise reads that find nothing would fill the log, and wake all waiters on the key.
 class Recipient {
  public:
-  // Reads its name.
+  // Reads the consumer's name from the arguments.
   Recipient(Invocation& op, ConsumerGroup& group)
       : group_(group), name_(op.in.String()), now_(op.now()) {}
 
@@ -120,14 +122,15 @@ class Recipient {
   uint64_t number_ = 0;
 };
 
-// consumer, with keys, count, keep them pending ─▶ list of ([key,] new entry), without its
-// end, so that a caller can wait
+// Arguments: consumer, whether to return keys, count, whether the entries become pending.
+// Result: list of new entries, each preceded by its key if requested. The list has no end marker,
+// so without entries the result is empty, and a blocking caller waits.
 void GroupRead(Invocation& op, ConsumerGroup& group) {
   Recipient recipient(op, group);
   const bool with_keys = op.in.Bool();
   const uint64_t count = op.in.Unsigned();
   const bool keep_pending = op.in.Bool();
-  // It would wait in vain, and hold up the consumers behind it.
+  // Refuse a count of 0. Such a read would wait in vain, and block the consumers queued behind it.
   if (count == 0) return op.Fail(absl::InvalidArgumentError("count is 0; allowed: at least 1"));
   const Stream& stream = group.stream();
   stream.VisitAfter(group.last_id, count, [&](const Element& entry) {
@@ -143,9 +146,10 @@ void GroupRead(Invocation& op, ConsumerGroup& group) {
   });
 }
 
-// consumer, id, count ─▶ list of its pending entries after that id; removed ones have no fields
+// Arguments: consumer, id, count. Result: list of the consumer's pending entries after that id.
+// Entries that were removed from the stream have no fields.
 void GroupReadPending(Invocation& op, ConsumerGroup& group) {
-  // So that a consumer which polls writes only so often.
+  // seen_at is updated at most this often, so that a polling consumer causes few writes.
   constexpr int64_t kSeenResolutionMs = 1000;
   const std::string_view name = op.in.String();
   const EntryId after = EntryId::Read(op.in);
@@ -166,7 +170,7 @@ void GroupReadPending(Invocation& op, ConsumerGroup& group) {
   op.out.End();
 }
 
-// list of ids ─▶ how many were pending
+// Arguments: list of ids. Result: how many of them were pending.
 void GroupAcknowledge(Invocation& op, ConsumerGroup& group) {
   uint64_t count = 0;
   while (op.in.More()) count += group.ErasePending(EntryId::Read(op.in));
@@ -177,7 +181,7 @@ void GroupAcknowledge(Invocation& op, ConsumerGroup& group) {
 struct Claimant {
   enum class Outcome { kClaimed, kNotIdle, kRemoved };
 
-  // One that belongs to nobody counts as idle.
+  // Claims the entry if it has been idle long enough. An entry without an owner counts as idle.
   Outcome Claim(const PendingEntry& pending) {
     const std::string key = pending.id.Key();
     const auto fields = group.stream().entries().Find(key);
@@ -203,13 +207,13 @@ struct Claimant {
   std::optional<uint64_t> deliveries = {};
 };
 
-// Reads: consumer, least idle time, ids only.
+// Reads three arguments: consumer, minimum idle time, whether to return only ids.
 Claimant ReadClaimant(Invocation& op, ConsumerGroup& group) {
   return {op, group, {op, group}, op.in.Integer(), op.in.Bool(), op.now()};
 }
 
-// claimant, time of delivery, optional deliveries, force, least last id, list of ids
-// ─▶ list of entries
+// Arguments: those of ReadClaimant, delivery time, optional delivery count, force, a lower bound
+// for the group's last id, list of ids. Result: list of claimed entries.
 void GroupClaim(Invocation& op, ConsumerGroup& group) {
   Claimant claimant = ReadClaimant(op, group);
   if (const WallTime at{op.in.Integer()}; at.ms >= 0 && at < op.now()) claimant.delivered_at = at;
@@ -224,7 +228,8 @@ void GroupClaim(Invocation& op, ConsumerGroup& group) {
   op.out.End();
 }
 
-// claimant, cursor, count ─▶ list of entries, list of the ids of removed ones, next cursor
+// Arguments: those of ReadClaimant, cursor, count.
+// Result: list of claimed entries, list of ids that are no longer in the stream, next cursor.
 void GroupClaimIdle(Invocation& op, ConsumerGroup& group) {
   constexpr uint64_t kAttemptsPerEntry = 10;  // as in Redis
   Claimant claimant = ReadClaimant(op, group);
@@ -251,11 +256,11 @@ void GroupClaimIdle(Invocation& op, ConsumerGroup& group) {
 
 // --- Inspection
 
-// ─▶ whether it exists
+// Result: whether the group exists.
 void GroupExists(Invocation& op, ConsumerGroup&) { op.out.Add(true); }
 
-// ─▶ name, consumers, pending entries, optional entries read, optional lag, last id, lowest
-// and highest pending id
+// Result: name, number of consumers, number of pending entries, optional entries_read, lag, last
+// id, lowest and highest pending id.
 void GroupInfo(Invocation& op, ConsumerGroup& group) {
   const uint64_t pending = group.CountPending(ConsumerGroup::kAnyone);
   op.out.Add(group.name(), group.CountConsumers(), pending, group.entries_read, group.Lag());
@@ -264,7 +269,7 @@ void GroupInfo(Invocation& op, ConsumerGroup& group) {
     (pending == 0 ? EntryId{} : group.PendingIdAt(rank)).WriteTo(op.out);
 }
 
-// ─▶ list of what GroupInfo returns
+// Result: a list with the result of GroupInfo for each group.
 void StreamGroups(Invocation& op, Stream& stream) {
   ConsumerGroup::ForEachIn(stream, [&](ConsumerGroup group) {
     op.out.Item();
@@ -273,7 +278,7 @@ void StreamGroups(Invocation& op, Stream& stream) {
   op.out.End();
 }
 
-// ─▶ list of (name, pending entries, when it was seen, optional when it was active)
+// Result: list of (name, number of pending entries, time last seen, optional time last active).
 void GroupConsumers(Invocation& op, ConsumerGroup& group) {
   group.ForEachConsumer([&](const ConsumerGroup::Consumer& each) {
     op.out.Item(each.name, group.CountPending(each.number), each.seen_at.ms,
@@ -283,8 +288,8 @@ void GroupConsumers(Invocation& op, ConsumerGroup& group) {
   op.out.End();
 }
 
-// first id, last id, count, least idle time, optional consumer
-// ─▶ list of (id, consumer, when it was delivered, how often)
+// Arguments: first id, last id, count, minimum idle time, optional consumer.
+// Result: list of (id, consumer, delivery time, delivery count).
 void GroupPending(Invocation& op, ConsumerGroup& group) {
   const EntryId first = EntryId::Read(op.in);
   const EntryId last = EntryId::Read(op.in);

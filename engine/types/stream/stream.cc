@@ -6,7 +6,8 @@
 namespace vigil::engine {
 namespace {
 
-// Every write copies the metadata.
+// The limit on the field names that a stream stores once for all entries. It is small, because
+// every write copies the metadata that hold them.
 constexpr size_t kSharedNamesBytesMax = 256;
 
 std::string NamesToShare(TupleReader fields) {

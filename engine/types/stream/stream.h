@@ -1,8 +1,9 @@
 // Stream: a collection as a log of entries. Tree 0 maps ids to fields; tree 1 belongs to
 // the consumer groups (consumer_group.h).
 //
-// Entries tend to have the same field names. So the metadata has the names of the entry that
-// came into the empty stream, and a field leaves out a name that is there at its position:
+// Entries tend to have the same field names. So the metadata stores the names of the first entry
+// that was added to the empty stream. The nth field of an entry omits its name if that equals the
+// nth stored name:
 //
 //   field   | varint: 2 * size of the value + has a name | value | name, as in a tuple |
 //
@@ -23,7 +24,7 @@ namespace vigil::engine {
 
 class Stream {
  public:
-  // nullopt: the rule has failed.
+  // Return nullopt if the rule has failed. OpenExisting also fails if the key does not exist.
   static std::optional<Stream> Open(Invocation& op, size_t which = 0);
   static std::optional<Stream> OpenExisting(Invocation& op);
 
@@ -32,9 +33,9 @@ class Stream {
   Tree entries() const { return collection_.tree(0, TreeOrder::kKey); }
   Tree groups() const { return collection_.tree(1, TreeOrder::kKey); }
 
-  // 0-0 beyond the end.
+  // Returns the id at `rank`, or 0-0 if `rank` is out of range.
   EntryId IdAt(uint64_t rank) const { return EntryId::OfKey(entries().At(rank).key); }
-  // At most `count` entries.
+  // Visits at most `count` entries after `id`.
   void VisitAfter(EntryId id, uint64_t count, Tree::Visitor visit) const;
   // Writes the id and a list of (name, value). Returns whether there is room for more.
   bool WriteEntry(const Element& entry, TupleWriter<>& out) const;
@@ -46,10 +47,11 @@ class Stream {
 
   // Whether Erase may have left a gap among the entries, at `id` or later.
   bool HasGapFrom(EntryId id) const;
-  // How many entries were ever added up to `id`. As in Redis, it is known only at the ends.
+  // Returns how many entries were ever added up to `id`. As in Redis, the number is known only at
+  // the two ends of the stream, and is nullopt elsewhere.
   std::optional<uint64_t> AddedUpTo(EntryId id) const;
 
-  // For a group or a consumer; never 0.
+  // Returns an unused number for a group or a consumer. It is never 0.
   uint64_t NewNumber();
   // Stores the members below, and returns whether they have changed.
   bool Save();
@@ -67,7 +69,7 @@ class Stream {
   std::string_view shared_names_;
 };
 
-// Makes a rule of a function on the first key.
+// Adapts a function to a rule that opens the command's first key as a stream.
 template <void (*rule)(Invocation&, Stream&)>
 void OnStream(Invocation& op) {
   if (auto stream = Stream::Open(op)) rule(op, *stream);
