@@ -11,7 +11,7 @@
 namespace vigil::replication {
 namespace {
 
-// Lives for one step.
+// Executes the actions of a single step of the core.
 class ActionExecutor {
  public:
   ActionExecutor(const ActionPorts& ports, ReplicationCore& core, DroppedFiles& dropped,
@@ -34,7 +34,8 @@ class ActionExecutor {
   }
 
  private:
-  // After a failed action, readers and operators still get their answers.
+  // Skips an action that follows a failed one. Membership changes and consistency checks are still
+  // answered, and a read is answered with kNoMaster, so that their callers do not hang.
   void Skip(Action& action) {
     if (auto* change = std::get_if<AnswerChange>(&action)) Execute(*change);
     if (auto* check = std::get_if<AnswerCheck>(&action)) Execute(*check);
@@ -44,8 +45,9 @@ class ActionExecutor {
     }
   }
 
-  // Tells failures apart: one of the storage ends this member's part; bad data
-  // from the peer end only the link. False: the rest of the step is skipped.
+  // Returns true if `status` is OK. Otherwise skips the rest of the step and reports the failure to
+  // the core. A storage failure takes this member out of service, whereas bad data from the peer
+  // only closes the link.
   bool Check(const absl::Status& status, LinkId link) {
     if (status.ok()) return true;
     failed_ = true;
@@ -80,7 +82,7 @@ class ActionExecutor {
     if (!action.configuration_record.empty()) {
       markers.push_back({engine::RecordType::kConfiguration, action.configuration_record});
     }
-    // Before the epoch's first record can be read: its reader must know the
+    // Publish the history first, so that a reader of the epoch's first record can look up its
     // epoch.
     publisher_.snapshot().SetHistory(core_.state().history);
     engine_.WakeOnPersisted(engine_.OpenGate(markers));
@@ -112,7 +114,8 @@ class ActionExecutor {
 
   void Execute(Apply& action) {
     if (!Check(engine_.Apply(action.records), action.link)) return;
-    // The master's commit index may have been ahead of this log.
+    // Wake the log's readers. The commit index may have been ahead of this log, so the new records
+    // may already be committed.
     publisher_.NotifyLog();
   }
 
@@ -173,7 +176,7 @@ class ActionExecutor {
 
   void Execute(AskRound& action) { publisher_.PublishRound(action.round); }
 
-  // An action without an overload here is one that Links takes as it is.
+  // All actions without their own overload are forwarded to Links.
   void Execute(auto& action) { ports_.links.Execute(std::move(action)); }
 
   // --- Answers
@@ -192,7 +195,7 @@ class ActionExecutor {
   }
 
   void Execute(AnswerPromote& action) {
-    // A caller who learns of the promotion may write at once.
+    // Publish before replying, because a caller that learns of the promotion may write immediately.
     publisher_.PublishCommit(core_);
     publisher_.PublishStatus(core_, dropped_.counters());
     if (auto answer = ports_.requests.Take(action.token).promote) {

@@ -1,9 +1,9 @@
 // Executes the actions of the replication core (action.h), in order, on the
 // engine, the links and the pending requests.
 //
-// It has no thread and waits for no peer, so the simulation runs this very code.
-// Errors: a failed action becomes an event for the core, and the rest of its
-// step is skipped.
+// This code has no thread and never waits for a peer, so the simulation can run it unchanged.
+// Errors: a failed action becomes an event for the core, and the remaining actions of that step are
+// skipped.
 #ifndef VIGIL_REPLICATION_ACTION_EXECUTOR_H_
 #define VIGIL_REPLICATION_ACTION_EXECUTOR_H_
 
@@ -22,18 +22,19 @@
 
 namespace vigil::replication {
 
-// Sees each action. The simulation checks invariants and injects crashes here.
+// A hook that is called around each action. The simulation uses it to check invariants and inject
+// crashes.
 class ActionObserver {
  public:
   virtual ~ActionObserver() = default;
   virtual void BeforeAction(const Action& action) = 0;
   // The payload of `action` may have been moved from.
   virtual void AfterAction(const Action& action, bool succeeded) = 0;
-  // True: the process has crashed, and executes nothing more.
+  // True if the simulated process has crashed. No further action is then executed.
   virtual bool crashed() const = 0;
 };
 
-// What the actions act on.
+// The components on which actions are executed.
 struct ActionPorts {
   engine::Engine& engine;
   const Clock& clock;

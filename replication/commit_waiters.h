@@ -1,6 +1,6 @@
-// CommitWaiters: wakes the writers who wait for the commit point, and only
-// those whom a change concerns. Half of all acknowledgements complete no
-// quorum; they wake only writers who asked for them.
+// CommitWaiters: when a replica's acknowledgement changes the CommitPoint, wakes only the waiting
+// writers that the change affects. About half of all acknowledgements do not advance the commit
+// index. These wake writers only if one has called WantHeld or WantDurable.
 //
 // Thread-safe.
 #ifndef VIGIL_REPLICATION_COMMIT_WAITERS_H_
@@ -21,14 +21,15 @@ class CommitWaiters {
   // `marks` must outlive this object.
   explicit CommitWaiters(FeedMarks& marks) : durable_wanted_(marks.sync) {}
 
-  // A writer is about to wait for single replicas to hold `index`, or for a
-  // quorum to sync it.
+  // A writer calls WantHeld before waiting for a number of replicas to acknowledge `index`, and
+  // WantDurable before waiting for a quorum to sync `index`.
   void WantHeld(uint64_t index) { Raise(held_wanted_, index); }
   void WantDurable(uint64_t index) { Raise(durable_wanted_, index); }
   void ForgetWanted() { held_wanted_ = durable_wanted_ = 0; }
   IndexSignal& moved() const { return moved_; }
 
-  // False: the change concerns no writer.
+  // Wakes the writers that are affected by the change from `before` to `now`. Returns false if the
+  // change cannot affect any writer.
   bool Notify(const CommitPoint& before, const CommitPoint& now) {
     if (now.epoch != before.epoch || IsWanted(before, now)) {
       moved_.Notify();
@@ -56,7 +57,7 @@ class CommitWaiters {
   }
 
   std::atomic<uint64_t> held_wanted_{0};
-  std::atomic<uint64_t>& durable_wanted_;  // the feeds send it to the replicas
+  std::atomic<uint64_t>& durable_wanted_;  // FeedMarks::sync, which is sent to the replicas.
   mutable IndexSignal moved_;
 };
 

@@ -8,11 +8,11 @@
 namespace vigil::replication {
 namespace {
 
-// How often a node asks how old its data are. Each probe costs a round of the
-// master (read_index.h): in a small group, less than the heartbeats do.
+// How often a node probes the freshness of its data. Each probe costs the master one ReadIndex
+// round (read_index.h), which in a small group is cheaper than the heartbeats.
 constexpr absl::Duration kProbePeriod = absl::Seconds(1);
-// A probe is answered when this node has caught up with where the master was,
-// so a replica that lags needs more than a period.
+// The timeout of a freshness probe. It is much longer than kProbePeriod, because a probe completes
+// only when this node has caught up with the master's log as of the probe.
 constexpr absl::Duration kProbeTimeout = absl::Minutes(1);
 
 }  // namespace
@@ -21,8 +21,9 @@ MessageReceived ToEvent(LinkId link, Message message, const engine::Engine& engi
                         const StatusSnapshot& snapshot) {
   MessageReceived event{.link = link, .message = std::move(message)};
   if (const Hello* hello = std::get_if<Hello>(&event.message)) {
-    // If a promotion changes the history meanwhile, the core notices that it
-    // expects another index.
+    // Check whether the log still has the record after the prefix that it shares with the sender's.
+    // A concurrent promotion may change the history. That is safe, because the core computes the
+    // common index again and compares it with `log_holds_from`.
     const History history = snapshot.history();
     const uint64_t common =
         CommonIndex(hello->history, hello->position.index, history, engine.last_index());
@@ -43,8 +44,8 @@ CoreDriver::CoreDriver(const Options& options, MemberState state, uint64_t nonce
 }
 
 void CoreDriver::ReportProgress() {
-  // Read the bytes before the index, so that they include no record after it.
-  // Without a disk nothing is ever synced, whatever the engine counts as such.
+  // Read the byte count before the index, so that the count includes no later record. A node
+  // without a disk reports nothing as durable, whatever the engine says.
   LogProgressed log{.bytes = engine_.appended_bytes()};
   log.last = engine_.last_index();
   log.held = engine_.persisted_index();
@@ -64,7 +65,8 @@ void CoreDriver::ReportProgress() {
 
 void CoreDriver::Process(Event event) {
   if (std::holds_alternative<Ticked>(event)) return Tick();
-  // A tick judges the replicas by the new options, and publishes the priority.
+  // Tick right after an options change, to apply the new options to the replicas and publish the
+  // new priority.
   const bool then_tick = std::holds_alternative<OptionsChanged>(event);
   Step(std::move(event));
   if (then_tick && !ports_.crashed()) Tick();
@@ -84,10 +86,10 @@ void CoreDriver::Tick() {
   publisher_.PublishStatus(core_, dropped_.counters());
 }
 
-// A master's disk counts as hanging only while the group commits without it:
-// otherwise nobody else could be promoted. A full disk counts, too, unless it has
-// been full since the promotion: then they probably all are, and a master must
-// stay to take deletions.
+// Decides whether the master should be replaced because of its disk. A disk counts as hanging only
+// while the group commits without it, because otherwise no other member could be promoted. A full
+// disk also counts, unless it has been full since the promotion. In that case all disks are
+// probably full, and the group needs a master to accept deletions.
 void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
   const uint64_t held = core_.options().all_synced ? log_.durable : log_.held;
   const bool lacks = !engine_.shortage().ok();
@@ -102,8 +104,8 @@ void CoreDriver::WatchDisk(MonoTime now, bool stalled) {
   publisher_.set_disk_hangs(hangs);
 }
 
-// Asks like a reader, so that local reads can tell how old their data are though
-// no reader has asked. The answer has no caller; it only raises fresh_as_of().
+// Periodically requests a read index, so that local reads know how stale the data are even if there
+// are no linearizable reads. Nobody receives the answer, which only advances fresh_as_of().
 void CoreDriver::ProbeFreshness(MonoTime now) {
   if (now - probed_at_ < kProbePeriod) return;
   probed_at_ = now;
@@ -113,19 +115,21 @@ void CoreDriver::ProbeFreshness(MonoTime now) {
 void CoreDriver::Step(Event event) {
   const uint64_t commit = core_.commit();
   Actions actions = core_.Step(std::move(event), ports_.clock.Mono());
-  // Before anything is published: what did not reach the disk must not be seen.
+  // Execute the actions before publishing, so that no state becomes visible before it is on disk.
   for (Event& outcome : ExecuteActions(actions, ports_, core_, dropped_, log_limiter_))
     Step(std::move(outcome));
   if (ports_.crashed()) return;
   publisher_.PublishCommit(core_);
-  if (core_.commit() != commit) engine_.WakeFollower();  // to tell the replicas
+  // Send the new commit index to the replicas.
+  if (core_.commit() != commit) engine_.WakeFollower();
   if (core_.is_master()) AwaitDisk(core_.master()->commit_point());
   if (!actions.empty() || publisher_.SettledChanged(core_))
     publisher_.PublishStatus(core_, dropped_.counters());
 }
 
-// The watermarks are read with every acknowledgement anyway, so the disk wakes
-// the loop only if the replicas are ahead of it.
+// Asks to be woken by the next disk write, but only if a replica is ahead of the local disk.
+// Otherwise an acknowledgement is still to come, and the disk's progress is read at that point
+// anyway.
 void CoreDriver::AwaitDisk(const CommitPoint& commit) {
   if (commit.held_by[0] > std::max(commit.index, log_.held)) engine_.WakeOnPersisted(log_.held + 1);
 }

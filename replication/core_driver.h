@@ -1,13 +1,12 @@
-// CoreDriver: owns the replication core, and takes it through one step after
-// the other:
+// CoreDriver: owns the replication core, and runs it one event at a time:
 //
 //   event ─▶ core.Step ─▶ ExecuteActions ─▶ StatusPublisher
 //               ▲              │
 //               └── outcomes ──┘
 //
-// Thread-compatible. It has no thread: CoreLoop calls it in the product, the
+// Thread-compatible. CoreDriver has no thread. It is called by CoreLoop in production, and by the
 // scheduler in the simulation.
-// Lifetime: what `ports` refers to must outlive it.
+// Lifetime: the objects that `ports` refers to must outlive the driver.
 #ifndef VIGIL_REPLICATION_CORE_DRIVER_H_
 #define VIGIL_REPLICATION_CORE_DRIVER_H_
 
@@ -24,22 +23,22 @@
 
 namespace vigil::replication {
 
-// The event for a message, with what the core must know of the log to handle
-// it. Thread-safe: it may read the disk, which should not delay the core.
+// Wraps a message in an event, and adds the facts about the log that the core needs to handle it.
+// This function may read the disk. It is thread-safe, so that it can run without delaying the core.
 MessageReceived ToEvent(LinkId link, Message message, const engine::Engine& engine,
                         const StatusSnapshot& snapshot);
 
 class CoreDriver {
  public:
-  // `state`, `nonce`, `seed`: as for ReplicationCore.
+  // `state`, `nonce` and `seed` are passed to ReplicationCore.
   CoreDriver(const Options& options, MemberState state, uint64_t nonce, uint64_t seed,
              DroppedOptions dropped, const ActionPorts& ports);
 
-  // Tells the core how far the log has come, if that has changed.
+  // Reports the log's progress to the core, if it has changed.
   void ReportProgress();
-  // REQUIRES: ReportProgress() was called after `event` arrived. The core then
-  // knows the log at least as far as the sender of the event did; Welcome's
-  // target and the handshake rely on this.
+  // Runs the core on `event`, and executes the resulting actions.
+  // REQUIRES: ReportProgress() was called after `event` arrived. The core's view of the log is then
+  // at least as recent as the sender's. Welcome::target and the handshake rely on this.
   void Process(Event event);
 
   const ReplicationCore& core() const { return core_; }
@@ -63,7 +62,7 @@ class CoreDriver {
   DiskWatchdog disk_watchdog_;
   FailoverBackOff disk_back_off_;
   bool had_room_as_master_ = false;
-  bool storage_failed_ = false;  // and that was logged
+  bool storage_failed_ = false;  // True once a storage failure has been logged.
   MonoTime ticked_at_;
   MonoTime probed_at_;
 };

@@ -19,8 +19,8 @@ constexpr int kEventsPerTurnMax = 16;
 
 constexpr std::chrono::milliseconds kRetryWithoutMemory{10};
 
-// For so long a replica that applies `message` counts neither as silent nor as hanging. It is
-// zero for all but large records.
+// Returns the extra time that a replica gets to apply `message`. During this time it is considered
+// neither unresponsive nor hanging. The result is zero except for large records.
 absl::Duration TimeToApply(const Message& message) {
   const Records* const log = std::get_if<Records>(&message);
   if (log == nullptr) return absl::ZeroDuration();
@@ -32,7 +32,7 @@ absl::Duration TimeToApply(const Message& message) {
 void CoreLoop::Start(std::function<void()> on_tick, std::function<bool()> is_watched) {
   is_watched_ = std::move(is_watched);
   {
-    const MutexLock turn(turn_);  // links may exist already
+    const MutexLock turn(turn_);  // Network threads may already be running the core.
     driver_.dropped().Recover();
   }
   thread_ = Thread("vigil-repl", [this, on_tick] {
@@ -42,10 +42,10 @@ void CoreLoop::Start(std::function<void()> on_tick, std::function<bool()> is_wat
 
 void CoreLoop::Stop() {
   stopped_ = true;
-  inbox_.Close();  // releases the threads that wait for room in it
+  inbox_.Close();  // Wakes the threads that are blocked on a full inbox.
   engine_.progress().Notify();
   thread_.Join();
-  const MutexLock last_turn(turn_);  // of a network thread
+  const MutexLock last_turn(turn_);  // Wait for any network thread that is running the core.
 }
 
 void CoreLoop::Run(const std::function<void()>& on_tick) {
@@ -55,19 +55,18 @@ void CoreLoop::Run(const std::function<void()>& on_tick) {
     const MonoTime now = clock_.Mono();
     const bool ticks = now >= tick_at;
     if (ticks) {
-      // The tick queues behind what has arrived: a peer counts as silent only
-      // after all that it sent was read, however long a disk has held this
-      // thread up.
+      // Queue the tick behind the messages that have arrived. A peer then times out only after all
+      // its messages have been processed, however long the disk has delayed this thread.
       inbox_.Put(Ticked{});
       tick_at = now + core.tick;
     }
-    const uint64_t seen = engine_.progress().Seen();  // the tick has moved it
+    // Read the signal after queueing the tick, because Put() notifies it.
+    const uint64_t seen = engine_.progress().Seen();
     core = RunTurn(ticks, tick_at);
-    tick_at = std::min(tick_at, now + core.tick);  // after new options
+    tick_at = std::min(tick_at, now + core.tick);  // New options may have shortened the tick.
     const MonoTime follow_at = FollowLog(core);
     if (ticks && on_tick) on_tick();
-    // A network thread that found the turn taken has left its event in the
-    // inbox.
+    // Do not sleep if a network thread failed to get `turn_` and left its event in the inbox.
     if (!stopped_ && inbox_.waiting() == 0)
       engine_.progress().WaitPast(seen, std::min(tick_at, follow_at));
   }
@@ -77,7 +76,7 @@ CoreLoop::Glimpse CoreLoop::RunTurn(bool ticks, MonoTime until) {
   const MutexLock turn(turn_);
   while (!stopped_ && clock_.Mono() < until && ProcessNext()) {
   }
-  // Not on a network thread: this waits for threads of links to end.
+  // Reap() waits for the links' threads to end, so it must not run on a network thread.
   if (ticks) links_.Reap();
   const ReplicationCore& core = driver_.core();
   return {.tick = core.options().tick(),
@@ -86,15 +85,16 @@ CoreLoop::Glimpse CoreLoop::RunTurn(bool ticks, MonoTime until) {
           .log = driver_.log()};
 }
 
-// Returns when it must be called again, unless progress() moves before.
+// Sends new records and heartbeats to the replicas. Returns the time of the next call, which must
+// come earlier if engine_.progress() is notified.
 MonoTime CoreLoop::FollowLog(const Glimpse& core) {
   if (clock_.Mono() < pace_at_) return pace_at_;
   if (!links_.feeds() && !(core.is_master && is_watched_())) return MonoTime::InfiniteFuture();
-  // Armed before the last look, so that nothing after the look is missed.
+  // Request a wake-up before the final check, so that no later append is missed.
   if (engine_.appended().Seen() == appended_) engine_.ArmFollower();
   const uint64_t appended = engine_.appended().Seen();
   const bool grew = std::exchange(appended_, appended) != appended;
-  // A heartbeat goes with the nearest tick.
+  // A heartbeat may be sent half a tick early, so that it coincides with the nearest tick.
   const MonoTime again = links_.Pace(core.heartbeat, core.tick / 2);
   const MonoTime next = clock_.Mono() + kPace;
   if (grew || again <= next) return pace_at_ = next;
@@ -102,8 +102,8 @@ MonoTime CoreLoop::FollowLog(const Glimpse& core) {
   return again;
 }
 
-// A thread that finds the turn taken returns. The holder checks the inbox again
-// after it has released the turn, as this loop does, so nothing stays there.
+// If another thread holds `turn_`, this function just returns. No event is stranded, because every
+// holder checks the inbox again after unlocking.
 void CoreLoop::TakeTurn() {
   while (inbox_.waiting() > 0) {
     if (!turn_.TryLock()) return;
@@ -114,7 +114,7 @@ void CoreLoop::TakeTurn() {
   }
 }
 
-// False: nothing is left to do.
+// Processes one event. Returns false if the inbox is empty or memory has run out.
 bool CoreLoop::ProcessNext() try {
   std::optional<Event> event = inbox_.Take();
   driver_.ReportProgress();

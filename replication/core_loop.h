@@ -1,23 +1,23 @@
-// CoreLoop: decides which thread runs the core. One thread at a time has the
-// turn, and takes events from the inbox to the CoreDriver.
+// CoreLoop: decides which thread runs the core. One thread at a time holds a lock called the
+// "turn", and passes events from the inbox to the CoreDriver.
 //
-// The thread of a link that receives a message takes the turn itself, if it is
-// free, because waking another thread would take longer than most messages do.
-// The loop's own thread does the rest, and makes the ticks.
+// A network thread that receives a message takes the turn itself if the turn is free, because
+// waking another thread would take longer than handling most messages. The loop's own thread
+// handles all other events, and generates the ticks.
 //
-// That thread also follows the log, for the core and for all replicas. To wake
-// it for each record would cost a writer more than the write. So it takes a turn
-// once in kPace while records keep coming:
+// The loop's thread also watches the log for new records, on behalf of the core and all replicas.
+// Waking it for each record would cost a writer more than the write itself. So while records keep
+// coming, the thread polls once every kPace:
 //
-//   asleep ── a record, a commit, or a caller who waits ──▶ keeps the pace
+//   asleep ── a record, a commit, or a caller who waits ──▶ polls every kPace
 //      ▲                                                         │
 //      └──────────────────── no record for kPace ────────────────┘
 //
-// If there is no replica, and nobody watches the commits, records do not wake it.
+// Records do not wake the thread if there is no replica and nobody watches the commits.
 //
-// An allocation that fails in a step may leave the core half changed, so the node fails then.
+// If an allocation fails during a step, the core may be left inconsistent, so the node fails.
 //
-// Thread-safe. The arguments of the constructor must outlive it.
+// Thread-safe. The arguments of the constructor must outlive the loop.
 #ifndef VIGIL_REPLICATION_CORE_LOOP_H_
 #define VIGIL_REPLICATION_CORE_LOOP_H_
 
@@ -49,14 +49,15 @@ class CoreLoop {
   void Start(std::function<void()> on_tick, std::function<bool()> is_watched);
   // Closes the inbox, and returns when no thread runs the core or ever will.
   void Stop();
-  // For a network thread that has put a message into the inbox.
+  // Processes queued events, unless another thread is doing so. A network thread calls this after
+  // it has put a message into the inbox.
   void TakeTurn();
 
-  // Beats with each tick that reaches the core.
+  // Returns the watchdog, which gets a heartbeat from each tick that reaches the core.
   Watchdog& watchdog() const { return watchdog_; }
 
  private:
-  // What the loop's own thread must know of the core between two turns.
+  // A copy of the core's state that the loop's thread needs while it does not hold the turn.
   struct Glimpse {
     absl::Duration tick;
     absl::Duration heartbeat;
@@ -78,8 +79,8 @@ class CoreLoop {
   CoreDriver& driver_;
   LinkTable& links_;
   std::function<bool()> is_watched_;
-  // Of the loop's own thread: engine.appended() when it last followed the log,
-  // and the earliest time to do that again.
+  // Used only by the loop's thread: the value of engine.appended() at the last poll of the log, and
+  // the earliest time for the next poll.
   uint64_t appended_ = 0;
   MonoTime pace_at_;
   std::atomic<bool> stopped_{false};

@@ -12,7 +12,8 @@ namespace vigil::replication {
 namespace {
 
 constexpr std::string_view kMetaName = "member";
-// It sorts before kMetaName, so a restore that is cut short writes the identity last.
+// The metadata entry that marks data restored from a backup. Its name sorts before kMetaName, so it
+// is written first, and an interrupted restore never leaves a member state without it.
 constexpr char kRestoredMeta[] = "from_backup";
 constexpr std::string_view kAllSynced = "-";
 constexpr char kGroupLabel[] = "group";
@@ -34,7 +35,7 @@ Configuration FirstMembers(const Identity& identity, const MemberState& state) {
   return {.members = {{.name = state.name}}};
 }
 
-// Whether the directory is the one that the options mean.
+// Returns an error if the stored state does not match the options.
 absl::Status CheckFits(const MemberState& state, bool alone, const Identity& identity) {
   const std::string prefix = absl::StrCat("data_dir '", identity.data_dir, "' belongs to ");
   if (IsPrivate(identity)) {
@@ -61,21 +62,22 @@ absl::Status CheckFits(const MemberState& state, bool alone, const Identity& ide
   }
   if (identity.may_move) return absl::OkStatus();
   const Member* const self = recorded.Find(state.id);
-  // It has not heard of the change of members that has moved it.
+  // Accept a node whose recorded address equals `moved_from`. It has been moved, but its log does
+  // not have the configuration with the new address yet.
   if (self != nullptr && !identity.moved_from.empty() && self->address == identity.moved_from)
     return absl::OkStatus();
-  // After the first change of members their list no longer counts. And a
-  // configuration that does not name this node belongs to the older group whose
-  // backup was restored: this node's log has not reached the configuration of
-  // its own group yet.
+  // Compare the member list in the options only with the first configuration, because membership
+  // changes make the list obsolete. Also skip a configuration that does not name this node. It
+  // belongs to the older group whose backup was restored, and this node's log has not yet reached
+  // its own group's configuration.
   if (recorded.version == 1 && recorded.Find(state.id) != nullptr && identity.members.size() > 0 &&
       !SameMembers(recorded, identity.members)) {
     return absl::FailedPreconditionError(absl::StrCat(prefix, "a group of the members ",
                                                       ToString(recorded), "; the options say ",
                                                       ToString(identity.members)));
   }
-  // A member's own address still counts. The group could not reach it elsewhere,
-  // and a copy of its directory would acknowledge writes in its name.
+  // The member's own address must always match. The group could not reach the member elsewhere, and
+  // a copy of its directory would acknowledge writes in its name.
   const Member* const given = identity.members.Find(state.name);
   const std::string& address = given ? given->address : identity.address;
   if (self != nullptr && !address.empty() && address != self->address) {
@@ -87,13 +89,15 @@ absl::Status CheckFits(const MemberState& state, bool alone, const Identity& ide
   return absl::OkStatus();
 }
 
-// Before the group has recorded its members, the options are the only list. But
-// options with `join` have none, and a restored member keeps that of the restore.
+// Sets the members of a node that has no recorded configuration yet. They normally come from the
+// options. Options with `join` have no member list, so a restored member then keeps the list that
+// was given to the restore.
 absl::Status TakeFirstMembers(const Identity& identity, bool restored, MemberState& state) {
   const Member* const self = state.configurations.newest().Find(state.name);
   if (Configuration first = state.configurations.newest();
       first.size() == 1 && first.Find(state.id) != nullptr && !IsPrivate(identity)) {
-    // The node has detached, and has stopped before its new group had a record.
+    // Keep the node as the only member, at its current address. It has detached from its old group,
+    // and stopped before its new group wrote a record.
     first.members = {{state.name, identity.address, state.id}};
     state.configurations = first;
   } else if (identity.lineage_tag != 0) {
@@ -111,8 +115,8 @@ absl::Status TakeFirstMembers(const Identity& identity, bool restored, MemberSta
 
 constexpr size_t kScanBytes = 1 << 20;
 
-// If the process ended while it appended a configuration, looks whether it is
-// in the log.
+// If the process ended while appending a configuration, searches the log for that configuration,
+// and adds it to `state` if found.
 absl::Status FindAppended(engine::Engine& engine, MemberState& state) {
   if (!state.appending.has_value()) return absl::OkStatus();
   const auto appending = *std::exchange(state.appending, std::nullopt);
@@ -133,19 +137,20 @@ absl::Status FindAppended(engine::Engine& engine, MemberState& state) {
   return absl::OkStatus();
 }
 
-// Whether a build of the protocol `own` can be a node of `group`.
+// Returns an error if a build with the protocol `own` cannot be a node of `group`.
 absl::Status CheckProtocol(const MemberState& state, const Configuration& group, uint32_t own) {
   if (group.version == 0) return absl::OkStatus();
   std::string why = TooOld(state.name, own, group.protocol);
-  // If a build after 0.4 has saved such a state, it was only replaying old records.
+  // An outdated protocol is no error if a build newer than 0.4 saved the state. That build was
+  // merely replaying old records.
   if (why.empty() && state.build_protocol <= kOldestProtocol)
     why = UnfinishedUpgrade(group.protocol);
   return why.empty() ? absl::OkStatus() : absl::FailedPreconditionError(why);
 }
 
-// An unformed member may have acknowledged a change of members that its log has
-// lost. It remembers that, because an unclean election must not go by the members
-// before the change.
+// Drops the configurations beyond the end of the log. A member that may have lost records keeps
+// them, because it may have acknowledged them. They warn a later election that the member list in
+// this node's log is outdated.
 void DropLostConfigurations(uint64_t last, MemberState& state) {
   if (state.formed || state.configurations.At(last).version == 0) state.configurations.TrimTo(last);
 }
@@ -154,7 +159,7 @@ void DropLostConfigurations(uint64_t last, MemberState& state) {
 
 absl::Status CheckStoredProtocol(const engine::MetaMap& meta) {
   const absl::StatusOr<MemberState> state = MemberStateIn(meta);
-  // OpenMemberState reports a state that is damaged.
+  // Leave it to OpenMemberState to report a corrupt state.
   if (!state.ok()) return absl::OkStatus();
   return CheckProtocol(*state, state->configurations.newest(), OwnProtocol());
 }
@@ -179,11 +184,14 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine, const Identi
     if (absl::Status s = CheckFits(state, alone, identity); !s.ok()) return s;
     TakeNames(identity, state);
     if (absl::Status s = FindAppended(engine, state); !s.ok()) return s;
-    // After a failed write or sync the kernel may drop unsynced pages, as a power cut does.
+    // After a reboot or a disk failure, note that the member may have lost acknowledged records,
+    // unless all were synced. After a failed write or sync the kernel may drop unsynced pages, as a
+    // power cut does.
     if (state.boot != kAllSynced && (state.boot != identity.boot || disk_failed)) {
       state.formed = false;
     }
-    // To its group it is a wiped member now.
+    // An outdated copy of a directory gets a new identity. The group then treats the node as a
+    // member that has lost its data.
     if (state.old_copy && !state.expelled) {
       state.id = NodeId{RandomFromSystem()};
       state.old_copy = false;
@@ -202,7 +210,7 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine, const Identi
   if (absl::Status saved = SaveMemberState(engine, state); !saved.ok()) {
     return saved;
   }
-  // Only now, when the saved state says what the mark has said.
+  // Clear the disk failure marker only after the saved state reflects the failure.
   if (disk_failed) {
     if (absl::Status s = engine.ClearFailureMark(); !s.ok()) return s;
   }
@@ -212,7 +220,7 @@ absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine, const Identi
 MonoTime RollbackUntil(const MemberState& state, absl::Duration window, const Clock& clock) {
   const absl::Duration passed =
       absl::Milliseconds(clock.Wall().ms) - absl::Milliseconds(state.build_since.ms);
-  // The wall clock may have been set back.
+  // Clamp the elapsed time at zero, because the wall clock may have been set back.
   return clock.Mono() + (window - std::max(passed, absl::ZeroDuration()));
 }
 
@@ -227,7 +235,7 @@ bool IsAlone(const MemberState& state, uint64_t last) {
 }
 
 std::string ExpectedAddress(const engine::Engine& engine) {
-  // OpenMemberState reports a state that is damaged.
+  // Leave it to OpenMemberState to report a corrupt state.
   const auto state = DecodeMemberState(engine.ReadMeta(kMetaName));
   if (!state.ok() || IsAlone(*state, engine.last_index())) return {};
   for (const Member& member : state->configurations.newest().everybody()) {
@@ -281,7 +289,7 @@ MemberState RestoredState(const MemberState& backed_up, const Identity& identity
   state.lineage = backed_up.lineage;
   state.history = backed_up.history;
   state.formed = false;
-  // New epochs have to be above those of the data.
+  // Keep the promise, so that new epochs are higher than all epochs in the backup.
   state.promise = backed_up.promise;
   return state;
 }

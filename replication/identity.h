@@ -12,84 +12,88 @@
 
 namespace vigil::replication {
 
-// The group and the name of a private store that has never had others. No
-// option can spell it.
+// The group name and node name of a private store that has never been named. It is not a valid name
+// in the options.
 inline constexpr char kUnnamed[] = "(private)";
 
-// What the options say about this member. A private store has no group, name and
-// members.
+// Describes this member according to its options. For a private store, `group`, `name` and
+// `members` are empty.
 struct Identity {
   std::string group;
   std::string name;
-  std::string address = {};     // for a node that joins, and so has no `members`
-  std::string moved_from = {};  // its former address, if it has moved
-  bool may_move = false;        // the autopilot records new addresses
-  std::string data_dir;         // for messages
-  Configuration members;        // version 0
+  std::string address = {};     // Needed for a joining node, whose `members` is empty.
+  std::string moved_from = {};  // The node's former address, if it has moved.
+  bool may_move = false;        // True if the autopilot records new addresses.
+  std::string data_dir;         // Used only in error messages.
+  Configuration members;        // The members from the options, with version 0.
   // Identifies the current boot of the machine; "-" if every record is synced
   // before it is acknowledged.
   std::string boot;
-  uint32_t protocol = OwnProtocol();  // the newest that this build knows
+  uint32_t protocol = OwnProtocol();  // The newest protocol that this build supports.
   WallTime now = {};
-  // If it is not zero, this node founds a group alone, and the group gets
-  // a new lineage with this tag (TaggedLineage). It has no effect on a node that has a group.
+  // If nonzero, this node founds a group alone, and this tag is embedded in the group's new lineage
+  // (Redis' replication ID; see TaggedLineage). It has no effect on a node that has a group.
   uint64_t lineage_tag = 0;
-  bool may_rename = false;  // a node that is alone may take another name
+  bool may_rename = false;  // True if the only node of a group may change its name.
 };
 
-// An engine::MetaCheck. kFailedPrecondition: the protocol of the stored group is too old or too new
-// for this build. OpenMemberState checks that, too, but only after the storage was opened for
-// writing, and after its log was read.
+// An engine::MetaCheck. Returns kFailedPrecondition if the stored group's protocol is too old or
+// too new for this build. OpenMemberState makes the same check, but only after the storage has been
+// opened for writing and its log has been read.
 absl::Status CheckStoredProtocol(const engine::MetaMap& meta);
 
-// Reads the state, or writes a first one with a new random id.
-// kFailedPrecondition: the directory belongs to another group or name, or its
-// group has other members, or other addresses, than the options say. A member
-// that is alone may change its address, and take a name if it has none.
-// If the machine went down or the disk failed after the member had last written
-// unsynced data, the member is not formed.
+// Reads the member state, or creates one with a new random ID.
+//
+// Returns kFailedPrecondition if the directory belongs to another group or node name, or if the
+// stored members or addresses differ from the options. However, the only node of a group may change
+// its address, and may take a name if it has none.
+//
+// Clears MemberState::formed, which says that the member has every record that it acknowledged, if
+// the machine went down or the disk failed while the member may have had unsynced data.
 absl::StatusOr<MemberState> OpenMemberState(engine::Engine& engine, const Identity& identity);
 
-// When a rollback window of that length ends, which began with the first start of this build.
+// Returns the end of the rollback window, which lasts for `window` from the first start with this
+// build's protocol.
 MonoTime RollbackUntil(const MemberState& state, absl::Duration window, const Clock& clock);
 
-// Whether the member is the only node of its group, if its log ends at `last`.
-// Then it needs nobody to be master, and nobody depends on its address.
+// True if the member is the only node of its group, given that its log ends at `last`. Such a
+// member can become master by itself, and no other node depends on its address.
 bool IsAlone(const MemberState& state, uint64_t last);
 
-// The address at which other nodes expect the member whose state the engine has.
-// Empty: none do.
+// Returns the address at which other nodes expect the member stored in `engine`, or "" if no other
+// node knows the member.
 std::string ExpectedAddress(const engine::Engine& engine);
 
-// Call this on a clean close, after everything has been synced: the member then
-// stays formed whatever happens to the machine.
+// Call this on a clean close, after everything has been synced. A later reboot then does not clear
+// MemberState::formed.
 absl::Status MarkClean(engine::Engine& engine, MemberState state);
 
 absl::Status SaveMemberState(engine::Engine& engine, const MemberState& state);
 engine::MetaMap MemberMeta(const MemberState& state);
-// The inverse of MemberMeta. kNotFound: no node has used that storage yet.
+// The inverse of MemberMeta. Returns kNotFound if no node has used the storage yet.
 absl::StatusOr<MemberState> MemberStateIn(const engine::MetaMap& meta);
-// An engine::RepairJudge. A repaired member is formed when a master has brought it up to the end of
-// its log. No check of the copies is awaited: a node that lacks space refuses writes meanwhile,
-// and a check finds no majority while another member is down.
+// An engine::RepairJudge. Returns true once the repaired member has caught up with a master
+// (MemberState::formed). It does not wait for a consistency check, for two reasons: a node that is
+// short of space would refuse writes meanwhile, and a check finds no majority while another member
+// is down.
 bool IsRepairComplete(const engine::MetaMap& meta);
 
-// Labels that say whose data a backup holds, if it is made now
+// Returns the labels that identify the group and the node in a backup made now
 // (engine/storage/backup_manifest.h).
 absl::StatusOr<engine::MetaMap> BackupLabels(const engine::Engine& engine);
 absl::StatusOr<MemberState> FromBackupLabels(const engine::MetaMap& labels);
-// The state of a node that starts from a backup. It is a new node, which has
-// acknowledged nothing, with the lineage, the history and the promise of the
-// data. It takes part like any node whose data may be behind.
+// Returns the state of a node that starts from a backup. The node has a new identity and has
+// acknowledged nothing, but keeps the backup's lineage, history and promise. The group treats it
+// like any node whose data may be behind.
 MemberState RestoredState(const MemberState& backed_up, const Identity& identity);
-// What a restore writes for that state.
+// Returns the metadata that a restore writes for `state`.
 engine::MetaMap RestoredMeta(const MemberState& state);
-// Whether the member was restored from a backup, and the group for which it was
-// restored has not formed yet.
+// True if the member was restored from a backup, and its new group has not recorded a configuration
+// yet.
 bool AwaitsRestoredGroup(const engine::Engine& engine, const MemberState& state);
 // Whether the data in `engine` have ever been restored from a backup.
 bool WasRestored(const engine::Engine& engine);
-// Named values that belong to a node and not to its data.
+// Returns the names of the metadata entries that belong to the node rather than to its data.
 std::vector<std::string> IdentityMeta();
 
 }  // namespace vigil::replication

@@ -20,7 +20,8 @@ void Inbox::PutData(Event event, size_t bytes) {
     MutexLock lock(mu_);
     while (bytes_ > bytes_max_ && !closed_) room_.Wait(mu_);
   }
-  // An acknowledgement has no data, but takes memory, too.
+  // Count the event itself, so that messages without a payload, such as acknowledgements, are
+  // limited too.
   Insert(std::move(event), bytes + sizeof(Event));
 }
 

@@ -1,10 +1,10 @@
-// Inbox: the events that wait for the replicator.
+// Inbox: the queue of events for the replication core.
 //
-// Its size is bounded, however long a disk holds the replicator up:
-//   - requests are refused while too many events wait;
-//   - messages wait outside while too many bytes wait inside, so a fast master
-//     cannot fill the memory of a slow replica;
-//   - that a link has closed is always accepted: it comes once for each link.
+// The queue stays bounded, however long the disk blocks the core:
+//   - Requests are rejected while too many events are queued.
+//   - Network threads block while too many bytes are queued, so a fast master cannot fill the
+//     memory of a slow replica.
+//   - LinkClosed is always accepted, because it occurs only once per link.
 #ifndef VIGIL_REPLICATION_INBOX_H_
 #define VIGIL_REPLICATION_INBOX_H_
 
@@ -22,21 +22,20 @@ namespace vigil::replication {
 // Thread-safe.
 class Inbox {
  public:
-  // Notifies `wakeup` of every event that is not data. `wakeup` must outlive the
-  // inbox.
+  // Put() and Ask() notify `wakeup`, which must outlive the inbox.
   Inbox(size_t bytes_max, Signal& wakeup) : bytes_max_(bytes_max), wakeup_(wakeup) {}
 
-  // Far more than a node's readers and sentinels ever have under way.
+  // Far more requests than a node's readers and sentinels ever have in flight.
   static constexpr size_t kEventsMax = 20'000;
 
   void Put(Event event);
 
-  // False: too many events wait, or the inbox is closed.
+  // Queues a request. Returns false if the inbox is full or closed.
   bool Ask(Event event);
 
-  // Blocks while more than bytes_max bytes wait. Drops the event once closed.
-  // Does not notify `wakeup`: the caller must take the event, or make sure that
-  // another thread does.
+  // Queues a message. Blocks while more than `bytes_max` bytes are queued, and drops the event if
+  // the inbox is closed. Does not notify `wakeup`, so the caller must take the event or make sure
+  // that another thread does.
   void PutData(Event event, size_t bytes);
 
   bool closed();
@@ -46,11 +45,11 @@ class Inbox {
 
   std::optional<Event> Take();
 
-  // Drops all events, now and later. Nothing blocks any more.
+  // Drops all current and future events, and wakes all blocked callers.
   void Close();
 
  private:
-  // False: the inbox is closed.
+  // Returns false if the inbox is closed.
   bool Insert(Event event, size_t bytes);
 
   const size_t bytes_max_;

@@ -23,10 +23,11 @@ namespace vigil::replication {
 // The answer to a reader's request.
 struct ReadAnswer {
   ReadOutcome outcome = ReadOutcome::kNoMaster;
-  Epoch epoch;  // AskRead, if confirmed: the epoch that confirmed it
+  // For a successful linearizable read: the epoch of the master that gave the read index.
+  Epoch epoch;
 };
 
-// One caller: a single callback is set.
+// A waiting caller. Exactly one of the callbacks is set.
 struct PendingRequest {
   std::function<void(FenceReply)> fence;
   std::function<void(PromoteReply)> promote;
@@ -41,23 +42,24 @@ class PendingRequests {
   // `inbox` must outlive this object.
   explicit PendingRequests(Inbox& inbox) : inbox_(inbox) {}
 
-  // Queues the event `Asked{token, args...}`, and returns the token. If the
-  // inbox refuses it, a reader or an operator is answered at once. A sentinel
-  // gets no answer, as from a member whose disk hangs.
+  // Queues the event `Asked{token, args...}`, and returns the token. If the inbox rejects the
+  // event, a `read`, `change` or `check` callback gets an error immediately. The other callbacks
+  // are never called, so the sentinel that asked times out.
   template <typename Asked, typename... Args>
   Token Submit(PendingRequest request, const Args&... args) {
     const Token token = Add(std::move(request));
     if (!inbox_.Ask(Asked{token, args...})) Refuse(Take(token));
     return token;
   }
-  // If the inbox is full, the core answers at the deadline, and the answer is
-  // dropped.
+  // Cancels a read. If the inbox is full, the core keeps the read until its deadline, and the
+  // answer is discarded.
   void GiveUpRead(Token token);
 
-  // Returns an empty PendingRequest if the token was taken before.
+  // Removes and returns the request for `token`. The result is empty if the request was already
+  // taken.
   PendingRequest Take(Token token);
 
-  // Tells the readers and operators that no answer will come.
+  // Fails all pending `read`, `change` and `check` requests, and drops the others.
   // REQUIRES: the inbox is closed.
   void CancelAll();
 

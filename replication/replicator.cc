@@ -23,12 +23,12 @@ size_t DataBytes(const Message& message) {
   return RecordBytes(message);
 }
 
-// How long the replicator's own thread may hang, at least, before this member
-// counts as broken. It waits for the disk, too.
+// The minimum time for which the replicator's thread may block before this member is reported
+// unhealthy. It is generous, because the thread also waits for the disk.
 constexpr absl::Duration kThreadPatience = absl::Seconds(5);
 
-// A look at the transactions reads a cache line for each shard. Less than half the
-// shortest link_timeout.
+// The minimum interval between checks for hanging transactions, each of which reads one cache line
+// per shard. It must be less than half the shortest link_timeout.
 constexpr absl::Duration kLockLookInterval = absl::Milliseconds(10);
 
 }  // namespace
@@ -57,10 +57,10 @@ Replicator::~Replicator() { Stop(); }
 void Replicator::Stop() {
   // 1. The core takes no more events.
   loop_.Stop();
-  // 2. Writers can append nothing more: nobody would answer for the epoch.
+  // 2. Stop writes, because nothing would replicate or commit them any more.
   engine_.CloseGate();
-  // 3. Close the links, and tell the readers and operators that still wait.
-  // (The other callers are gone with the services.)
+  // 3. Close the links, and fail the pending requests of readers and operators. All other callers
+  //    ended when the services stopped.
   links_.CloseAll();
   requests_.CancelAll();
   // 4. Writers that wait for a commit learn that it will not come.
@@ -85,7 +85,8 @@ void Replicator::SetOptions(const Options& options) {
 
 MemberView Replicator::view() const {
   MemberView view = snapshot().ViewAt(engine_.last_index());
-  // Then the published view is old, and nothing else will say so.
+  // Report the member as unhealthy if the replicator's thread hangs. The published view is then
+  // stale, and that thread cannot report the problem itself.
   if (loop_.watchdog().Missing(clock_.Mono(), absl::Milliseconds(patience_.healthy_ms.load()))) {
     view.healthy = false;
   }
@@ -93,10 +94,12 @@ MemberView Replicator::view() const {
   return view;
 }
 
-// On the threads that ask for views, such as the sentinel's: the replicator's own
-// may be waiting for those very locks.
+// True if a transaction has kept its keys locked for too long. The check runs on the caller's
+// thread, such as the sentinel's, because the replicator's own thread may be blocked on those
+// locks.
 bool Replicator::TransactionHangs(const MemberView& view) const {
-  if (view.configuration.size() <= 1) return false;  // nobody could take over
+  // Skip the check in a group of one, because no other member could become master.
+  if (view.configuration.size() <= 1) return false;
   engine::RunningBodies& bodies = engine_.running_bodies();
   std::vector<uint64_t> found;
   bool hangs = false;
@@ -106,7 +109,8 @@ bool Replicator::TransactionHangs(const MemberView& view) const {
     if (now - locks_.looked_at() >= kLockLookInterval) {
       found = locks_.Look(now, bodies.List(), absl::Milliseconds(patience_.locks_ms.load()));
     }
-    // Before anybody learns of it, and replaces this master.
+    // Revoke the transactions' right to commit before anybody can see the hang and replace this
+    // master.
     for (const uint64_t id : found) bodies.Revoke(id);
     hangs = locks_.hangs();
   }
@@ -120,8 +124,8 @@ bool Replicator::TransactionHangs(const MemberView& view) const {
 
 void Replicator::Fence(const FenceRequest& request, std::function<void(FenceReply)> answer) {
   last_fence_ = request.epoch.number;
-  // A failover needs a successor with the longest log among those that have
-  // promised. That may be this member's alone, so it must not be one of them.
+  // While a transaction hangs, reply as if the new epoch had been refused. A failover promotes the
+  // longest log among the members that accept the epoch, and could otherwise choose this member.
   auto unless_hanging = [this, answer = std::move(answer)](FenceReply reply) {
     if (TransactionHangs(reply.view)) reply.promised = reply.view.healthy = false;
     answer(std::move(reply));
@@ -148,7 +152,8 @@ void Replicator::OnMessage(LinkId link, Message message) {
   if (auto* records = std::get_if<Records>(&message)) attachment.swap(records->attachment);
   inbox_.PutData(ToEvent(link, std::move(message), engine_, snapshot()), bytes);
   loop_.TakeTurn();
-  // After TakeTurn has woken the waiting writers: they may have more to send.
+  // Pass the acknowledgement to the link last, because that sends the next batch of records. The
+  // writers that TakeTurn() has just woken may add to that batch.
   if (ack) links_.Acknowledged(link, *ack);
   if (!attachment.empty() && on_attachment_) on_attachment_(attachment);
 }
@@ -159,9 +164,6 @@ void Replicator::OnClosed(LinkId link, std::string why) {
 
 // --- For writers
 
-// While the thread hangs, nothing new is published. A busy machine delays it,
-// too, so this waits for link_timeout at least. Nothing is at risk until then:
-// without the thread no quorum write is acknowledged.
 LogEnd Replicator::log_end() const {
   const uint64_t before = switches();
   const LogEnd end = snapshot().EndAt(engine_.last_index());
@@ -169,6 +171,9 @@ LogEnd Replicator::log_end() const {
   return {.index = (before + 1) << 40 ^ end.index};
 }
 
+// A hanging replicator thread publishes nothing, so a long hang also counts as isolation. A busy
+// machine can delay the thread too, so the timeout is at least link_timeout. Waiting is safe,
+// because no quorum write is acknowledged while the thread hangs.
 bool Replicator::isolated() const {
   if (snapshot().isolated()) return true;
   return loop_.watchdog().Silence(clock_.Mono()) >
@@ -176,7 +181,8 @@ bool Replicator::isolated() const {
          commit_point().replicas > 0;
 }
 
-// No replica was heard from since the last beat.
+// Reports no good replicas if the replicator's thread has hung for min_replicas_max_lag, because no
+// replica has been heard from during that time.
 void Replicator::DiscountIfHanging(WriteTerms& terms) const {
   if (loop_.watchdog().Silence(clock_.Mono()) <= absl::Milliseconds(patience_.replicas_ms.load()))
     return;
@@ -190,7 +196,7 @@ void Replicator::AskHeld(uint64_t index) {
 }
 
 void Replicator::AskQuorum() {
-  // Without replicas only the disk is left. Otherwise a feed flushes it.
+  // With replicas, the Feeder also flushes the local log. Without replicas, flush it here.
   if (commit_point().replicas > 0) return links_.SendToQuorumNow();
   engine_.WakeOnPersisted(engine_.last_index());
   engine_.PersistNow();
@@ -209,7 +215,8 @@ Token Replicator::AskRead(MonoTime deadline, ReadAnswered answer) {
 
 Token Replicator::AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline,
                             ReadAnswered answer) {
-  engine_.WakeOnPersisted(index);  // the only voter's commit waits for nothing else
+  // Wake the core when `index` is written. With a sole voter, nothing else triggers the commit.
+  engine_.WakeOnPersisted(index);
   return requests_.Submit<CommitAsked>({.read = std::move(answer)}, epoch, index, deadline);
 }
 
@@ -218,8 +225,8 @@ Token Replicator::AskRecord(const Position& record, MonoTime deadline, ReadAnswe
                                        deadline);
 }
 
-// A switch is part of one turn, so any later turn may answer. Every log has the
-// position before its first record.
+// Waits for a resync to finish installing its data, by asking for the empty Position. Every log
+// contains that position, so the core answers as soon as no resync is in progress.
 Token Replicator::AskSwitched(MonoTime deadline, ReadAnswered answer) {
   return AskRecord(Position{}, deadline, std::move(answer));
 }

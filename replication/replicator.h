@@ -1,5 +1,5 @@
-// Replicator: the shell around ReplicationCore, and the node's one entry to
-// replication. It connects these parts:
+// Replicator: the node's single entry point to replication. It is the shell that gives the pure
+// ReplicationCore its threads and I/O, and it connects these parts:
 //
 //   callers ─▶ PendingRequests ─▶ Inbox ─▶ CoreLoop ─▶ CoreDriver
 //   links ───────────────────────▶                         │
@@ -10,13 +10,11 @@
 //
 // Time: from `clock`. Thread-safety: all public methods may be called from any
 // thread.
-// Lifetime: `engine`, `transport` and `clock` must outlive it. Stop() ends all
-// links and threads; a service may call OnMessage and OnClosed after that,
-// which then do nothing.
-// Errors: when the engine's storage fails, the member steps down, makes no more
-// promises, and says so in its view (healthy). While a transaction hangs
-// (LockWatchdog) its view says the same, and it obeys a Fence but does not
-// answer with a promise.
+// Lifetime: `engine`, `transport` and `clock` must outlive the Replicator. Stop() ends all links
+// and threads. Later calls of OnMessage and OnClosed are allowed and do nothing.
+// Errors: when the engine's storage fails, the member steps down, makes no more promises, and
+// clears MemberView::healthy. While a transaction hangs (LockWatchdog), the member is also
+// unhealthy. It then obeys a Fence, but replies that it has not promised.
 #ifndef VIGIL_REPLICATION_REPLICATOR_H_
 #define VIGIL_REPLICATION_REPLICATOR_H_
 
@@ -53,30 +51,34 @@ namespace vigil::replication {
 
 class Replicator final : public MemberPort, public LinkAcceptor {
  public:
-  // Calls `on_role` after the role, the epoch, the master,
-  // is_settled_master() or the copies that differ have changed, and `on_log` after log_facts() has changed
-  // so that a reader of the log can continue. Both are called in a turn, one
-  // call at a time, and must not block or call back in. `dropped`: what happens
-  // to writes that the group does not have. `on_attachment` gets what the master has sent with
-  // SendLogTo(), on a thread of the transport, outside a turn; it may call back in.
+  // `on_role` is called after a change of the role, the epoch, the master, is_settled_master(), or
+  // the set of nodes whose data differ. `on_log` is called when a change of log_facts() lets a
+  // reader of the log continue. Both run during a turn, one at a time, and must not block or call
+  // the Replicator.
+  //
+  // `dropped` configures the handling of writes that a failover has lost.
+  //
+  // `on_attachment` receives what the master has passed to SendLogTo(). It runs on a transport
+  // thread outside a turn, and may call the Replicator.
   Replicator(const Options& options, MemberState state, engine::Engine& engine,
              Transport& transport, const Clock& clock, Logger logger, std::function<void()> on_role,
              std::function<void()> on_log = {}, DroppedOptions dropped = {},
              std::function<void(std::string_view)> on_attachment = {});
   ~Replicator() override;
 
-  // `on_tick` is called with each tick. It may be empty. `is_watched` says whether
-  // somebody needs each commit soon, without asking for it. If not, a master
-  // without replicas commits when a caller asks, and with each tick. Notify
-  // engine.progress() when it becomes true. Neither may block.
+  // Starts the replicator's thread. `on_tick`, if set, is called at each tick. `is_watched` returns
+  // true if somebody needs to see each commit promptly without requesting it. While it returns
+  // false, a master without replicas commits only on request and at each tick. Notify
+  // engine.progress() when its result becomes true. Neither callback may block.
   void Start(
       std::function<void()> on_tick = nullptr,
       std::function<bool()> is_watched = [] { return true; }) {
     loop_.Start(std::move(on_tick), std::move(is_watched));
   }
   void Stop();  // idempotent
-  // Does not wait. One caller at a time. REQUIRES: only priority, policy, the two
-  // min_replicas_ options, heartbeat, link_timeout and isolation_timeout have changed.
+  // Applies new options asynchronously. Must not be called concurrently.
+  // REQUIRES: only priority, policy, the two min_replicas_ options, heartbeat, link_timeout and
+  // isolation_timeout have changed.
   void SetOptions(const Options& options);
 
   // --- MemberPort
@@ -86,9 +88,10 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   void ReplicaOf(const ReplicaOfRequest& request,
                  std::function<void(ReplicaOfReply)> answer) override;
   void Drain(const DrainRequest& request) override { inbox_.Put(DrainAsked{request}); }
-  // Does not wait. The view has a new identity when the node has detached.
+  // Leaves the group asynchronously and founds a new one. When that is done, view() shows a new
+  // identity.
   void Detach() { inbox_.Put(DetachAsked{}); }
-  // Every later view says so. Returns whether it is a change.
+  // Sets the application's health for all later views. Returns true if the value changed.
   bool SetApplicationHealthy(bool healthy) {
     return publisher_.snapshot().SetApplicationHealthy(healthy);
   }
@@ -99,12 +102,12 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   void OnClosed(LinkId link, std::string why) override;
 
   // --- For writers.
-  // The epoch that this node is master of; {} if it is not. Read it before the
-  // write: a record that is appended afterwards belongs to this epoch, or does
-  // not count.
+  // Returns the epoch in which this node is master, or {} if it is not master. Call this before a
+  // write. A record appended afterwards either belongs to this epoch, or is never reported as
+  // committed in it.
   Epoch master_epoch() const { return commit_point().epoch; }
-  // If the replicator's thread hangs, in the disk for example, these two soon
-  // say that nobody is in reach.
+  // If the replicator's thread hangs, for example on the disk, isolated() and write_terms() soon
+  // report that no replica is reachable.
   bool isolated() const;
   WriteTerms write_terms() const {
     WriteTerms terms = snapshot().write_terms();
@@ -115,22 +118,23 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   // written in that epoch is committed if its index is not above `index`. The
   // outcome of a record of another epoch is unknown.
   CommitPoint commit_point() const { return snapshot().commit_point(); }
-  // The last commit point of the epoch that this node was last master of.
+  // Returns the final commit point of the last epoch in which this node was master.
   EndedEpoch ended_epoch() const { return snapshot().ended_epoch(); }
-  // Call these before waiting for commit_moved(). AskHeld: a caller waits for
-  // single replicas to hold `index`. AskDurable: a caller waits for a quorum to
-  // sync it, so the replicas are told to.
+  // Call one of these before waiting on commit_moved(). Use AskHeld to wait for a number of
+  // replicas to acknowledge `index`. Use AskDurable to wait for a quorum to sync `index`, which
+  // also asks the replicas to sync.
   void AskHeld(uint64_t index);
   void AskDurable(uint64_t index);
-  // The same for a quorum to hold what is in the log now: the quickest replicas
-  // get it at once, and so does this node's own disk.
+  // Call this before waiting for the current log to be committed. It immediately sends the log to
+  // the fastest replicas and writes it to the local disk.
   void AskQuorum();
-  // A caller waits for the replicas to get what is in the log now.
+  // Sends the current log to all replicas without the usual batching delay.
   void ReplicateNow() { links_.SendLogNow(); }
-  // The replica with this nonce() waits for what is in the log now. Returns whether
-  // `attachment` has gone with it, in one message. Even then it is lost if the stream ends.
-  // `acknowledge`: a caller waits for that replica's acknowledgement. `back_in`: when it is expected to
-  // wait for the log again; zero: it is not.
+  // Sends the current log to the replica with this nonce(), which is waiting for it. Returns true
+  // if `attachment` was sent in the same message. The attachment can still be lost if the stream
+  // ends. `acknowledge` is true if a caller is waiting for that replica's acknowledgement.
+  // `back_in` is the expected time until the replica waits for the log again, or zero if that is
+  // not expected.
   bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge,
                  absl::Duration back_in = {}) {
     return links_.SendLogTo(nonce, std::move(attachment), acknowledge, back_in);
@@ -143,33 +147,32 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   IndexSignal& commit_moved() const { return publisher_.waiters().moved(); }
 
   // --- For readers.
-  // As of the last step. It answers most of AskRecord and AskCommit without a turn.
+  // Returns this replica's progress as of the core's last step. It makes most calls of AskRecord
+  // and AskCommit unnecessary.
   FollowedLog followed() const { return snapshot().followed(); }
-  // This node's data have every write that was acknowledged before this time;
-  // {}: not known yet. It rises with each confirmed AskRead, and about once a
-  // second by itself.
+  // Returns a time such that this node has every write acknowledged before it, or {} if unknown.
+  // The time advances with each successful AskRead, and automatically about once a second.
   MonoTime fresh_as_of() const { return snapshot().fresh_as_of(); }
-  // Whether a node that began empty has got the data of its group. It is true
-  // before anybody can conclude so: from a promotion, an acknowledgement of this
-  // node, or a confirmed AskRead.
+  // True once a node that started empty has received its group's data. It becomes true before
+  // anybody can infer that from a promotion, an acknowledgement by this node, or a successful
+  // AskRead.
   bool has_caught_up() const { return snapshot().has_caught_up(); }
-  // For a caller who finds a record here that was written since this node started.
-  // Takes no lock, so an answer may call it.
+  // Makes has_caught_up() true. Call this after finding a record on this node that was written
+  // since the node started. Takes no lock, so an answer callback may call it.
   void NoteCaughtUp() { publisher_.snapshot().NoteCaughtUp(); }
-  // The number of the last epoch for which a leader has asked this member's
-  // promise since it started, or 0. That epoch was only just beginning then.
+  // Returns the epoch number of the last Fence request since this node started, or 0. That epoch
+  // was only just beginning when the request arrived.
   uint64_t last_fence() const { return last_fence_; }
-  // Odd while a full sync or a rewind switches to its data. If it is even, and
-  // the same before and after a read of data and log_facts(), they match.
+  // A sequence counter that is odd while a full sync or a rewind switches to the new data. If it is
+  // even and unchanged across a read of the data and of log_facts(), the two are consistent.
   uint64_t switches() const { return snapshot().switches(); }
-  // The last record that this node has applied. During a switch it has no epoch, and its index is a
-  // number that changes with the log and with each switch. Never blocks.
+  // Returns the last record that this node has applied. During a switch the result has no epoch,
+  // and its index is an opaque number that changes with the log and with each switch. Never blocks.
   LogEnd log_end() const;
-  // Each answer to the questions below comes once, at the deadline at the
-  // latest (to within a tick), in a turn or from Stop(). None comes after
-  // GiveUpRead(), unless it is under way. Answers must not block or call back
-  // in. kBusy, at once and on the caller's thread: too many questions wait
-  // already.
+  // The callback of the requests below. It is called once, during a turn or from Stop(), at most
+  // one tick after the deadline. After GiveUpRead() it is not called, unless the call is already in
+  // progress. If too many requests are queued, it is called immediately on the caller's thread,
+  // with kBusy. It must not block or call the Replicator.
   using ReadAnswered = std::function<void(const ReadAnswer&)>;
   // Answered when this node has every write that was acknowledged before the
   // call.
@@ -178,46 +181,48 @@ class Replicator final : public MemberPort, public LinkAcceptor {
   Token AskCommit(const Epoch& epoch, uint64_t index, MonoTime deadline, ReadAnswered answer);
   // Answered when the log has this record.
   Token AskRecord(const Position& record, MonoTime deadline, ReadAnswered answer);
-  // Answered when the switch that is under way has ended (switches()).
+  // Answered when the switch in progress has ended (see switches()).
   Token AskSwitched(MonoTime deadline, ReadAnswered answer);
   void GiveUpRead(Token token) { requests_.GiveUpRead(token); }
 
-  // --- For operators. Changes who the members are (configuration.h has the
-  // steps). The answer comes once, at the deadline at the latest (to within
-  // a tick), as for AskRead:
+  // --- For operators.
+  // Changes the membership (configuration.h shows the steps). `answer` is called once, at most one
+  // tick after the deadline, under the same rules as ReadAnswered. Errors:
   //   kFailedPrecondition  this node is not the master
-  //   kUnavailable         another change is under way; or, until the deadline,
-  //                        the newcomer did not follow or had not caught up, or
-  //                        too few members were in reach; nothing was changed
+  //   kUnavailable         another change is in progress; or, until the deadline,
+  //                        the joining node was not connected or had not caught up,
+  //                        or too few members were reachable; nothing was changed
   //   kDeadlineExceeded    the change has begun; its outcome is unknown
   //   kCancelled           the node is being destroyed; the outcome is unknown
   //   others               as for Decide; nothing was changed
   void ChangeMembers(const ChangeRequest& request, MonoTime deadline,
                      std::function<void(const absl::Status&)> answer);
-  // As Admin::Check. The answer comes once, as for AskRead, but has no deadline.
+  // Runs a consistency check (see Admin::Check). `answer` is called under the same rules as
+  // ReadAnswered, but there is no deadline.
   void Check(std::function<void(const absl::StatusOr<CheckReport>&)> answer) {
     requests_.Submit<CheckAsked>({.check = std::move(answer)});
   }
 
   ReplicatorStatus status() const { return snapshot().status(); }
-  // For readers of the engine's log. Never blocks.
+  // Returns the history and the commit index for readers of the engine's log. Never blocks.
   LogFacts log_facts() const { return snapshot().log_facts(); }
-  // Forgets the dropped writes that the application knows of, so that they are
-  // not reported again. REQUIRES: stopped.
+  // Forgets the dropped writes that have been delivered to the application, so that they are not
+  // reported again. REQUIRES: Stop() has returned.
   void ForgetReportedWrites() { driver_.dropped().Tidy(); }
-  // The state for MarkClean (identity.h). REQUIRES: stopped.
+  // Returns the state for MarkClean (identity.h). REQUIRES: Stop() has returned.
   const MemberState& state() const { return driver_.core().state(); }
 
  private:
   const StatusSnapshot& snapshot() const { return publisher_.snapshot(); }
   bool TransactionHangs(const MemberView& view) const;
 
-  // How long the replicator's thread may be silent. Any thread reads these.
+  // The timeouts after which the replicator's thread, or a transaction, is considered hanging. Any
+  // thread may read them.
   struct Patience {
     explicit Patience(const Options& options) { Set(options); }
     void Set(const Options& options);
     std::atomic<int64_t> healthy_ms;    // for view()
-    std::atomic<int64_t> locks_ms;      // likewise, for a transaction
+    std::atomic<int64_t> locks_ms;      // for TransactionHangs()
     std::atomic<int64_t> isolation_ms;  // for isolated()
     std::atomic<int64_t> replicas_ms;   // for write_terms()
   };

@@ -1,10 +1,10 @@
-// SelfPromotion: makes a member master that is the only node of its group.
+// SelfPromotion: promotes a member that is the only node of its group.
 //
-// It needs no sentinel: its own vote is the majority, and its own promise the
-// fence quorum. The member is fenced and promoted as in any failover
-// (protocol.md), and records its present name and address on the way.
+// No sentinel is needed, because the member is a majority by itself. As in any failover, it first
+// promises to reject older epochs (Fence), and is then promoted (protocol.md). The promotion also
+// records the member's current name and address.
 //
-// Thread-compatible. Lifetime: `member` must outlive it.
+// Thread-compatible. Lifetime: `member` must outlive this object.
 #ifndef VIGIL_REPLICATION_SELF_PROMOTION_H_
 #define VIGIL_REPLICATION_SELF_PROMOTION_H_
 
@@ -17,19 +17,21 @@ namespace vigil::replication {
 
 class SelfPromotion {
  public:
-  // REQUIRES: the member is alone (identity.h).
+  // REQUIRES: the member is the only node of its group.
   explicit SelfPromotion(MemberPort& member) : member_(member) {}
 
-  // Begins a promotion, unless the member is master, cannot be, or is about to
-  // be. Does not block; call it with each new view of the member.
+  // Starts a promotion, unless the member is already master, is not eligible, or is being promoted.
+  // Does not block. Call this with each new view of the member.
   void Advance(const MemberView& view) {
-    // A member whose disk fails may never answer.
+    // Stop if the member is master, unhealthy, or still syncing or loading. Forget any promotion in
+    // progress, because a member whose disk fails may never reply.
     if (view.role == Role::kMaster || !view.healthy || !view.exact) {
       under_way_ = {};
       return;
     }
     if (under_way_) return;
-    // Always a new epoch: the promised one may have had records that are lost.
+    // Always use a new epoch, because records of the promised epoch may have been written and then
+    // lost.
     under_way_ = {view.promise.number + 1, view.id};
     member_.Fence({under_way_}, [&member = member_](const FenceReply& reply) {
       if (reply.promised) member.Promote(PromotionOf(reply.view), [](const PromoteReply&) {});

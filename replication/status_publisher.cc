@@ -9,7 +9,8 @@
 namespace vigil::replication {
 namespace {
 
-// ReplicatorStatus::replicas.
+// Returns the nodes that follow this node, and on a master also the disconnected members, each with
+// its replication progress.
 std::vector<std::pair<Member, ReplicaProgress>> ReplicasOf(const ReplicationCore& core) {
   std::vector<std::pair<Member, ReplicaProgress>> replicas;
   if (const MasterCore* master = core.master()) {
@@ -44,8 +45,8 @@ void StatusPublisher::PublishCommit(const ReplicationCore& core) {
   const MasterCore* master = core.master();
   const CommitPoint now =
       master != nullptr ? master->commit_point() : CommitPoint{.index = core.commit()};
-  // A new epoch voids what writers asked for. Reset that before the epoch is
-  // published: writers that see it ask again.
+  // The indexes that writers were waiting for are meaningless in a new epoch. Reset them before
+  // publishing the epoch, because writers that see the new epoch register new indexes.
   if (now.epoch != snapshot_.commit_point().epoch) waiters_.ForgetWanted();
   if (master != nullptr) snapshot_.SetInterim(core.is_interim());
   const CommitPoint before = snapshot_.SetCommitPoint(now, master, core.followed());
@@ -113,17 +114,21 @@ bool StatusPublisher::UpdateStatus(const ReplicationCore& core, const DroppedCou
       .strict = core.is_strict(),
       .check = replica.self_check().report(),
       .upgrade_holds = core.upgrade_holds()};
-  // To the sentinels its disk has failed, so they promote another member.
+  // Report a hanging disk like a failed disk, so that the sentinels promote another member.
   if (core.is_master() && disk_hangs_) status.view.healthy = false;
-  // A member with a full disk is the last choice, and hands over if it has been promoted for its
-  // data. Otherwise it would stay, because its disk has been full since the promotion.
+  // Report a full disk as an unhealthy application, which makes this member the last choice for
+  // master. This also applies to an interim master, which was promoted only to pass on its newer
+  // data and must hand over. CoreDriver::WatchDisk handles an ordinary master.
   if (!core.is_master() || core.is_interim())
     status.view.application_healthy &= engine_.shortage().ok();
-  // A node that observes through a replica is never formed, so nothing else notes this.
+  // Note here that a node has caught up through another replica, because it cannot reach the
+  // master. For other nodes this is noted when they persist MemberState::formed, which such a node
+  // never does.
   if (status.view.caught_up && !status.view.relay.empty()) snapshot_.NoteCaughtUp();
   reported_settled_ = status.settled_master;
-  // If the disk has failed in the switch of a sync, the core has the history of a log that never
-  // arrived. The history that was published last is that of the log which subscribers read.
+  // If the disk failed while a sync was switching to new data, the core has the history of a log
+  // that was never installed. Keep the last published history, which matches the log that
+  // subscribers read.
   const bool has_failed = !core.is_master() && !status.view.healthy;
   const StatusSnapshot::Changes changes = snapshot_.SetStatus(
       std::move(status), role_reason_, has_failed ? snapshot_.history() : core.state().history);

@@ -1,6 +1,6 @@
-// StatusPublisher: tells the rest of the node what the core has decided.
+// StatusPublisher: publishes the core's state to the rest of the node.
 //
-//   core ─▶ commit point ─▶ snapshot, waiting writers, feed marks, on_log
+//   core ─▶ commit point ─▶ snapshot, waiting writers, FeedMarks, on_log
 //        └▶ status       ─▶ snapshot, on_role, on_log
 //
 // Thread-safety: snapshot() and waiters() are thread-safe. The rest is for the
@@ -27,7 +27,7 @@ namespace vigil::replication {
 
 class StatusPublisher {
  public:
-  // `on_role`, `on_log`: as for Replicator.
+  // Replicator's constructor describes `on_role` and `on_log`.
   StatusPublisher(const Options& options, const engine::Engine& engine, Links& links,
                   FeedMarks& marks, std::function<void()> on_role, std::function<void()> on_log);
 
@@ -36,24 +36,26 @@ class StatusPublisher {
   CommitWaiters& waiters() { return waiters_; }
   const CommitWaiters& waiters() const { return waiters_; }
 
-  // The first status. Does not call `on_role`.
+  // Publishes the initial status, without calling `on_role`.
   void Initialize(const ReplicationCore& core) { UpdateStatus(core, {}); }
-  // Cheap: for every step.
+  // Publishes the commit point. Cheap enough to call after every step.
   void PublishCommit(const ReplicationCore& core);
-  // Copies the configuration: not for every acknowledgement.
+  // Publishes the full status. This copies the configuration, so it is too expensive to call for
+  // every acknowledgement.
   void PublishStatus(const ReplicationCore& core, const DroppedCounters& dropped);
-  // A master settles in a step without actions, which must be published, too.
+  // True if is_settled_master() differs from the published value. It can change in a step without
+  // actions, and the status must then be published too.
   bool SettledChanged(const ReplicationCore& core) const {
     return core.is_settled_master() != reported_settled_;
   }
-  // Has the replicas echo a ReadIndex round (AskRound).
+  // Sends a ReadIndex round to the replicas, which echo it (see AskRound).
   void PublishRound(uint64_t round);
-  // Readers of the log may be able to continue.
+  // Notifies the log's readers that they may be able to continue.
   void NotifyLog() const;
-  // The member has stopped: writers learn that their commit will not come.
+  // Called when the member stops. Notifies waiting writers that no further commit will happen.
   void EndEpoch();
 
-  // For the next status.
+  // These values take effect at the next PublishStatus().
   void set_role_reason(std::string why) { role_reason_ = std::move(why); }
   void set_disk_hangs(bool hangs) { disk_hangs_ = hangs; }
 

@@ -50,9 +50,9 @@ History StatusSnapshot::history() const {
 
 LogFacts StatusSnapshot::log_facts() const {
   MutexLock lock(mu_);
-  // `replacing` is published before a sync can replace the log, and withdrawn
-  // only together with the history of the new log. A resumed full sync changes
-  // the generation, too: until then the old log could be read.
+  // `replacing` is set before a sync can replace the log, and is cleared only when the new log's
+  // history is published. Resuming a full sync also changes the generation, because the old log was
+  // readable during the interruption.
   const ReplicaCounters& syncs = status_.counters;
   return {.generation = syncs.full_syncs + syncs.resumed_full_syncs + syncs.rewinds,
           .replacing = status_.syncing,

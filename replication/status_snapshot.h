@@ -1,8 +1,8 @@
 // StatusSnapshot: the state of the member, for the rest of the node to read at
 // any moment. StatusPublisher writes it.
 //
-// Thread-safe. Takes no lock but its own, so readers never wait for the
-// replicator, whatever that does.
+// Thread-safe. The snapshot uses only its own lock, so readers are never blocked by a busy or
+// hanging replicator.
 #ifndef VIGIL_REPLICATION_STATUS_SNAPSHOT_H_
 #define VIGIL_REPLICATION_STATUS_SNAPSHOT_H_
 
@@ -27,55 +27,56 @@ namespace vigil::replication {
 
 struct ReplicatorStatus {
   MemberView view;
-  // The master of `view.epoch`, if known.
+  // The address of the master of `view.epoch`, if known.
   std::string master_address;
-  bool settled_master = false;  // master, and its epoch record is committed
+  bool settled_master = false;  // True on a master whose role may be reported to the application.
   bool isolated = false;
-  bool stalled = false;  // see ReplicationCore::is_stalled
+  bool stalled = false;  // True on a master whose records have waited too long for a commit.
   int good_replicas = 0;
-  bool syncing = false;          // in a full sync or a rewind
-  uint64_t master_last = 0;      // replica: the master's log end, as last heard
-  uint64_t missing_records = 0;  // master: lost in the failover
+  bool syncing = false;          // True during a full sync or a rewind.
+  uint64_t master_last = 0;      // On a replica: the last known end of the master's log.
+  uint64_t missing_records = 0;  // On a master: the number of records lost in the failover.
   ReplicaCounters counters;
   bool chained = false;  // the log comes from another replica
   DroppedCounters dropped;
   std::string refusal;  // why the master refuses this node; or empty
-  std::string reason;   // why the role is what it is
-  // On a master: the other members, and the read replicas and newcomers that
-  // follow it. On a replica: the nodes that follow it.
+  std::string reason;   // The reason for the last change of role.
+  // On a master: the other members, plus the connected read replicas and joining nodes. On a
+  // replica: the nodes chained to it.
   std::vector<std::pair<Member, ReplicaProgress>> replicas;
   std::string change_waits_for;  // why a change of members has not begun yet
-  int replicas_needed = 0;       // the min_replicas_to_write that the core has
-  bool lacks_replicas = false;   // by that number
-  bool strict = true;            // see ReplicationCore::is_strict
+  int replicas_needed = 0;       // The core's current min_replicas_to_write.
+  bool lacks_replicas = false;   // True if writes are refused because of `replicas_needed`.
+  bool strict = true;            // True if the group guarantees that quorum writes survive.
   CheckReport check = {};
   std::vector<UpgradeHold> upgrade_holds = {};
 };
 
-// What a write must know before it begins, read together so that the values are
+// The values that decide whether a write is admitted. They are read together, so that they are
 // consistent.
 struct WriteTerms {
-  Epoch epoch;  // that this node takes writes in; {}: none
+  Epoch epoch;  // The epoch in which this node accepts writes, or {} if it accepts none.
   UnreplicatedFrom unreplicated;
   int good_replicas = 0;
-  int replicas_needed = 0;      // min_replicas_to_write
-  bool lacks_replicas = false;  // and the time to get them is over
-  bool strict = true;           // quorum writes are kept
+  int replicas_needed = 0;  // min_replicas_to_write
+  // True if there are too few good replicas, and a new master's grace period is over.
+  bool lacks_replicas = false;
+  bool strict = true;  // True if the group guarantees that quorum writes survive.
 };
 
 class StatusSnapshot {
  public:
   explicit StatusSnapshot(int replicas_needed) { SetReplicasNeeded(replicas_needed); }
 
-  // --- Any thread.
-  // As of the last step, but with the position of a log that ends at
+  // --- Called from any thread.
+  // Returns the view as of the core's last step, but with the position of a log that ends at
   // `last_index`.
   MemberView ViewAt(uint64_t last_index) const;
   LogEnd EndAt(uint64_t last_index) const;
   ReplicatorStatus status() const;
   History history() const;
   LogFacts log_facts() const;
-  // For every write: takes the lock only if it meets a change.
+  // Called for every write. Takes the lock only if it races with an update.
   WriteTerms write_terms() const {
     WriteTerms terms;
     if (!terms_.TryLoad(terms)) AwaitTerms(terms);
@@ -85,40 +86,40 @@ class StatusSnapshot {
   EndedEpoch ended_epoch() const;
   FollowedLog followed() const;
   bool isolated() const { return isolated_; }
-  // Counts for write_terms() at once, before the core has it.
+  // Takes effect in write_terms() immediately, before the core has received the new options.
   void SetReplicasNeeded(int replicas);
-  // See Replicator.
+  // See the Replicator methods of the same names.
   uint64_t switches() const { return switches_; }
   MonoTime fresh_as_of() const { return {fresh_as_of_ns_}; }
   bool has_caught_up() const { return has_caught_up_ || fresh_as_of_ns_ != 0; }
   void NoteCaughtUp() { has_caught_up_ = true; }
-  // For MemberView. Returns whether it has changed.
+  // Sets MemberView::application_healthy. Returns true if the value changed.
   bool SetApplicationHealthy(bool healthy) {
     return application_healthy_.exchange(healthy) != healthy;
   }
   bool application_healthy() const { return application_healthy_; }
 
-  // --- The thread that runs the core.
+  // --- Called only by the thread that runs the core.
   // `master` is nullptr on a replica. Returns the previous commit point.
   CommitPoint SetCommitPoint(const CommitPoint& now, const MasterCore* master,
                              const FollowedLog& followed = {});
-  // This node is no longer master of any epoch.
+  // Records that this node is no longer master.
   void EndEpoch();
-  // Before the commit point of a new epoch, which lets writers in.
+  // Sets whether this master is an interim one, which takes no writes. Call this before setting the
+  // commit point of a new epoch, because that admits writers.
   void SetInterim(bool interim) { interim_ = interim; }
   void SetHistory(const History& history);
-  // A full sync or a rewind begins to replace the data, or has ended doing so.
+  // Call this before and after a full sync or a rewind replaces the data.
   void CountSwitch() { ++switches_; }
   void RaiseFreshness(MonoTime as_of) {
     if (as_of.ns > fresh_as_of_ns_) fresh_as_of_ns_ = as_of.ns;
   }
   struct Changes {
-    bool role = false;   // a subscriber to the role, or a sentinel, would notice
+    bool role = false;   // Something changed that matters to a role subscriber or a sentinel.
     bool log = false;    // log_facts() has changed
-    bool check = false;  // other copies differ, or this one is repaired
+    bool check = false;  // The set of nodes whose data differ changed, or this node was repaired.
   };
-  // `reason` is kept until the role changes again. Without a change of role it
-  // is ignored.
+  // Stores a new status and returns what changed. `reason` is stored only if Changes::role is true.
   Changes SetStatus(ReplicatorStatus status, const std::string& reason, const History& history);
 
  private:
@@ -130,7 +131,7 @@ class StatusSnapshot {
   int replicas_needed_ ABSL_GUARDED_BY(mu_) = 0;
   ReplicatorStatus status_ ABSL_GUARDED_BY(mu_);
   History history_ ABSL_GUARDED_BY(mu_);
-  // On a replica: the master's commit index, in the epoch {}.
+  // On a replica, `index` is the master's commit index and `epoch` is {}.
   CommitPoint commit_point_ ABSL_GUARDED_BY(mu_);
   UnreplicatedFrom unreplicated_ ABSL_GUARDED_BY(mu_);
   uint64_t durable_as_master_ ABSL_GUARDED_BY(mu_) = 0;

@@ -18,7 +18,8 @@ bool DiskWatchdog::Hangs(MonoTime now, uint64_t held, bool awaited, absl::Durati
   if (std::exchange(held_, held) != held || !awaited) moved_at_ = now;
   const absl::Duration passed = now - std::exchange(looked_at_, now);
   overdue_ += now - moved_at_ > kOverdueAfter ? passed : -passed;
-  // The margin keeps the answer the same from the end of one slow write until the next is overdue.
+  // Cap the accumulated delay a little above `patience`. The margin keeps the result true between
+  // the end of one slow write and the time when the next write becomes overdue.
   overdue_ = std::clamp(overdue_, absl::ZeroDuration(), patience + 2 * kOverdueAfter);
   return overdue_ > patience;
 }

@@ -14,30 +14,31 @@
 
 namespace vigil::replication {
 
-// Watchdog: tells whether a thread that should beat regularly hangs, for example in
-// a disk that does not answer.
+// Watchdog: detects that a thread has stopped sending heartbeats, for example because it is blocked
+// on an unresponsive disk.
 //
 // Thread-safety: thread-safe.
 class Watchdog {
  public:
-  // Called by the thread. Before long work it names the time by which that should be done.
+  // Called by the watched thread. Before long work, the thread passes the expected completion time
+  // instead of the current time.
   void Beat(MonoTime now) { beat_ns_ = now.ns; }
 
-  // Time since the last beat. It is also long after the whole process stood
-  // still.
+  // Returns the time since the last heartbeat. The result is also large after the whole process was
+  // paused.
   absl::Duration Silence(MonoTime now) const { return now - MonoTime{beat_ns_}; }
 
-  // Called by others, at intervals well below `patience`. Returns true if there
-  // was no beat for `patience`. A longer interval means that the whole process
-  // stood still; then the thread gets its full time again.
+  // Returns true if there has been no heartbeat for `patience`. Other threads must call this at
+  // intervals well below `patience`. A longer interval is taken to mean that the whole process was
+  // paused, and restarts the timeout.
   bool Missing(MonoTime now, absl::Duration patience);
 
  private:
-  std::atomic<int64_t> beat_ns_{0};  // the last beat
+  std::atomic<int64_t> beat_ns_{0};  // The time of the last heartbeat.
   Mutex mu_;
   int64_t seen_ns_ ABSL_GUARDED_BY(mu_) = 0;
   MonoTime looked_at_ ABSL_GUARDED_BY(mu_);
-  MonoTime since_ ABSL_GUARDED_BY(mu_);  // the first look without a new beat
+  MonoTime since_ ABSL_GUARDED_BY(mu_);  // When the current timeout started.
 };
 
 // DiskWatchdog: notices a disk that hangs, or is so slow that writers mostly wait for it. Such a
@@ -53,8 +54,8 @@ class DiskWatchdog {
   // bucket.
   static constexpr absl::Duration kOverdueAfter = absl::Milliseconds(250);
 
-  // Call this regularly. `held`: the last record that the disk has. `awaited`: it should have more
-  // by now. Returns whether the bucket holds more than `patience`.
+  // Returns true if the bucket holds more than `patience`. Call this regularly. `held` is the last
+  // index written to the disk. `awaited` is true if the disk should have written more by now.
   bool Hangs(MonoTime now, uint64_t held, bool awaited, absl::Duration patience);
 
  private:
@@ -64,25 +65,25 @@ class DiskWatchdog {
   absl::Duration overdue_;  // the content of the bucket
 };
 
-// LockWatchdog: notices a transaction that does not end. Its node goes on answering
-// pings and sending heartbeats, but no longer serves the keys that are locked.
+// LockWatchdog: detects a transaction that does not end. Its node keeps answering pings and sending
+// heartbeats, but no longer serves the locked keys.
 //
 //   first seen ── its busy_after ──▶ busy ── patience ──▶ hangs
 //
-// That is Redis' rule: a server answers BUSY after busy-reply-threshold, and is down
-// when it has done so for down-after-milliseconds. Each run of a body has its own
-// time, so a node that is locked all the time by transactions that end is not down.
+// This follows Redis: a server answers BUSY after busy-reply-threshold, and is down when it has
+// done so for down-after-milliseconds. Each run of a transaction is timed separately, so a
+// continuous series of short transactions does not make a node count as down.
 //
 // Pure. Thread-safety: thread-compatible.
 class LockWatchdog {
  public:
-  // Call this at intervals of at most half of `patience`. A longer one counts as
-  // no more than that: the whole process has stood still, and the holders with it.
-  // Returns the ids of those that hang, each once.
+  // Returns the IDs of the holders that are newly found to hang. Call this at intervals of at most
+  // half of `patience`. A longer interval counts as only half of `patience`, because the whole
+  // process, including the holders, must have been paused.
   std::vector<uint64_t> Look(MonoTime now, const std::vector<LockHolder>& holders,
                              absl::Duration patience);
 
-  // Whether one that hangs was still there at the last look.
+  // True if a hanging transaction was still running at the last check.
   bool hangs() const;
   MonoTime looked_at() const { return looked_at_; }
 
@@ -92,7 +93,7 @@ class LockWatchdog {
     bool hangs = false;
   };
 
-  std::map<uint64_t, Seen> seen_;  // by id
+  std::map<uint64_t, Seen> seen_;  // Keyed by LockHolder::id.
   MonoTime looked_at_;
 };
 

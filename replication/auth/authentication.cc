@@ -24,7 +24,8 @@ std::string Number(uint64_t n) {
 
 uint64_t ReadNumber(std::string_view s) { return engine::LoadLittleEndian<kNumberBytes>(s.data()); }
 
-// Puts its length before each part, so that no two lists give the same bytes.
+// Concatenates `parts`, each prefixed with its length, so that different lists never produce the
+// same bytes.
 std::string Joined(std::initializer_list<std::string_view> parts) {
   std::string out;
   for (std::string_view part : parts) {
@@ -170,7 +171,8 @@ absl::StatusOr<Authentication::Granted> Authentication::Prove(
       if (Proves(proof, secret)) granted.proof = DialledMac(secret, proof);
       restricted.push_back({WitnessSecretOf(secret), Access::kWitness});
     }
-    // A client has only one.
+    // Try the secrets of clients and witnesses. Such a caller has only one secret, so its whole
+    // proof must equal a single MAC.
     for (const ClientCredential& client : restricted) {
       if (!SameBytes(proof.proof, DiallerMac(client.secret, proof))) continue;
       granted.proof = DialledMac(client.secret, proof);

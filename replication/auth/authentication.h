@@ -1,39 +1,38 @@
-// Authentication: two nodes prove to each other that they belong to the same
-// group, before they exchange anything else. Pure: decides what is sent and
-// what is accepted.
+// Authentication: two nodes prove to each other that they belong to the same group before they
+// exchange anything else. This code does no I/O. It only decides what is sent and what is accepted.
 //
 //   dials                                   is dialled
 //     nonce ─────────────────────────────▶
 //           ◀───────────────────────────── challenge = time, random, seal
 //     proof = HMAC(secret, "dials",
-//       address, nonce, challenge) ──────▶  one of the secrets gives the same
-//     the secret gives the same  ◀──────── proof = HMAC(secret, "is dialled", ...), pass
-//     every other call, with the pass ───▶  its seal is good
+//       address, nonce, challenge) ──────▶ verifies the proof with each of its secrets
+//     verifies the proof  ◀─────────────── proof = HMAC(secret, "is dialled", ...), session token
+//     later calls, with the token ───────▶ verifies the token's seal
 //
-// The secret is never sent. The dialling node proves itself first, so a
-// stranger who dials gets no proof to guess secrets with. It sends nothing else
-// before the dialled node has proved itself, so a stranger at a member's
-// address learns nothing. A proof is valid for one challenge and for the
-// address that was dialled, so a stranger at one member's address cannot use it
-// at another's. Without TLS, a relay between two nodes can deceive them, but
-// only one member at a time.
+// The code calls the session token a "pass".
 //
-// A node may be dialled by an alias. So with the challenge it tells its own address, and
-// the endpoint at which the connection arrived, and it accepts a proof for either. The
-// dialling node makes a proof only for what it has dialled itself. If that is neither, a
-// load balancer or a stranger is in between, and it dials the node's own address instead.
-// But if the secret is a password of Redis, it trusts whoever is at an address of `join`.
+// The secret is never sent. The dialling node proves itself first, so an attacker who dials gets no
+// proof to test guessed secrets against. The dialling node sends nothing else until the dialled
+// node has proved itself, so an impostor at a member's address learns no data. A proof is valid
+// only for one challenge and for the dialled address, so an impostor cannot replay it to another
+// member. Without TLS, a man in the middle can deceive two nodes, but only one member at a time.
 //
-// The dialled node keeps no state. It seals challenges and passes with a key of
-// this process, together with the peer's end of the connection (as the
-// transport names it). So they are not valid on another connection, nor after a
-// restart. A pass also ends when the credentials that it was given under are
-// replaced.
+// A node may be dialled by an alias. Along with the challenge it therefore sends its own address
+// and the endpoint at which the connection arrived, and it accepts a proof for either. The dialling
+// node makes a proof only for the address or endpoint that it actually dialled. If neither matches,
+// a load balancer or an attacker is in between, and the dialling node redials the peer's own
+// address. There is one exception: if the secret is a Redis password, the addresses in the `join`
+// option are trusted.
 //
-// A client dials in the same way, with a secret of its own. Its pass names the
-// access of that secret, under the seal. Members dial with their own secret only,
-// so a client cannot pose as the dialled member either. The same holds for a witness,
-// whose secret is a digest of the members'.
+// The dialled node keeps no state. It seals each challenge and session token with an HMAC. The
+// HMAC's key is private to this process, and its input includes the peer's end of the connection.
+// Challenges and tokens are therefore invalid on another connection and after a restart. A session
+// token also becomes invalid when the node's credentials are replaced.
+//
+// A client authenticates in the same way, with a client secret. Its session token contains the
+// access level of that secret, protected by the seal. A dialling member accepts only the members'
+// secret, so a client cannot pose as the dialled member. Neither can a witness, whose secret is a
+// digest of the members' secret.
 //
 // Thread-safety: immutable.
 #ifndef VIGIL_REPLICATION_AUTH_AUTHENTICATION_H_
@@ -52,51 +51,57 @@
 
 namespace vigil::replication {
 
-// The length of a nonce, and of the random part of a challenge and of a pass.
+// The length of a nonce, and of the random part of a challenge or a session token.
 inline constexpr size_t kNonceBytes = 16;
-// A peer answers a challenge at once. When a pass has expired, it asks for
-// another.
+// The lifetimes of a challenge and of a session token. A peer answers a challenge immediately, and
+// requests a new token when its token has expired.
 inline constexpr absl::Duration kChallengeValid = absl::Seconds(30);
 inline constexpr absl::Duration kPassValid = absl::Minutes(10);
 
-// A proof has a MAC for each secret, so this also bounds the guesses in one attempt.
+// The maximum number of secrets of a node. A proof contains one MAC per secret, so this also limits
+// how many secrets an attacker can guess in one attempt.
 inline constexpr size_t kSecretsMax = 4;
 
 struct Proof {
   std::string nonce;
   std::string challenge;
-  std::string address;  // the one that was dialled
-  std::string proof;    // empty: there is no secret
+  std::string address;  // The address that was dialled.
+  std::string proof;    // Empty if the dialling node has no secret.
 };
 
-// A secret that makes the same proofs. For "redis-password=...", which a person has chosen
-// and may use elsewhere, it is a digest: that can be stored in its place. Idempotent.
+// Returns a secret that produces the same proofs as `secret`. For "redis-password=..." the result
+// is a digest, which can be stored in place of a password that a person may also use elsewhere.
+// Other secrets are returned unchanged. Idempotent.
 std::string KeyOfSecret(std::string_view secret);
 
-// What a node that has `secret` accepts for Access::kWitness.
+// Returns the secret that grants Access::kWitness on a node whose own secret is `secret`.
 std::string WitnessSecretOf(std::string_view secret);
 
-// Stands for "no secret" in a list of secrets. A node that has it beside a real one works with
-// nodes of both kinds, so a running group can get its first secret, or lose its last.
+// Stands for "no secret" in a list of secrets. A node that lists it next to a real secret works
+// with peers both with and without a secret. This lets a running group add its first secret or
+// remove its last one.
 inline constexpr char kOpenSecret[] = "redis-without-password";
 
-// kUnauthenticated, with Reason::kWrongSecret.
+// Returns a kUnauthenticated error with Reason::kWrongSecret.
 absl::Status WrongSecret(std::string why);
-// Whether a node with `secrets` works with one that has none.
+// True if a node with `secrets` accepts peers that have no secret.
 bool IsOpen(const std::vector<std::string>& secrets);
 
-// The proof of the dialling node. Empty without a secret.
+// Returns the dialling node's proof, which is empty if `secrets` is empty.
 std::string ProofOfDialler(const std::vector<std::string>& secrets, const Proof& what);
-// Whether `proof` is the dialled node's proof. `what` is as it was sent.
+// True if `proof` is a valid proof from the dialled node. `what` must be what the dialling node
+// sent.
 bool IsProofOfDialled(const std::vector<std::string>& secrets, const Proof& what,
                       std::string_view proof);
 
-// For a client that shows its secret itself, because it cannot answer a challenge.
-// Errors: as Authentication::Check. A member's secret is never accepted this way.
+// Checks the bearer token of a client that cannot answer a challenge and so sends its secret
+// directly. A member's secret is never accepted this way. Returns the same errors as
+// Authentication::Check.
 absl::Status CheckToken(const std::vector<ClientCredential>& clients, std::string_view token,
                         Access needed);
 
-// The dialled node's side. `peer` is the other end of the connection.
+// The dialled node's side of the handshake. In all methods, `peer` names the remote end of the
+// connection.
 class Authentication {
  public:
   // `key` is random, and known to this process only. `address` is where the
@@ -111,34 +116,35 @@ class Authentication {
     Access access = Access::kMember;
   };
 
-  // REQUIRES: `random` has kNonceBytes. kInvalidArgument: the nonce has another
-  // length.
+  // Returns a challenge for `nonce`, or kInvalidArgument if the nonce is not kNonceBytes long.
+  // REQUIRES: `random` is kNonceBytes long.
   absl::StatusOr<std::string> Challenge(std::string_view nonce, std::string_view peer,
                                         std::string_view random, MonoTime now) const;
 
-  // kUnauthenticated: the message tells the dialling node why. `endpoint` is this
-  // node's end of the connection; empty: it is not known.
+  // Verifies the dialling node's proof, and returns this node's proof and a session token. On
+  // failure returns kUnauthenticated, with a message for the dialling node. `endpoint` is this
+  // node's end of the connection, or empty if unknown.
   absl::StatusOr<Granted> Prove(const Proof& proof, std::string_view peer,
                                 const std::vector<std::string>& secrets, uint64_t version,
                                 std::string_view random, MonoTime now,
                                 const std::vector<ClientCredential>& clients = {},
                                 std::string_view endpoint = {}) const;
 
-  // kUnauthenticated: the pass is not valid, or no longer. kPermissionDenied: it
-  // grants less than `needed`.
+  // Checks a session token. Returns kUnauthenticated if the token is invalid or has expired, and
+  // kPermissionDenied if it grants less access than `needed`.
   absl::Status Check(std::string_view pass, std::string_view peer, uint64_t version, MonoTime now,
                      Access needed = Access::kMember) const;
 
  private:
   std::string Stamp(MonoTime now) const;
-  // `stamped` begins with a Stamp().
+  // True if `stamped`, which begins with a Stamp(), is older than `valid` or lies in the future.
   bool IsOver(std::string_view stamped, absl::Duration valid, MonoTime now) const;
   std::string Seal(std::string_view what, std::string_view peer, std::string_view nonce,
                    std::string_view plain) const;
 
   const std::string key_;
   const std::string address_;
-  // Secret. Without it a stamp would tell anybody how long the machine is up.
+  // A secret offset added to timestamps, which would otherwise reveal the machine's uptime.
   const uint64_t time_offset_;
 };
 

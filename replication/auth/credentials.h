@@ -1,5 +1,5 @@
-// Credentials: the current Security of a node. It may be replaced while the
-// node runs; each new connection uses the current one.
+// Credentials: holds a node's current Security settings. The settings may be replaced while the
+// node runs, and each new connection uses the latest version.
 //
 // Thread-safe.
 #ifndef VIGIL_REPLICATION_AUTH_CREDENTIALS_H_
@@ -19,7 +19,7 @@ namespace vigil::replication {
 class Credentials {
  public:
   struct Version {
-    uint64_t number = 0;  // rises with each replacement
+    uint64_t number = 0;  // Incremented by each Replace().
     Security security;
   };
 

@@ -36,8 +36,8 @@ struct FreeStack {
 };
 using Stack = std::unique_ptr<STACK_OF(X509), FreeStack>;
 
-// OpenSSL keeps a thread's errors until they are read. On a gRPC thread, gRPC
-// would report them as the reason why its own next handshake fails.
+// Clears OpenSSL's per-thread error queue at the end of a scope. On a gRPC thread, gRPC would
+// otherwise report the leftover errors as the cause of its next failed handshake.
 struct NoErrorsLeft {
   ~NoErrorsLeft() { ERR_clear_error(); }
 };
@@ -46,10 +46,11 @@ Bio BioOf(std::string_view pem) {
   return Bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
 }
 
-// A key with a pass phrase is refused: the default asks on the terminal.
+// A passphrase callback that rejects encrypted keys. OpenSSL's default callback would prompt on the
+// terminal.
 int NoPassPhrase(char*, int, int, void*) { return -1; }
 
-// All certificates in `pem`, in order; none if one of them is damaged.
+// Returns all certificates in `pem` in order, or an empty list if any of them is corrupt.
 std::vector<Certificate> ReadCertificates(std::string_view pem) {
   std::vector<Certificate> out;
   const Bio bio = BioOf(pem);
@@ -76,8 +77,8 @@ absl::Status Untrusted(X509* certificate, std::string_view why) {
       absl::StrCat("the certificate of '", SubjectOf(certificate), "': ", std::string(why)));
 }
 
-// By default OpenSSL takes the common name if there is no DNS name. But an
-// authority may not have checked that it is a host of the owner.
+// Checks that the certificate is issued for `host`. OpenSSL's fallback to the common name is
+// disabled, because a CA may not have verified that the common name is one of the owner's hosts.
 absl::Status CheckHost(X509* certificate, const std::string& host) {
   if (X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
       X509_check_host(certificate, host.data(), host.size(), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
@@ -97,15 +98,15 @@ absl::Time EarliestEnd(const STACK_OF(X509) * chain) {
   return earliest;
 }
 
-// Returns until when `leaf` is trusted.
+// Verifies `leaf`, and returns the time at which its chain expires.
 absl::StatusOr<absl::Time> Verify(X509* leaf, const std::vector<Certificate>& between,
                                   const std::vector<Certificate>& authority, Side side) {
   const Store store(X509_STORE_new());
   for (const Certificate& root : authority) X509_STORE_add_cert(store.get(), root.get());
   const Stack chain(sk_X509_new_null());
   for (const Certificate& one : between) {
-    // An authority that the peer itself sends proves nothing. Without it, the
-    // error is the same as for a peer that sends none.
+    // Skip a root certificate that the peer itself sends. It proves nothing, and would only change
+    // the error message.
     if (X509_self_signed(one.get(), 0) == 1) continue;
     X509_up_ref(one.get());
     sk_X509_push(chain.get(), one.get());
@@ -115,10 +116,10 @@ absl::StatusOr<absl::Time> Verify(X509* leaf, const std::vector<Certificate>& be
     return Untrusted(leaf, "there is no memory to check it");
   }
   X509_STORE_CTX_set_default(context.get(), side == Side::kDials ? "ssl_client" : "ssl_server");
-  // Accept an authority that is itself signed by another one.
+  // Allow an intermediate CA to be the trust anchor.
   X509_VERIFY_PARAM_set_flags(X509_STORE_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
-  // At least 112 bits of security: no SHA-1, no RSA below 2048 bits. gRPC refuses
-  // to use a weaker certificate, without telling the caller.
+  // Require at least 112 bits of security: no SHA-1, and no RSA below 2048 bits. gRPC silently
+  // refuses to use a weaker certificate.
   X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context.get()), 2);
   const bool good = X509_verify_cert(context.get()) == 1;
   const int why = X509_STORE_CTX_get_error(context.get());

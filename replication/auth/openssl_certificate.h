@@ -1,8 +1,8 @@
-// Checks certificates with OpenSSL's libcrypto: whether the material of this
-// node fits together, and whether to trust a peer's certificate. Errors are
-// worded for operators.
+// Checks certificates with OpenSSL's libcrypto: whether this node's certificate, key and CA are
+// consistent, and whether a peer's certificate is trusted. Error messages are written for
+// operators.
 //
-// Thread-safe. The machine's wall clock decides what has expired.
+// Thread-safe. Expiry is judged by the machine's wall clock.
 #ifndef VIGIL_REPLICATION_AUTH_OPENSSL_CERTIFICATE_H_
 #define VIGIL_REPLICATION_AUTH_OPENSSL_CERTIFICATE_H_
 
@@ -16,30 +16,31 @@
 
 namespace vigil::replication {
 
-// kInvalidArgument: a part is not PEM, the key does not belong to the
-// certificate, or a peer that trusts this authority would reject the
-// certificate now: when this node is dialled or, with `dials`, when it dials.
+// Validates a node's TLS material. Returns kInvalidArgument if a part is not PEM, if the key does
+// not match the certificate, or if a peer that trusts the same CA would reject the certificate now.
+// The material is checked for use as a TLS server and, if `dials` is true, also as a TLS client.
 absl::Status CheckMaterial(const TlsMaterial& material, bool dials);
 
-// The same for a client, which only dials, and may have no certificate and key.
+// Like CheckMaterial, but for a client. A client only dials, and may omit the certificate and key.
 absl::Status CheckClientMaterial(const TlsMaterial& material);
 
-// When CheckMaterial will begin to fail: the earliest end among this node's certificates and
-// those that they depend on. Other authorities that it trusts do not count. The year 1970: it
-// fails already.
+// Returns the time at which CheckMaterial will start to fail: the earliest expiry in this node's
+// certificate chains. Trusted CAs outside these chains are ignored. Returns the Unix epoch if
+// CheckMaterial already fails.
 absl::Time ExpiryOf(const TlsMaterial& material, bool dials);
 
 enum class Side { kDials, kIsDialled };
 
-// What a peer showed, in PEM.
+// The certificates that a peer presented, in PEM format.
 struct PeerCertificate {
   std::string_view certificate;
-  // from `certificate` to the authority; may include both
+  // The chain from `certificate` up to the CA. It may include both ends.
   std::string_view chain;
 };
 
-// kUnauthenticated: the message names the subject and says why it is not
-// trusted. `host` is a name or an IP address that the certificate must be for.
+// Verifies a peer's certificate against the CA certificates in `authority`. If `host` is set, the
+// certificate must be issued for that name or IP address. On failure returns kUnauthenticated, with
+// the certificate's subject and the reason.
 absl::Status VerifyPeer(const PeerCertificate& peer, std::string_view authority, Side side,
                         std::optional<std::string> host);
 

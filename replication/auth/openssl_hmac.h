@@ -1,5 +1,5 @@
-// A keyed hash and a constant-time comparison, from OpenSSL's libcrypto. Pure
-// functions, so that a core may use them.
+// A keyed hash and a constant-time comparison, from OpenSSL's libcrypto. Both are pure functions,
+// so deterministic state machines may use them.
 #ifndef VIGIL_REPLICATION_AUTH_OPENSSL_HMAC_H_
 #define VIGIL_REPLICATION_AUTH_OPENSSL_HMAC_H_
 
@@ -8,10 +8,10 @@
 
 namespace vigil::replication {
 
-// HMAC-SHA256: 32 bytes.
+// Returns the 32-byte HMAC-SHA256 of `message`.
 std::string Hmac(std::string_view key, std::string_view message);
 
-// Takes the same time whatever the bytes are.
+// True if `a` equals `b`. The running time does not depend on their contents.
 bool SameBytes(std::string_view a, std::string_view b);
 
 }  // namespace vigil::replication

@@ -9,7 +9,7 @@ namespace vigil::replication {
 std::string RandomBytes(size_t count) {
   std::string out(count, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(out.data()), static_cast<int>(count)) != 1) {
-    std::abort();  // predictable nonces would let replays in
+    std::abort();  // Predictable nonces would allow replay attacks.
   }
   return out;
 }

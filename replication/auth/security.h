@@ -1,5 +1,5 @@
-// Security: what members prove to each other, and with what. Explained in
-// vigil/security.h.
+// Security: the TLS settings and shared secrets with which members authenticate each other.
+// vigil/security.h explains the settings.
 #ifndef VIGIL_REPLICATION_AUTH_SECURITY_H_
 #define VIGIL_REPLICATION_AUTH_SECURITY_H_
 
@@ -9,12 +9,12 @@
 
 namespace vigil::replication {
 
-// In PEM.
+// Certificates and private keys, all in PEM format.
 struct TlsMaterial {
-  std::string certificate;  // of this node, then those up to the authority
+  std::string certificate;  // This node's certificate, followed by its chain up to the CA.
   std::string key;
-  std::string authority;  // certificates that it signed are trusted
-  // Empty: the two above serve for dialling, too.
+  std::string authority;  // The trusted CA certificates.
+  // Used for outgoing connections. If empty, `certificate` and `key` are used instead.
   std::string client_certificate = {};
   std::string client_key = {};
 
@@ -25,26 +25,27 @@ struct TlsMaterial {
   friend bool operator==(const TlsMaterial&, const TlsMaterial&) = default;
 };
 
-// What a caller may do. Up to kMember, each level includes those before it. kWitness stands
-// aside: it includes none, and only kMember includes it.
+// What a caller may do. Up to kMember, each level includes all lower levels. kWitness is outside
+// this order: it includes no other level, and only kMember includes kWitness.
 enum class Access : uint8_t { kRead = 0, kWrite = 1, kAdmin = 2, kMember = 3, kWitness = 4 };
 
 struct ClientCredential {
   std::string secret;
-  Access access = Access::kRead;  // below kMember
+  Access access = Access::kRead;  // Must be below kMember.
 };
 
 struct Security {
   bool tls = false;
   TlsMaterial material;
-  bool client_certificates = true;  // the dialling node shows one, too
+  bool client_certificates = true;  // Mutual TLS: the dialling node also presents a certificate.
   bool check_host = true;
-  // Each is shown, and each is accepted. Empty: no secret is needed.
+  // The node proves all of these secrets, and accepts any of them. If empty, peers need no secret.
   std::vector<std::string> secrets;
-  std::vector<ClientCredential> clients = {};  // accepted, never used
-  bool tls_is_optional = false;                // with `tls`: plain connections work, too
+  std::vector<ClientCredential> clients = {};  // Accepted from clients, but never used to dial.
+  bool tls_is_optional = false;                // If `tls` is set, also allow plaintext connections.
 
-  // Where a plain connection gets in, a certificate counts for nothing.
+  // True if peers must present a certificate. Optional TLS cannot enforce this, because a peer
+  // could connect in plaintext instead.
   bool requires_certificate() const { return tls && client_certificates && !tls_is_optional; }
   // Whether a dialling node must authenticate first (authentication.h).
   bool requires_authentication() const { return !secrets.empty() || requires_certificate(); }

@@ -8,7 +8,7 @@
 namespace vigil::replication {
 namespace {
 
-// Where a node runs. All nodes without a zone are in the same one.
+// Where a node runs. Nodes without a configured zone count as being in the same zone.
 struct Site {
   Site(NodeId node, std::string_view address, std::string_view in_zone)
       : id(node), zone(in_zone), host(address.substr(0, address.rfind(':'))) {}
@@ -18,7 +18,8 @@ struct Site {
   std::string_view host;
 };
 
-// How many of `voters` besides `except` are in the zone of `site`, and how many on its host.
+// Returns how many of `voters`, ignoring `except`, share the zone of `site` and how many share its
+// host.
 std::pair<int, int> CrowdAt(const Site& site, const std::vector<Site>& voters, NodeId except) {
   std::pair<int, int> crowd;
   for (const Site& voter : voters) {
@@ -46,8 +47,9 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
   if (auto change = NewAddresses(members)) changes.push_back(*std::move(change));
   std::erase_if(probations_, [&](const auto& each) { return !links_.contains(each.first); });
   const bool awaits = options_.await_witness;
-  // A member that has only just left may be the very node that is back under a new name. With
-  // both, the quorum would grow, and the next restart would break it.
+  // Add no voter right after a member has disconnected, because a new node may be that member under
+  // a new name. Counting both would enlarge the quorum, and one more restart could then leave the
+  // group without a majority.
   const bool may_be_replaced =
       members.size() >= options_.autopilot->min_members &&
       std::ranges::any_of(members.members, [&](const Member& member) {
@@ -69,7 +71,9 @@ std::vector<ConfigurationChange> Autopilot::Propose(const Configuration& members
   return changes;
 }
 
-// Name and address identify a wiped member: two processes cannot share an address.
+// If `node` has the name and address of a disconnected member or read replica, returns a request to
+// record `node` in its place. It is the same node with a new ID after a loss of data, because two
+// processes cannot share an address.
 std::optional<ChangeRequest> Autopilot::Reinstatement(const Configuration& members,
                                                       const Follower& node) const {
   const auto is_old_identity = [&](const Member& member) {
@@ -82,7 +86,8 @@ std::optional<ChangeRequest> Autopilot::Reinstatement(const Configuration& membe
   return std::nullopt;
 }
 
-// All in one record, because members may have swapped their addresses.
+// Returns a change that records all new addresses at once, because members may have swapped
+// addresses.
 std::optional<ConfigurationChange> Autopilot::NewAddresses(const Configuration& members) const {
   Configuration next = members;
   for (std::vector<Member>* list : {&next.members, &next.readers}) {
@@ -98,7 +103,8 @@ std::optional<ConfigurationChange> Autopilot::NewAddresses(const Configuration& 
   return ConfigurationChange{.target = std::move(next), .newcomer = {}};
 }
 
-// Names are unique, so a namesake is the only member that `node` can replace.
+// Returns a request that makes `node` a voter. Names are unique, so if a member has the same name,
+// `node` can replace only that member.
 ChangeRequest Autopilot::Promotion(const Configuration& members, const Follower& node,
                                    MonoTime now) const {
   const auto down_for = [&](const Member& member) { return DownFor(member, now); };
@@ -111,8 +117,9 @@ ChangeRequest Autopilot::Promotion(const Configuration& members, const Follower&
   return {.kind = ChangeRequest::Kind::kAddMember, .name = node.name};
 }
 
-// The member whose vote is better placed with `spare`; nullptr: none, or a vote is still free.
-// The master keeps its vote, and so does a member that would never ask for one again.
+// Returns the member that `spare` should replace to spread the voters better. Returns nullptr if
+// there is none, or if fewer than kMembersMax voters are connected. Never chooses the master, or a
+// member without the autopilot option, which would never regain its vote.
 const Member* Autopilot::Crowded(const Configuration& members, const Follower& spare) const {
   std::vector<Site> voters = {{self_, options_.address, options_.zone}}, movable;
   for (const auto& [link, node] : links_) {
@@ -161,7 +168,7 @@ bool Autopilot::IsConnected(const Member& member) const {
   return member.id == self_ || (replica != master_.replicas().end() && replica->second.linked);
 }
 
-// REQUIRES: it votes.
+// REQUIRES: `member` is a voter.
 absl::Duration Autopilot::DownFor(const Member& member, MonoTime now) const {
   assert(master_.Votes(member.id));
   return IsConnected(member) ? absl::ZeroDuration() : now - master_.replicas().at(member.id).heard;

@@ -1,23 +1,23 @@
-// Autopilot: the changes of members that a master makes without being asked. After
+// Autopilot: proposes the membership changes that a master makes automatically. It is modelled on
 // Consul's autopilot.
 //
-//   a wiped member follows again, at its address     it gets its place back
-//   and, with Options::autopilot:
-//   a member follows from another address            the address is recorded
-//   a node that has that option, too, keeps up       it gets a vote, in place of a member
-//                                                    that is down if there is one
-//   and all seven votes are given                    it takes that of a member in a more
-//                                                    crowded zone, or else on such a host
-//   a member stays down                              it is removed, down to min_members
-//   and, with await_witness:
-//   a node that gets no vote follows                 it is a read replica, while it is up
+// Always:
+//   - A member that lost its data and reconnects from its old address is reinstated.
+// With Options::autopilot:
+//   - If a member connects from a new address, the address is recorded.
+//   - A node that also has the option and keeps up with the log becomes a voter. It replaces a
+//     member that is down, if there is one.
+//   - If there are already seven voters, such a node replaces a voter in a more crowded zone, or
+//     else on a more crowded host.
+//   - A member that stays down is removed, as long as min_members remain. Without this minimum, a
+//     temporary outage would shrink the group, and the returning members would not count.
+// With Options::await_witness as well:
+//   - A connected node that gets no vote is recorded as a read replica for as long as it is up.
 //
-// It only proposes. MembershipChange decides whether a change is safe now, as for an
-// operator's. Without the floor a group would shrink while its members are away for a
-// while, and those would not count when they return.
+// MembershipChange decides whether a proposal is safe now, as it does for an operator's request.
 //
-// Votes settle: each move lowers the number of pairs of voters that share a zone, or keeps
-// that and lowers the number of those that share a host.
+// Rebalancing terminates. Each move either reduces the number of voter pairs that share a zone, or
+// leaves that number unchanged and reduces the number of pairs that share a host.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_AUTOPILOT_H_
@@ -43,13 +43,15 @@ class Autopilot {
             const std::map<LinkId, Follower>& links)
       : options_(options), self_(self), master_(master), links_(links) {}
 
-  // The changes that are due, the most urgent first. REQUIRES: `members` is in force, and not joint.
+  // Returns the changes that are due, most urgent first.
+  // REQUIRES: `members` is the current configuration, and is not joint.
   std::vector<ConfigurationChange> Propose(const Configuration& members, MonoTime now);
 
   void OnWatched() { watched_ = true; }
 
  private:
-  // A node keeps up if, after the stabilization time, it holds what was committed before it.
+  // A trial period of stabilization_time. A node keeps up if, at the end of the period, it has
+  // every record that was committed at the start.
   struct Probation {
     MonoTime since;
     uint64_t commit = 0;

@@ -9,9 +9,11 @@ namespace {
 using engine::DigestRequest;
 
 constexpr absl::Duration kIdlePeriod = absl::Hours(24);
-// Long enough for a repair to begin, so that its end is waited for.
+// The minimum delay before the follow-up check after a mismatch or a resync. It is long enough for
+// a corrupt replica to start its full sync, which the check then waits for.
 constexpr absl::Duration kRecheckAfter = absl::Seconds(3);
-// So many keys are compared one by one: far fewer than fit into a digest, since writes go on.
+// Up to this many keys are compared individually. The limit is well below a digest's capacity,
+// because concurrent writes may add keys.
 constexpr uint64_t kListedKeysMax = engine::Digest::kBucketsMax / 4;
 
 }  // namespace
@@ -24,7 +26,8 @@ void ConsistencyCheck::OnOwnDigest(engine::TakenDigest taken, MonoTime now) {
   round_->deadline = now + std::max(5 * options_.link_timeout, 2 * (now - round_->began));
 }
 
-// Only a read replica may follow through another node.
+// Records a node's digest for the current round. A voter's report is ignored unless it comes from
+// the voter itself. Only read replicas may report through another node.
 void ConsistencyCheck::OnReport(NodeId sender, const DigestReport& report) {
   if (!round_ || report.epoch != master_.epoch() || report.round != round_->request.round ||
       report.id == state_.id)
@@ -62,7 +65,7 @@ std::optional<CheckReport> ConsistencyCheck::Advance(uint64_t last, const CheckR
   return report;
 }
 
-// Whether it would take part in a check.
+// True if the replica `id` can take part in a check now.
 bool ConsistencyCheck::IsReady(NodeId id) const {
   const auto it = master_.replicas().find(id);
   return it != master_.replicas().end() && it->second.linked && it->second.formed &&
@@ -100,14 +103,16 @@ bool ConsistencyCheck::HasEnded(MonoTime now) const {
   if (!round_->deadline) return false;
   const auto is_awaited = [&](const Member& member) {
     if (round_->digests.contains(member.id)) return false;
-    // One that is not known may be chained.
+    // Also wait for a node that the master does not track, because it may be chained to another
+    // replica.
     return IsReady(member.id) || !master_.replicas().contains(member.id);
   };
   return round_->index == 0 || now >= *round_->deadline ||
          std::ranges::none_of(group().everybody(), is_awaited);
 }
 
-// Names the keys that this round has found, or begins the next. Returns whether it has.
+// Adds the differing keys to the report or, if they are not known yet, starts a more detailed
+// round. Returns true if it started a round.
 bool ConsistencyCheck::Locate(MonoTime now, Actions& actions) {
   if (round_->index == 0) return false;
   const auto differing = DifferingBuckets(round_->digests);

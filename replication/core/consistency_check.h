@@ -1,11 +1,12 @@
-// ConsistencyCheck: a master compares the copies of its group (protocol.md, "Checks").
+// ConsistencyCheck: lets a master compare the data of all nodes in its group (protocol.md,
+// "Checks").
 //
-//   idle ── due, or asked ──▶ comparing ── all are equal ───────────▶ the verdict ─▶ idle
+//   idle ── due, or asked ──▶ comparing ── all are equal ───────────▶ the result ─▶ idle
 //                                 └── some differ ──▶ locating ──────▶
 //                                                     └──◀── longer prefixes
 //
-// Each step is a round: one DigestRequest, and the digests of all nodes. Only the first decides
-// who differs. The others find the keys.
+// A check consists of rounds. In each round, all nodes answer one DigestRequest. The first round
+// decides which nodes differ. Later rounds only narrow down the differing keys.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_CONSISTENCY_CHECK_H_
@@ -33,18 +34,20 @@ class ConsistencyCheck {
                    MonoTime now)
       : options_(options), state_(state), master_(master), ended_(now) {}
 
-  // The caller gets the report of a check that begins after this call.
+  // Requests a check. The caller gets the report of a check that begins after this call.
   void Request(Token token) { waiting_.push_back(token); }
-  // That replica is unverified (MemberState), or will be. A check follows soon.
+  // Schedules an early check, because the replica `id` has or is getting data from a resync that
+  // have not been compared with the other nodes' yet (MemberState::unverified).
   void OnUnverified(NodeId id) { to_verify_.insert(id); }
   void OnOwnDigest(engine::TakenDigest taken, MonoTime now);
-  // `sender` is the node on the stream that has brought it.
+  // `sender` is the directly connected replica, which may have forwarded `report` for another node.
   void OnReport(NodeId sender, const DigestReport& report);
-  // With each tick while the gate is open. `last` is the end of the log, and `previous` the newest
-  // verdict in it. Returns a new verdict.
+  // Call this at each tick while writes are not paused. `last` is the end of the log, and
+  // `previous` is the newest check result in the log. Returns the new result if a check has just
+  // finished.
   std::optional<CheckReport> Advance(uint64_t last, const CheckReport& previous, MonoTime now,
                                      Actions& actions);
-  // The last call.
+  // Fails all pending requests. No method may be called afterwards.
   void Abandon(Actions& actions);
 
  private:
@@ -53,9 +56,10 @@ class ConsistencyCheck {
     MonoTime began;
     Digests digests = {};
     std::set<NodeId> unverified = {};
-    // Set when this node's own digest has ended. Slower nodes are waited for until then.
+    // How long to wait for slower nodes. Set when this node's own digest is done.
     std::optional<MonoTime> deadline = {};
-    uint64_t index = 0;  // as in TakenDigest
+    // The log index at which this node took its own digest, or 0 if it took none.
+    uint64_t index = 0;
   };
 
   const Configuration& group() const { return state_.configurations.newest(); }
@@ -70,15 +74,16 @@ class ConsistencyCheck {
   const Options& options_;
   const MemberState& state_;
   const MasterCore& master_;
-  std::vector<Token> waiting_;  // for the next check
-  std::vector<Token> served_;   // by this one
+  std::vector<Token> waiting_;  // The callers that wait for the next check.
+  std::vector<Token> served_;   // The callers that wait for the current check.
   std::set<NodeId> to_verify_;
   uint64_t rounds_ = 0;
   std::optional<Round> round_;
-  std::optional<CheckReport> report_;  // once its first round has ended
-  MonoTime ended_;                     // the last check
-  uint64_t quiet_upto_ = 0;            // where the log ends if there was no write since it began
-  bool repeated_ = false;              // it has found what the one before had
+  std::optional<CheckReport> report_;  // Set once the current check's first round has ended.
+  MonoTime ended_;                     // When the last check ended.
+  // The index at which the log ends if nothing was written since the last check began.
+  uint64_t quiet_upto_ = 0;
+  bool repeated_ = false;  // True if the last two checks found the same nodes to differ.
 };
 
 }  // namespace vigil::replication

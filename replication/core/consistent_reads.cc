@@ -31,7 +31,8 @@ void ConsistentReads::Add(const RecordAsked& event, const Source& source) {
          .epoch = event.epoch});
 }
 
-// No deadline: the replica itself gives up.
+// Requests a read index on behalf of a replica that follows this one. The request has no deadline,
+// because that replica enforces its own.
 void ConsistentReads::AddChained(LinkId link, MonoTime now) {
   if (relay_.TakeReads(link))
     request_(AwaitReadIndex(link, Token{0}, now, MonoTime::InfiniteFuture()), now);
@@ -86,7 +87,8 @@ void ConsistentReads::SetSource(const Source& source, MonoTime now, Actions& act
   if (std::exchange(source_, source) == source) return;
   Answer(ReadOutcome::kChanged, now, actions,
          [](const Waiter& waiter) { return waiter.what == For::kCommit; });
-  // The answers of the old master are void.
+  // Discard the read indexes received from the previous master or stream, and request a single new
+  // one for all waiting reads.
   const uint64_t read = reads_ + 1;
   answered_ = 0;
   for (Waiter& waiter : waiters_) {
@@ -98,7 +100,8 @@ void ConsistentReads::SetSource(const Source& source, MonoTime now, Actions& act
 }
 
 void ConsistentReads::OnReadIndex(uint64_t read, uint64_t index) {
-  if (read == answered_) return;  // each message repeats the last answer
+  // Ignore a duplicate. Each message from the master repeats its last answer.
+  if (read == answered_) return;
   answered_ = read;
   for (Waiter& waiter : waiters_) {
     if (waiter.what != For::kReadIndex || waiter.read > read || waiter.index) continue;
@@ -140,7 +143,8 @@ void ConsistentReads::Answer(ReadOutcome outcome, MonoTime now, Actions& actions
 
 void ConsistentReads::FailLostRecords(const History& history, Actions& actions) {
   const auto is_lost = [&](const Waiter& waiter) {
-    // The record in its place may be of an older epoch, too.
+    // The record is lost if the group has moved past its epoch, and any other epoch, even an older
+    // one, has written its index.
     return waiter.what == For::kRecord && history.EpochAt(*waiter.index) != waiter.epoch &&
            history.last_epoch() > waiter.epoch;
   };

@@ -27,14 +27,14 @@ namespace vigil::replication {
 
 class ConsistentReads {
  public:
-  // Where read indexes come from: the epoch of the master, and the stream to it
-  // (kOwnReads on the master itself). {}: there is no master to ask.
+  // The source of read indexes: the master's epoch and the stream to the master. On the master
+  // itself, `link` is kOwnReads. An empty Source means that there is no master to ask.
   struct Source {
     Epoch epoch;
     LinkId link = 0;
     friend bool operator==(const Source&, const Source&) = default;
   };
-  // Asks the source for the read index of the reads up to the number `read`.
+  // Asks the source for a read index that covers all reads with sequence numbers up to `read`.
   using RequestReadIndex = std::function<void(uint64_t read, MonoTime now)>;
 
   // `relay` must outlive this object.
@@ -46,23 +46,23 @@ class ConsistentReads {
   void Add(const RecordAsked& event, const Source& source);
   // Adds the reads that the chained replica on `link` has newly asked for.
   void AddChained(LinkId link, MonoTime now);
-  // The caller no longer waits for this read.
+  // Removes a read whose caller has stopped waiting.
   void Cancel(Token token);
 
-  // If the source has changed, nobody will answer the open requests: repeats
+  // If the source has changed, repeats the pending requests, because the old source will not answer
   // them.
   void SetSource(const Source& source, MonoTime now, Actions& actions);
-  // Reads up to the number `read` must see the log up to `index`.
+  // Delivers a read index: the reads numbered up to `read` must see the log up to `index`.
   void OnReadIndex(uint64_t read, uint64_t index);
-  // Answers the linearizable reads that may proceed, and all reads that are
-  // late. `isolated`: this node is a master without a quorum.
+  // Answers the linearizable reads that may proceed, and all reads past their deadline. `isolated`
+  // is true if this node is a master that cannot reach a quorum.
   void Advance(uint64_t last, uint64_t commit, bool isolated, MonoTime now, Actions& actions);
 
   bool awaits_records() const { return records_ > 0; }
-  // Answers the reads by receipt whose record the group does not have.
+  // Fails the reads that wait for a record that the group has lost.
   // REQUIRES: the last epoch of `history` has committed a record.
   void FailLostRecords(const History& history, Actions& actions);
-  // Answers the reads by receipt whose record is in a log that ends at `last`.
+  // Lets those reads proceed whose awaited record is now in the log, which ends at `last`.
   void ConfirmRecords(const History& history, uint64_t last, Actions& actions);
 
  private:
@@ -71,18 +71,18 @@ class ConsistentReads {
     For what;
     Token token;
     MonoTime deadline;
-    // kReadIndex: when it was asked; the data are as fresh as that
+    // For kReadIndex: the time of the request. When the read proceeds, the data are at least this
+    // fresh.
     MonoTime asked;
-    uint64_t read = 0;  // kReadIndex: its number
-    // The index that the log must reach. kReadIndex: nullopt until the master has
-    // answered. (The answer may be 0: the first master may be asked before it
-    // has a record.)
+    uint64_t read = 0;  // For kReadIndex: the read's sequence number.
+    // The index that the log must reach. For kReadIndex it is nullopt until the master has
+    // answered. 0 is a valid answer, because a group's first master may not have a record yet.
     std::optional<uint64_t> index;
-    Epoch epoch = {};   // as in RecordAsked
-    LinkId reader = 0;  // kReadIndex: who reads, as in read_index.h
+    Epoch epoch = {};   // For kRecord: the epoch in which the record was written.
+    LinkId reader = 0;  // For kReadIndex: kOwnReads, or the stream of a chained replica.
   };
 
-  // Returns the number of the read; numbers rise.
+  // Adds a read that waits for a read index, and returns its sequence number.
   uint64_t AwaitReadIndex(LinkId reader, Token token, MonoTime now, MonoTime deadline);
   void Await(const Waiter& waiter);
   void UpdateBounds(const Waiter& waiter);
@@ -95,10 +95,11 @@ class ConsistentReads {
   const RequestReadIndex request_;
   Source source_;
   uint64_t reads_ = 0;
-  uint64_t answered_ = 0;  // the number of the last answer
+  uint64_t answered_ = 0;  // The `read` argument of the last OnReadIndex().
   std::vector<Waiter> waiters_;
-  size_t records_ = 0;  // how many wait for a record, or more
-  // Lower bounds of what ends a read: thousands may wait, and most events end none.
+  size_t records_ = 0;  // An upper bound on the number of kRecord waiters.
+  // No read can finish before the time, the log's end or the commit index reaches one of these
+  // bounds. They let most events skip scanning what may be thousands of waiters.
   MonoTime earliest_deadline_ = MonoTime::InfiniteFuture();
   uint64_t least_last_ = UINT64_MAX;
   uint64_t least_commit_ = UINT64_MAX;

@@ -45,7 +45,7 @@ void Drain::Advance(MonoTime now, Actions& actions) {
 }
 
 bool Drain::IsEverywhere(uint64_t index) const {
-  // A member without a disk has never synced anything.
+  // A member without a disk always reports a durable index of 0, so do not wait for it to sync.
   const auto synced = [index](uint64_t durable) { return durable == 0 || durable >= index; };
   return synced(master_.local_durable()) &&
          absl::c_all_of(master_.replicas(), [&](const auto& each) {

@@ -1,18 +1,17 @@
-// Drain: brings a master to the state from which it can hand over without a loss
-// and without an error (Redis: FAILOVER, which pauses its clients likewise).
+// Drain: prepares a master for a handover in which no write is lost or fails. Redis' FAILOVER
+// pauses its clients in the same way.
 //
 //   none ─ Begin ─▶ catching up ─────────────▶ paused ─────────────▶ drained
-//    ▲              writes go on   the log as  the gate   the whole
-//    └──── Cancel, in any state    of Begin    is closed  log is
+//    ▲              takes writes   the log as  takes no   the whole
+//    └──── Cancel, in any state    of Begin    writes     log is
 //                                  is replicated          replicated
 //
-// The first round keeps the pause short. A log is replicated when it is committed
-// and the successor holds it. So that every write that waits gets its Ack,
-// whichever that is, all members in reach should also hold it and have synced it,
-// but a slow one is not waited for long.
+// Catching up first keeps the pause short. The log counts as replicated when it is committed and
+// the successor has it. Drain also waits briefly for all reachable members to receive and sync the
+// log, so that every pending write reaches its requested Ack level.
 //
-// Writers find the gate closed, as on a replica, so their writes wait in the
-// forwarder, for the successor or for Cancel.
+// During the pause the engine rejects writes, as on a replica. They then wait in the forwarder
+// until the successor is master or the drain is cancelled.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_DRAIN_H_
@@ -30,7 +29,7 @@ namespace vigil::replication {
 
 class Drain {
  public:
-  // How long each round waits for a slow member. Well below the default time-out
+  // How long each of the two phases waits for a slow member. This is well below the default timeout
   // of a write.
   static constexpr absl::Duration kStragglerGrace = absl::Seconds(1);
 
@@ -40,11 +39,11 @@ class Drain {
   void Begin(NodeId successor, Actions& actions);
   void Cancel(Actions& actions);
   void OnReplicationBegun(uint64_t last, MonoTime now, Actions& actions);
-  // After each step.
+  // Moves to the next state if possible. Call this after each step of the core.
   void Advance(MonoTime now, Actions& actions);
 
   DrainState state() const { return state_; }
-  // The gate is closed.
+  // True while writes are paused.
   bool paused() const { return state_ >= DrainState::kPaused; }
 
  private:
@@ -53,7 +52,7 @@ class Drain {
   const MasterCore& master_;
   DrainState state_ = DrainState::kNone;
   NodeId successor_;
-  std::optional<uint64_t> awaited_;  // the end of the log in this round
+  std::optional<uint64_t> awaited_;  // The index that must be replicated in the current phase.
   MonoTime grace_end_;
 };
 

@@ -8,12 +8,13 @@
 namespace vigil::replication {
 namespace {
 
-// A lineage without a record has no data, and may be given up for another.
+// True if the sender has data of another lineage (Redis' replication ID). A node with an empty log
+// may switch to another lineage.
 bool HoldsOtherData(const Hello& hello, const MemberState& mine) {
   return hello.lineage && hello.position.index > 0 && hello.lineage != mine.lineage;
 }
 
-// Why this replica may not follow, or empty.
+// Returns the reason to refuse the replica, or "" if it may follow.
 std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   const MemberState& mine = facts.state;
   if (std::string why = ProtocolRefusal(hello.protocol); !why.empty()) return why;
@@ -31,10 +32,12 @@ std::string RefusalOf(const Hello& hello, const HandshakeFacts& facts) {
   if (std::string why = TooOld(hello.name, hello.protocol, mine.configurations.newest().protocol);
       !why.empty())
     return why;
-  // It may have been a member that acknowledged more than this node has.
+  // A relaying replica refuses a sender that may have lost records. The sender may have been a
+  // member, and have acknowledged more records than this replica could give back to it.
   if (!facts.is_master && !hello.formed)
     return absl::StrCat("'", hello.name, "' has to follow the master first");
-  // It may be a copy of the member, and must not acknowledge in its name.
+  // Refuse a member that connects from an unexpected address, unless it is allowed to move. It may
+  // run on a copy of the member's data directory, and must not acknowledge in the member's name.
   if (const Member* recorded = mine.configurations.newest().Find(hello.id);
       facts.is_master && recorded != nullptr && !hello.address.empty() &&
       hello.address != recorded->address && !facts.may_move) {
@@ -71,7 +74,8 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello, const Handsha
     return Refused{.promise = IsOfThisGroup(hello, mine) ? mine.promise : Epoch{},
                    .why = std::move(why)};
   }
-  // A member that crashed may return with less, but then it is not formed.
+  // Detect an outdated copy of the data directory. A member that crashed may also have lost
+  // acknowledged records, but it reports that with `formed` set to false.
   if (hello.formed && hello.position.index < facts.acknowledged) {
     return Refused{.promise = mine.promise,
                    .why = absl::StrCat("'", hello.name, "' ends at ", hello.position.index,
@@ -81,7 +85,9 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello, const Handsha
   }
   const uint64_t common =
       CommonIndex(hello.history, hello.position.index, mine.history, facts.last_index);
-  // This node has other records in their place, and the replica reaches no master to rewind from.
+  // True if the replica cannot undo conflicting records, as when it reaches no master, and this
+  // node has records beyond the common prefix. A relaying replica then offers a full sync instead
+  // of refusing.
   const bool must_resync = hello.no_rewind && common < facts.last_index;
   if (!facts.is_master && common < hello.position.index && !must_resync) {
     return Refused{.promise = mine.promise,
@@ -90,12 +96,12 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello, const Handsha
   const bool held = facts.log_holds_from <= common + 1 && !hello.damaged;
   const bool replays_much = hello.position.index == 0 && facts.last_index > kReplayedMax;
   const bool continues = held && common == hello.position.index && !replays_much;
-  // Only with the same master in the same epoch: a snapshot resumes only over the
-  // same data set.
+  // A full sync resumes only with the same master in the same epoch, because the snapshot must
+  // continue over the same data set.
   const bool resumed = facts.is_master && !continues && hello.staged.has_value() &&
                        hello.staged->epoch == facts.epoch &&
                        hello.staged->last <= facts.last_index && facts.log_follows_staged;
-  // With nothing in common, a rewind has nothing to keep.
+  // If the logs have nothing in common, a rewind would keep nothing, so use a full sync.
   const bool rewind = held && !continues && !resumed && common > 0 && !hello.no_rewind;
   const bool full = !continues && !rewind;
   return Welcome{.epoch = facts.epoch,
@@ -108,8 +114,9 @@ std::variant<Welcome, Refused> DecideHandshake(const Hello& hello, const Handsha
                  .from = resumed ? hello.staged->last : common,
                  .target = facts.last_index,
                  .nonce = hello.nonce,
-                 // A replica of version 0.4 without a disk may refuse a full sync for lack of
-                 // memory, but only if this is true. If it is false, that replica sends no digests.
+                 // If this flag is true, a version 0.4 replica without a disk may refuse a full
+                 // sync for lack of memory. Clearing the flag prevents that, but the replica then
+                 // sends no digests.
                  .takes_digests = !(full && hello.opened.memory_only)};
 }
 

@@ -1,4 +1,5 @@
-// The master's answer to a Hello: a pure decision.
+// Decides how a master answers a replica's Hello. The decision is a pure function with four
+// outcomes:
 //
 //   continue  the replica's log is a prefix of the master's, which still holds
 //             the next record
@@ -13,13 +14,12 @@
 //             replica does not belong to the group: another group name, another
 //             lineage, an outdated protocol, or a member at another address
 //
-// A read replica may ask another replica instead (relay.h). That one answers
-// only `continue` or `full`. It refuses a replica that has records which it
-// lacks itself: its master may have them, so they must not be dropped.
+// A read replica may send its Hello to another replica instead (relay.h). A relaying replica never
+// offers a rewind. It refuses a sender that has records that the relay lacks, because the master
+// may have these records and they must not be dropped.
 //
-// A node that the configuration does not name may follow, too: as a newcomer,
-// which has no vote and is never promoted. A member that lost its identity is a
-// newcomer.
+// A node that is not in the configuration may also follow, as a joining node. It has no vote and is
+// never promoted. A member that has lost its identity is treated as a joining node.
 #ifndef VIGIL_REPLICATION_CORE_HANDSHAKE_H_
 #define VIGIL_REPLICATION_CORE_HANDSHAKE_H_
 
@@ -31,33 +31,36 @@
 
 namespace vigil::replication {
 
-// An empty replica replays a log of up to so many records. For the same data a
-// replay costs several times as much as a snapshot, and it repeats every
-// overwritten value. But a full sync also waits for a tick and for the disk, which
-// the members of a new group should not.
+// An empty replica replays a log of up to this many records, and otherwise gets a full sync. A
+// replay costs several times as much as a snapshot of the same data, and repeats every overwritten
+// value. But a full sync has to wait for a tick and for the disk, which would slow the start of a
+// new group.
 inline constexpr uint64_t kReplayedMax = 1000;
 
-// The node that answers.
+// The state of the node that answers the Hello.
 struct HandshakeFacts {
   const MemberState& state;
   bool is_master = false;
-  // It is a replica that passes the master's log on (relay.h).
+  // True if this node is a replica that can relay the master's log (relay.h).
   bool relays = false;
-  Epoch epoch;  // that it is master of, or of the master that it follows
+  Epoch epoch;  // The epoch of this master, or of the master that this node follows.
   uint64_t last_index = 0;
   // The log holds every record from this index on.
   uint64_t log_holds_from = UINT64_MAX;
-  // The log holds the records that follow the replica's staged log.
+  // True if the log has the records needed to resume the replica's full sync (Hello::staged).
   bool log_follows_staged = false;
-  // What the replica has acknowledged in this epoch.
+  // The last index that the replica has acknowledged in this epoch.
   uint64_t acknowledged = 0;
-  bool may_move = false;  // see MasterRole::MayHaveMoved
-  // No other member knows of its epoch. If this node were wiped, a newcomer would keep that
-  // epoch, and with it the greatest position, whatever the group commits later.
+  bool may_move = false;  // True if the sender's address may differ from the recorded one.
+  // True if nodes outside the configuration must be refused, because no other member knows of this
+  // master's epoch yet. If the master then lost its data, the group could continue in a lower
+  // epoch. A joining node that had kept the higher epoch would seem to have the newest log,
+  // whatever the group commits later.
   bool refuses_newcomers = false;
 };
 
-// Whether the replica's epochs mean anything to this node. Otherwise a
+// True if the sender has this group's name, and holds no data of another lineage (Redis'
+// replication ID). Only then are its epochs comparable with this node's. Without this check, a
 // forgotten node of an older group with the same name could depose the master.
 bool IsOfThisGroup(const Hello& hello, const MemberState& mine);
 

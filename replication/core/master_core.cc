@@ -13,8 +13,8 @@ MasterCore::MasterCore(const Configuration& configuration, NodeId self, const Ep
       first_index_(first_index),
       begun_(now),
       point_{.epoch = epoch},
-      // Without the epoch's own record, which is nobody's write: otherwise a
-      // bound of one operation would refuse the first.
+      // The epoch record does not count as an unreplicated write. Otherwise a limit of one
+      // unreplicated operation would reject the first write.
       unreplicated_(first_index, bytes),
       reads_(configuration, self) {
   SetConfiguration(configuration, now);
@@ -32,8 +32,8 @@ bool MasterCore::SetConfiguration(const Configuration& configuration, MonoTime n
     if (fresh) replica->second.heard = now;
     ++point_.replicas;
   }
-  // While one of seven members is replaced, there is one replica more than
-  // held_by has places.
+  // Cap the count at the size of held_by. While one of seven members is being replaced, there is
+  // one replica more than that.
   point_.replicas = std::min(point_.replicas, static_cast<int>(point_.held_by.size()));
   return Recompute();
 }
@@ -61,7 +61,8 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
   replica.heard = now;
   if (!replica.formed) replica.caught_up_at = std::max(point_.index, first_index_);
   replica.formed = ack.formed;
-  // In a full sync, the first Records message comes after the first entries.
+  // The stream works if the replica makes progress or is up to date. During a full sync, it works
+  // if the replica has seen a Records message, because the first one follows snapshot data.
   const bool receives =
       ack.formed ? ack.held > replica.held || ack.held >= local_held_ : ack.seen > 0;
   if (receives) replica.fruitless_streams = 0;
@@ -71,7 +72,7 @@ bool MasterCore::OnAck(NodeId from, const ReplicaAck& ack, MonoTime now) {
       Holders(ack.held) < configuration_.commit_quorum() - 1) {
     replica.first_at = ack.held;
   }
-  // Never goes back: a replica keeps what it has acknowledged in this epoch.
+  // These indexes never decrease, because a replica keeps what it has acknowledged in this epoch.
   replica.held = std::max(replica.held, ack.held);
   replica.durable = std::max(replica.durable, ack.durable);
   return Recompute();
@@ -88,7 +89,9 @@ void MasterCore::OnLinked(NodeId id, MonoTime now, bool continues) {
 void MasterCore::CountStream(NodeId id, bool formed, absl::Duration patience, MonoTime now) {
   ReplicaProgress& replica = replicas_.at(id);
   const absl::Duration lasted = now - std::exchange(replica.linked_at, now);
-  // A replica that is not formed could not help to elect another master.
+  // Restart the count of failed streams if the replica may have lost data (is not `formed`),
+  // because it could not help to elect another master. Also restart it if the last stream ended too
+  // soon to have timed out.
   if (!formed || lasted < patience) replica.fruitless_streams = 0;
   ++replica.fruitless_streams;
 }

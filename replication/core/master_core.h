@@ -1,18 +1,17 @@
-// MasterCore: a master's view of its replicas, for one epoch: who holds what,
-// what is committed, and whether enough of them are in reach.
+// MasterCore: tracks a master's replicas during one epoch: which records each replica holds, what
+// is committed, and whether enough replicas are reachable.
 //
-//   commit = the greatest index of the master's own epoch that C members hold
-//            (during a change: C of those before it and C of those after it)
+//   commit = the greatest index of the master's own epoch that a quorum holds
+//            (during a membership change: a quorum of both the old and the new voters)
 //
-// Only acknowledgements of this epoch from formed members of the configuration
-// count. The master counts itself, too: as holding what it has handed to the
-// operating system, and as having synced what it has synced. Records of older
-// epochs commit with the first record of this one: on their own they may be
-// held by C members and still be lost (Raft, section 5.4.2).
+// A node "holds" a record once it has handed the record to the operating system. The master counts
+// itself by the same standard. An acknowledgement counts only if it is from this epoch and from a
+// "formed" member, which is one that has lost nothing that it acknowledged. Records of older epochs
+// commit together with the first record of this epoch. Before that they can be lost even if a
+// quorum holds them (Raft, section 5.4.2).
 //
-// Read replicas and newcomers follow, too. They do not count until a
-// configuration makes them members; then what they have acknowledged in this
-// epoch counts.
+// Read replicas and joining nodes are tracked too. They do not count until a configuration makes
+// them members. From then on, their earlier acknowledgements in this epoch also count.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_MASTER_CORE_H_
@@ -34,98 +33,99 @@ namespace vigil::replication {
 
 struct ReplicaProgress {
   bool linked = false;
-  bool formed = false;  // and not in a full sync or a rewind
+  bool formed = false;  // True if the replica is formed, and not in a full sync or a rewind.
   uint64_t held = 0;
   uint64_t durable = 0;
-  // The commit index when it became formed. With that it has caught up: the
-  // present one may always be a little ahead of a distant replica.
+  // The index that the replica must reach to count as caught up: the commit index at the time when
+  // it became formed. The target is fixed, because a distant replica may never reach the current
+  // commit index.
   uint64_t caught_up_at = 0;
-  // The newest index that it was among the first to hold (QuickReplicas).
+  // The newest index that this replica was among the first to acknowledge (see QuickReplicas).
   uint64_t first_at = 0;
-  MonoTime heard;  // its last sign of life
-  // The streams that it has opened since it last received anything, or lacked nothing.
+  MonoTime heard;  // When the replica was last heard from.
+  // The number of streams that the replica has opened since it last made progress or was up to
+  // date.
   int fruitless_streams = 0;
   MonoTime linked_at;
 
-  // The present stream is one of them, so at least one whole stream has failed.
+  // True if at least one whole stream delivered nothing. The count includes the current stream.
   bool streams_fail() const { return fruitless_streams >= 2; }
 };
 
 class MasterCore {
  public:
-  // `first_index` is the index of the epoch record; `bytes` is what writers had
-  // appended before it. Every member counts as heard at `now`, so that a new
-  // master is not isolated before anyone could reach it.
+  // `first_index` is the index of the epoch record. `bytes` is the number of bytes that writers had
+  // appended before that record. Every member counts as heard from at `now`, so that a new master
+  // is not considered isolated before any replica could connect.
   MasterCore(const Configuration& configuration, NodeId self, const Epoch& epoch,
              uint64_t first_index, MonoTime now, uint64_t bytes = 0);
 
-  // `configuration` is in the log now. Returns whether the commit index moved.
+  // Call this when `configuration` has been appended to the log. Returns true if the commit index
+  // moved.
   bool SetConfiguration(const Configuration& configuration, MonoTime now);
 
-  // Each returns whether the commit index moved.
+  // OnLocalHeld and OnAck return true if the commit index moved.
   bool OnLocalHeld(uint64_t held);
   bool OnAck(NodeId from, const ReplicaAck& ack, MonoTime now);
 
   void OnLocalDurable(uint64_t durable);
-  // As Unreplicated::OnAppended.
+  // See Unreplicated::OnAppended.
   void OnAppended(uint64_t last, uint64_t bytes, MonoTime now);
-  // `continues`: it needs no resync, so a replica that was formed still
-  // is. Otherwise it is not formed until it says so on this link.
+  // Registers a replica's new stream. If `continues` is true, no resync is needed and a formed
+  // replica stays formed. Otherwise the replica counts as unformed until it reports otherwise on
+  // this stream.
   void OnLinked(NodeId id, MonoTime now, bool continues = false);
-  // Counts the stream that OnLinked() has just added, of a replica that is formed or not. The
-  // stream before it counts as failed only if it lasted for `patience`. A replica that gives up
-  // sooner has a fault of its own, such as a full disk.
+  // Counts the stream that OnLinked() has just added in `fruitless_streams`. The previous stream
+  // counts as failed only if the replica is `formed` and the stream lasted for `patience`. A
+  // replica that gives up sooner has a fault of its own, such as a full disk.
   void CountStream(NodeId id, bool formed, absl::Duration patience, MonoTime now);
-  // `silent`: the link was closed because nothing was heard for long. The
-  // replica may still be up, and remains a good replica until its lag is too
-  // long.
+  // Records that a replica's stream has closed. `silent` is true if the stream timed out. The
+  // replica may then still be up, and counts for GoodReplicas() until `max_lag` has passed.
   void OnUnlinked(NodeId id, bool silent = false);
 
-  // Replicas that were heard within `silence` count as heard `now`.
+  // Treats each replica that was heard from within the last `silence` as heard from at `now`.
   void ExcuseSilence(absl::Duration silence, MonoTime now);
 
-  // Whether fewer than C members, the master included, gave a sign of life
-  // within `timeout`.
+  // True if the master and the members heard from within `timeout` do not form a quorum.
   bool IsIsolated(MonoTime now, absl::Duration timeout) const;
 
-  // Whether C members, the master included, have streams on which they can acknowledge records.
+  // True if the master and the members with working streams form a quorum.
   bool StreamsToQuorum() const;
-  // Whether C members besides the master gave a sign of life within `timeout`, and yet get no
-  // record, however often they dial. They could elect a master without this one.
+  // True if a quorum of other members has been heard from within `timeout`, but receives no records
+  // despite reconnecting. These members could elect a new master by themselves.
   bool StreamsFailToMajority(MonoTime now, absl::Duration timeout) const;
 
-  // The replicas that were the first to hold the newest records: as many as a
-  // quorum needs besides the master. Empty if fewer are in reach, and during a
-  // change of members.
+  // Returns the replicas that acknowledged the newest records first, as many as the master needs
+  // for a quorum. The result is empty if too few are reachable, and during a membership change.
   std::vector<NodeId> QuickReplicas() const;
 
-  // Formed members that are not in a sync and gave a sign of life within
-  // `max_lag`: Redis' good replicas.
+  // Returns the number of good replicas, as Redis calls them: formed members that are not in a sync
+  // and were heard from within `max_lag`.
   int GoodReplicas(MonoTime now, absl::Duration max_lag) const;
   void CountReadReplicasAsGood() { all_may_be_good_ = true; }
-  // Whether there are fewer good replicas than `needed`. A new master has
-  // `max_lag` to get that many for the first time.
+  // True if there are fewer than `needed` good replicas. A new master has a grace period of
+  // `max_lag` to reach that number for the first time.
   bool LacksReplicas(int needed, absl::Duration max_lag, MonoTime now);
 
-  // What that replica has acknowledged in this epoch.
+  // Returns the last index that the replica `id` has acknowledged in this epoch.
   uint64_t HeldBy(NodeId id) const;
   bool Votes(NodeId id) const { return configuration_.Find(id) != nullptr; }
   uint64_t local_durable() const { return local_durable_; }
 
-  // Reads that wait for a round.
+  // Returns the reads that wait for a ReadIndex round.
   ReadIndex& reads() { return reads_; }
 
   const Epoch& epoch() const { return point_.epoch; }
-  // 0 before the epoch record is committed.
+  // Returns the commit index, which is 0 until the epoch record is committed.
   uint64_t commit() const { return point_.index; }
   const CommitPoint& commit_point() const { return point_; }
   const UnreplicatedFrom& unreplicated() const { return unreplicated_.from(); }
-  // The other members, and all other replicas.
+  // Returns the progress of all other members, and of the connected non-members.
   const std::map<NodeId, ReplicaProgress>& replicas() const { return replicas_; }
 
  private:
   bool Recompute();
-  int Holders(uint64_t index) const;  // replicas that vote
+  int Holders(uint64_t index) const;  // Counts the voting replicas that hold `index`.
   uint64_t OfThisEpoch(uint64_t index) const;
 
   const NodeId self_;
@@ -133,7 +133,7 @@ class MasterCore {
   const uint64_t first_index_;
   const MonoTime begun_;
   bool all_may_be_good_ = false;
-  bool had_enough_ = false;  // there were enough good replicas once
+  bool had_enough_ = false;  // True once there have been enough good replicas.
   uint64_t local_held_ = 0;
   uint64_t local_durable_ = 0;
   CommitPoint point_;

@@ -35,10 +35,11 @@ void MasterRole::StepDown(std::string_view why, Actions& actions) {
 }
 
 void MasterRole::Advance(uint64_t last, MonoTime now, Actions& actions) {
-  // A configuration is a record, too: it cannot pass a closed gate.
+  // Suspend membership changes while writes are paused, because they append to the log.
   if (!drain_.paused()) {
-    // Streams carry a record as soon as it is appended. A replica must not get a takeover that
-    // a power cut may take back here: then each would wait for the other.
+    // In a takeover, this master records itself as the only member. Close the streams first,
+    // because they would send that record before it is synced. If a replica received the record and
+    // this node lost it in a power failure, each node would wait for the other.
     while (membership_.takes_over() && !links_.empty()) {
       actions.push_back(CloseLink{links_.begin()->first, "a takeover"});
       Unlink(links_.begin()->first, /*silent=*/true);
@@ -55,7 +56,7 @@ void MasterRole::OnProgress(const LogProgressed& log, MonoTime now) {
 }
 
 void MasterRole::OnTick(MonoTime now, Actions& actions) {
-  // As of the next tick, which would be too late.
+  // Evaluate the isolation timeout as of the next tick, so that isolation is never detected late.
   isolated_ = core_.IsIsolated(now + options_.tick(), options_.isolation_timeout);
   CountReplicas(now, actions);
 }
@@ -91,7 +92,9 @@ void MasterRole::Link(LinkId link, const Hello& hello, const Welcome& welcome, M
                   now + absl::Milliseconds(hello.rollback_ms)};
   const bool continues = !welcome.full && !welcome.rewind;
   core_.OnLinked(hello.id, now, continues);
-  // A replica that finds its master silent waits twice as long on its next stream.
+  // Count the replica's previous stream as failed only if it lasted at least 1.5 times
+  // link_timeout. Streams that keep timing out last that long, because the replica doubles its
+  // timeout after the first.
   core_.CountStream(hello.id, hello.formed, options_.link_timeout * 3 / 2, now);
   if (!continues || hello.unverified) check_.OnUnverified(hello.id);
 }

@@ -1,7 +1,6 @@
-// MasterRole: a member's time as master of one epoch, from its promotion until
-// it steps down. It has the streams to the replicas, and decides at each tick
-// whether enough of them are in reach. MasterCore counts their
-// acknowledgements.
+// MasterRole: the state of a member while it is master of one epoch, from its promotion until it
+// steps down. MasterRole tracks the streams to the replicas, and decides at each tick whether
+// enough replicas are reachable. MasterCore counts their acknowledgements.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_MASTER_ROLE_H_
@@ -23,31 +22,35 @@ namespace vigil::replication {
 
 class MasterRole {
  public:
-  // The epoch is the last one in the history of `state`; its record will follow
-  // `log`. `options` and `state` must outlive this object.
+  // The master's epoch is the last one in `state.history`. The epoch record will be appended after
+  // `log.last`. `options` and `state` must outlive this object.
   MasterRole(const Options& options, MemberState& state, const PromoteRequest& promotion,
              const LogProgressed& log, MonoTime now);
   MasterRole(const MasterRole&) = delete;
   MasterRole& operator=(const MasterRole&) = delete;
 
-  // The last call.
+  // Stops writes, closes the streams and fails pending requests. No method may be called
+  // afterwards.
   void StepDown(std::string_view why, Actions& actions);
 
-  // Takes the next steps of a change of members and of a drain. `last` is the end of the log.
+  // Takes the next steps of a membership change, and of draining writes for a handover. `last` is
+  // the end of the log.
   void Advance(uint64_t last, MonoTime now, Actions& actions);
   void OnProgress(const LogProgressed& log, MonoTime now);
   // Updates isolated(), good_replicas() and lacks_replicas().
   void OnTick(MonoTime now, Actions& actions);
-  // Updates only the last two.
+  // Updates only good_replicas() and lacks_replicas().
   void CountReplicas(MonoTime now, Actions& actions);
 
-  // Whether the sender may be at another address than the recorded one. Not while its
-  // identity follows from elsewhere: then one of the two is a copy.
+  // True if the sender of `hello` is allowed to have a different address than the recorded one.
+  // False while a node with the same identity is connected from another address, because one of the
+  // two must be a copy.
   bool MayHaveMoved(const Hello& hello) const;
   // Adds the stream of a replica, and closes an older one of the same node.
   void Link(LinkId link, const Hello& hello, const Welcome& welcome, MonoTime now,
             Actions& actions);
-  // `silent`: as in MasterCore::OnUnlinked. An unknown link is ignored.
+  // Removes a stream, or does nothing if `link` is unknown. `silent` is true if the stream timed
+  // out.
   void Unlink(LinkId link, bool silent = false);
   void CloseSilentLinks(MonoTime now, Actions& actions);
   void ExcuseSilence(absl::Duration silence, MonoTime now) { core_.ExcuseSilence(silence, now); }
@@ -62,11 +65,11 @@ class MasterRole {
   MembershipChange& membership() { return membership_; }
   Drain& drain() { return drain_; }
   ConsistencyCheck& check() { return check_; }
-  // See PromoteRequest for these three.
+  // See the PromoteRequest fields of the same names.
   bool interim() const { return interim_; }
   const std::string& preferred() const { return preferred_; }
   bool witnessed() const { return witnessed_; }
-  // The replica on each stream, member or not.
+  // Returns the replica on each stream, including non-members.
   const std::map<LinkId, Follower>& links() const { return links_; }
   bool isolated() const { return isolated_; }
   int good_replicas() const { return good_replicas_; }

@@ -23,12 +23,12 @@ void MembershipChange::Request(const ChangeAsked& event, uint64_t last, Actions&
           "another change is under way: ", ToString(pending_->asked.request), "; one at a time"))});
 }
 
-// Whether the epoch record and the current configuration are.
+// True if the epoch record and the current configuration are committed.
 bool MembershipChange::IsCommitted() const {
   return master_.commit() > 0 && master_.commit() >= state_.configurations.newest_index();
 }
 
-// No change is on its way through the log.
+// True if the current configuration is final and committed, and no other is being appended.
 bool MembershipChange::IsStable() const {
   return !state_.appending && IsCommitted() && !current().joint();
 }
@@ -71,7 +71,8 @@ void MembershipChange::Advance(uint64_t last, MonoTime now, Actions& actions) {
 absl::Status MembershipChange::CheckRequest(const ChangeRequest& request) const {
   using Kind = ChangeRequest::Kind;
   const bool is_self = request.name == state_.name;
-  // Nobody would find it any more.
+  // Refuse to change the master's own recorded address, because the other nodes could then no
+  // longer reach it.
   if (request.kind == Kind::kMove && is_self) {
     return absl::InvalidArgumentError(
         absl::StrCat("'", request.name,
@@ -107,7 +108,7 @@ void MembershipChange::Begin(uint64_t last, Actions& actions) {
   std::vector<Member> replicas;
   for (const auto& [link, replica] : links_) replicas.push_back(replica);
   absl::StatusOr<ConfigurationChange> change = Decide(pending_->asked.request, current(), replicas);
-  // The newcomer may not follow yet.
+  // The joining node may not have connected yet, so keep waiting.
   if (absl::IsUnavailable(change.status())) {
     pending_->waits_for = std::string(change.status().message());
     return;
@@ -147,9 +148,9 @@ std::vector<Follower> MembershipChange::Nodes() const {
   return nodes;
 }
 
-// Why the change cannot begin yet; empty: it can. A newcomer must have caught
-// up (protocol.md). And the members in reach must be able to commit the change:
-// until it is committed, nothing else can be.
+// Returns the reason why the change cannot begin yet, or "" if it can. A joining node must have
+// caught up (protocol.md). The reachable members must also be able to commit the change, because no
+// later record can be committed before it.
 std::string MembershipChange::WaitsFor(const ConfigurationChange& change, uint64_t catch_up_to,
                                        uint64_t last) const {
   const auto holds = [&replicas = master_.replicas()](NodeId id, uint64_t index) {
@@ -167,7 +168,8 @@ std::string MembershipChange::WaitsFor(const ConfigurationChange& change, uint64
   return Uninformed(change.target, 0);
 }
 
-// Why it is not enough that those know of `joint` who hold the log up to `index`.
+// Returns an explanation if a member that must receive `joint` lacks it (see MustBeInformed), and
+// otherwise "". A connected node counts as informed if it has the log up to `index`.
 std::string MembershipChange::Uninformed(const Configuration& joint, uint64_t index) const {
   std::vector<Follower> informed = Nodes();
   std::erase_if(informed, [&](const Follower& node) {
@@ -215,8 +217,8 @@ void MembershipChange::OnTick(uint64_t last, MonoTime now, Actions& actions) {
   }
 }
 
-// The configuration is on disk before it is in the log, but without its index.
-// After a crash in between, it is either found in the log after `last`, or was
+// Persists the configuration, still without an index, and then appends it to the log. After a crash
+// in between, recovery either finds the configuration in the log after `last`, or knows that it was
 // never appended.
 void MembershipChange::Append(Configuration configuration, uint64_t last, Actions& actions) {
   std::string record = EncodeConfiguration(configuration);
@@ -234,7 +236,8 @@ void MembershipChange::OnAppended(uint64_t index, MonoTime now, Actions& actions
   if (!state_.appending) return;
   const Configuration configuration = std::exchange(state_.appending, {})->configuration;
   if (index != 0) {
-    // A power cut must not take back a takeover that anybody has learned of.
+    // If this configuration makes the master the only member without a majority's consent, sync it
+    // before anybody learns of it, so that a power failure cannot undo it.
     if (configuration.recovery != current().recovery) actions.push_back(SyncLog{});
     if (!current().Is(configuration.policy->mode)) mode_index_ = index;
     state_.configurations.Append(index, configuration);

@@ -3,7 +3,7 @@
 //
 //   requested ─▶ joint appended ─▶ committed ─▶ final appended ─▶ committed
 //     │            └ in force at once             └ in force at once  └ answered
-//     └ waits until the newcomer has caught up, and a quorum is in reach
+//     └ waits until the joining node has caught up, and a quorum is reachable
 //
 // A new master that finds a joint configuration in its log completes it in the
 // same way, whoever requested it. A new request waits until that is done.
@@ -28,46 +28,49 @@
 
 namespace vigil::replication {
 
-// `last` is always the end of the master's log.
+// In all methods, `last` is the end of the master's log.
 class MembershipChange {
  public:
-  // `links` has the replica on each stream. All must outlive this object.
+  // `links` maps each stream to its replica. All arguments must outlive this object.
   MembershipChange(const Options& options, MemberState& state, MasterCore& master,
                    const std::map<LinkId, Follower>& links)
       : options_(options), state_(state), master_(master), links_(links) {}
 
   void Request(const ChangeAsked& event, uint64_t last, Actions& actions);
-  // The outcome of AppendConfiguration; 0: it was not appended.
+  // Reports the outcome of AppendConfiguration. `index` is 0 if the record was not appended.
   void OnAppended(uint64_t index, MonoTime now, Actions& actions);
   // Takes the next step of the change, if one is possible.
   void Advance(uint64_t last, MonoTime now, Actions& actions);
-  // Begins an upgrade, or a change of the policy or by the autopilot, unless one is under way.
+  // Starts a due protocol upgrade, policy change or autopilot change, unless another change is in
+  // progress.
   void OnTick(uint64_t last, MonoTime now, Actions& actions);
-  // The next Advance makes the master the only member, whatever change is under way.
+  // Makes the next Advance() record the master as the only member, overriding any change in
+  // progress.
   void TakeOver(const Epoch& recovery) { recovery_ = recovery; }
   bool takes_over() const {
     return !state_.appending && recovery_ > current().recovery && current().Is(Mode::kAvailable);
   }
   Autopilot& autopilot() { return autopilot_; }
-  // The record of a new mode is not committed yet.
+  // True while a record that switches the group between Mode::kStrict and Mode::kAvailable is not
+  // yet committed.
   bool changes_mode() const { return master_.commit() < mode_index_; }
-  // The master steps down.
+  // Fails the pending request. Called when the master steps down.
   void Abandon(Actions& actions);
 
-  // A configuration without the master is committed: it must step down.
+  // True if a configuration without the master is committed. The master must then step down.
   bool MasterIsRemoved() const;
-  // Why the requested change has not begun; empty: there is none, or it is on
-  // its way through the log.
+  // Describes what blocks the requested change. Empty if there is no request, or if the change is
+  // only waiting to be committed.
   std::string waits_for() const { return pending_ ? pending_->waits_for : ""; }
-  // As of the last tick.
+  // Returns what prevented a protocol upgrade at the last tick.
   const std::vector<UpgradeHold>& upgrade_holds() const { return holds_; }
 
  private:
   struct Pending {
     ChangeAsked asked;
-    uint64_t asked_at = 0;  // the end of the log then
-    bool begun = false;     // its first record is in the log, or on its way
-    std::string waits_for;  // why it has not begun
+    uint64_t asked_at = 0;  // The end of the log when the request arrived.
+    bool begun = false;     // True once the change's first record is being appended.
+    std::string waits_for;  // Describes what blocks the change.
   };
 
   const Configuration& current() const { return state_.configurations.newest(); }
@@ -78,7 +81,7 @@ class MembershipChange {
   void Begin(uint64_t last, Actions& actions);
   void FinishUpgrade(uint64_t last, MonoTime now, Actions& actions);
   void Upgrade(uint32_t protocol, uint64_t last, Actions& actions);
-  // The master, and then the replicas on its streams.
+  // Returns the master, followed by the connected replicas.
   std::vector<Follower> Nodes() const;
   std::string WaitsFor(const ConfigurationChange& change, uint64_t catch_up_to,
                        uint64_t last) const;
@@ -93,8 +96,8 @@ class MembershipChange {
   Autopilot autopilot_{options_, state_.id, master_, links_};
   std::optional<Pending> pending_;
   std::vector<UpgradeHold> holds_;
-  Epoch recovery_;           // of the last TakeOver
-  uint64_t mode_index_ = 0;  // of the last record that has changed the mode
+  Epoch recovery_;           // The argument of a TakeOver() that Advance() has not handled yet.
+  uint64_t mode_index_ = 0;  // The index of the last record that changed the mode.
 };
 
 }  // namespace vigil::replication

@@ -21,7 +21,7 @@ uint64_t ReadIndex::Ask(LinkId reader, uint64_t read, uint64_t last) {
 }
 
 void ReadIndex::OnEcho(NodeId from, uint64_t round) {
-  // A round that this master has not begun came from another master.
+  // Ignore a round that this master has not started. It must have come from another master.
   if (round > round_) return;
   uint64_t& echoed = echoed_[from];
   echoed = std::max(echoed, round);

@@ -3,13 +3,13 @@
 //
 //   a read arrives ─▶ a round begins: its number goes out to every replica
 //                     each echoes it, if its promise is exactly this epoch
-//                     C members, itself included ─▶ the read may see the log up to
+//                     a quorum, with the master ──▶ the read must see the log up to
 //                                                   where it was when the read arrived
 //
-// So no newer master can have acknowledged a write before the read arrived: it
-// would have fenced F members by then, and one of these C, which would not have
-// echoed. One round serves all reads that wait for it, and a read never joins a
-// round that began before it (Raft's thesis, section 6.4; etcd's ReadIndex).
+// This proves that no newer master acknowledged a write before the read arrived. A newer master
+// would have fenced at least one member of the quorum, and that member would not have echoed. One
+// round serves all reads that wait for it, but a read never joins a round that began before the
+// read arrived (Raft's thesis, section 6.4; etcd's ReadIndex).
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_READ_INDEX_H_
@@ -25,15 +25,14 @@
 
 namespace vigil::replication {
 
-// The reader of this node's own reads. A replica that reads is named by its
-// stream.
+// Identifies this node as the reader. A replica is identified by the LinkId of its stream.
 inline constexpr LinkId kOwnReads = 0;
 
 class ReadIndex {
  public:
   struct Answer {
     LinkId reader = kOwnReads;
-    uint64_t read = 0;  // answers the reader's reads up to this number
+    uint64_t read = 0;  // The answer covers the reader's reads with sequence numbers up to this.
     uint64_t index = 0;
   };
 
@@ -41,20 +40,18 @@ class ReadIndex {
   ReadIndex(const Configuration& configuration, NodeId self)
       : self_(self), configuration_(configuration) {}
 
-  // Rounds that are under way need a quorum of `configuration`, too.
+  // The new configuration also applies to rounds that are already in flight.
   void SetConfiguration(const Configuration& configuration) { configuration_ = configuration; }
 
-  // Reads of `reader` up to the number `read` have arrived, and the log ends at
-  // `last`. Returns the round that begins now, or 0 if they have been asked for
-  // before.
+  // Registers the reads of `reader` numbered up to `read`. `last` is the end of the log. Returns
+  // the number of the new round, or 0 if these reads were already registered.
   uint64_t Ask(LinkId reader, uint64_t read, uint64_t last);
-  // A formed replica has read `round` in this epoch. It counts if it is a
-  // member.
+  // Records that a replica has echoed `round` in this epoch. Only echoes from members count.
   void OnEcho(NodeId from, uint64_t round);
-  // The stream of `reader` has ended.
+  // Drops the reads of `reader`, whose stream has ended.
   void Forget(LinkId reader);
 
-  // Removes and returns the reads that are confirmed.
+  // Removes and returns the reads whose round a quorum has echoed.
   std::vector<Answer> TakeConfirmed();
 
  private:
@@ -66,11 +63,11 @@ class ReadIndex {
 
   const NodeId self_;
   Configuration configuration_;
-  uint64_t round_ = 0;  // the last one that has begun
+  uint64_t round_ = 0;  // The most recently started round.
   std::map<NodeId, uint64_t> echoed_;
   std::map<LinkId, uint64_t> asked_;
-  // In the order of their rounds. At most two for each reader: one for the
-  // round under way, and one for the reads that have arrived since.
+  // Ordered by round. Each reader has at most two entries: one for the round in flight, and one for
+  // the reads that have arrived since.
   std::deque<Pending> pending_;
 };
 

@@ -2,16 +2,14 @@
 //
 //   master ──▶ b ──▶ read replica ──▶ read replica
 //
-// These chained replicas get what arrives on this replica's own stream, and
-// only while that stream lasts. When it ends (another master, another data
-// set), this replica closes theirs, and they begin anew. So a ring of replicas
-// cannot last either: a replica that changes its source closes the streams that
-// it feeds.
+// The chained replicas receive what arrives on this replica's upstream link. When that link ends,
+// for example because the master or the data set changes, this replica closes their streams and
+// they reconnect. This also breaks any cycle of replicas, because a replica that changes its source
+// disconnects its followers.
 //
-// Their acknowledgements count for nothing. If a read of theirs needs a
-// read index, this replica asks as if the read were its own. Each of them
-// has one request under way at a time; reads that arrive meanwhile share the
-// next one.
+// Acknowledgements from chained replicas do not count towards a quorum. When a chained replica
+// needs a read index, this replica requests one as if the read were its own. Each chained replica
+// has at most one request in flight, and reads that arrive meanwhile share the next request.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_RELAY_H_
@@ -33,13 +31,13 @@ class Relay {
   struct Replica {
     Member member;
     ReplicaProgress progress;
-    uint64_t reads = 0;       // the replica has asked up to this number
-    uint64_t reads_sent = 0;  // and the master was asked up to this one
-    bool waits = false;       // for the master's answer
+    uint64_t reads = 0;       // The highest read number that the replica has requested.
+    uint64_t reads_sent = 0;  // The highest read number forwarded to the master.
+    bool waits = false;       // True while waiting for the master's answer.
   };
 
-  // `source` is the stream that brings the log now; 0: none. If it has changed,
-  // closes the streams of the chained replicas.
+  // Sets the stream on which this node receives the log, or 0 if there is none. A change closes the
+  // streams of the chained replicas.
   void SetSource(LinkId source, Actions& actions);
 
   // Adds a replica. Closes an older stream of the same node.
@@ -50,8 +48,8 @@ class Relay {
   // Closes the streams of silent replicas.
   void OnTick(MonoTime now, absl::Duration timeout, Actions& actions);
 
-  // Whether to ask the master now for this replica's reads. If so, they count
-  // as asked.
+  // Returns true if the caller should now request a read index for the replica on `link`, and in
+  // that case marks its reads as forwarded.
   bool TakeReads(LinkId link);
   // Passes the master's answer on: the reads must see the log up to `index`.
   void OnReadIndex(LinkId link, uint64_t index, Actions& actions);

@@ -12,12 +12,12 @@
 namespace vigil::replication {
 namespace {
 
-// A heartbeat that comes this long after the last acknowledgement is answered. It
-// is half the heartbeat of a master with the default options.
+// The replica answers a heartbeat if its last acknowledgement is at least this old. The value is
+// half the default heartbeat interval.
 constexpr absl::Duration kAnswerAfter = absl::Milliseconds(50);
 
-// Before the first change of members, other members in the options are a
-// mistake. Returns its description, or nothing.
+// Until the first membership change, the members in this node's options must match the group's.
+// Returns a description of a mismatch, or "".
 std::string MembersMismatch(const Configuration& mine, const Configuration& theirs) {
   if (mine.version != 0 || mine.size() == 0 || theirs.version != 1 || SameMembers(mine, theirs)) {
     return {};
@@ -35,7 +35,9 @@ ReplicaCore::ReplicaCore(const Options& options, uint64_t nonce, MemberState& st
       upstream_(options_, nonce),
       refusal_(state.expelled ? OldCopyAdvice(true) : "") {}
 
-// Another replica may itself be behind, so its Welcome does not tell how far the master is.
+// Compares `last` with the end of the master's log when the stream began. A node that follows
+// another replica takes that end from the first Records message, because the Welcome only gives the
+// other replica's own end.
 bool ReplicaCore::HasCaughtUp(uint64_t last) const {
   if (!linked() || stream_.switched) return false;
   return last >= (chained() ? stream_.first_end.value_or(UINT64_MAX) : stream_.formed_at);
@@ -46,7 +48,7 @@ bool ReplicaCore::HasCaughtUp(uint64_t last) const {
 void ReplicaCore::Follow(const ReplicaOfRequest& master, uint64_t last, MonoTime now,
                          Actions& actions, bool handed_over) {
   if (master == upstream_.master()) {
-    // The same master again: keeps rewind_failed_ and the staged data.
+    // The master is unchanged, so keep rewind_failed_ and the staged data.
     if (phase_ == Phase::kIdle) Connect(last, now, actions);
     return;
   }
@@ -68,9 +70,10 @@ void ReplicaCore::Stop(std::string_view why, Actions& actions) {
   upstream_.SetMaster({});
 }
 
-// A node that is not formed must follow the master: it may have been a member
-// when it lost its tail, and only the master knows when it is formed again.
-// An upgraded node follows the master until the group is upgraded, to be counted for that.
+// True if this node may follow another replica instead of the master. A node that may have lost
+// records (is not formed) must follow the master: it may have been a member, and only the master
+// knows how much it must recover. An upgraded node also follows the master until the group is
+// upgraded, so that the master sees its version.
 bool ReplicaCore::MayChain(uint64_t last, MonoTime now) const {
   if (!master().relay.empty()) return true;
   const Configuration& group = state_.configurations.At(last);
@@ -89,10 +92,11 @@ void ReplicaCore::Connect(uint64_t last, MonoTime now, Actions& actions) {
               .position = state_.history.PositionAt(last),
               .history = state_.history,
               .nonce = nonce_,
-              // Under its new identity an observer has acknowledged nothing.
+              // `formed` says that no acknowledged record was lost. This always holds for an
+              // observer, which follows under a temporary ID and has acknowledged nothing.
               .formed = state_.formed || observer(),
               .no_rewind = rewind_failed_ || !master().relay.empty(),
-              // Only the master can resume its full sync.
+              // An interrupted full sync can be resumed only by the master.
               .chained = !resync_ && MayChain(last, now),
               .opened = options_.opened_with(),
               .damaged = needs_repair(),
@@ -115,8 +119,8 @@ void ReplicaCore::OnLinkClosed(std::string_view why, MonoTime now, Actions& acti
   actions.push_back(Report{
       .about_role = true,
       .line = absl::StrCat("stream from ", upstream_.Describe(), " ended: ", std::string(why))});
-  // A rewind is quickly repeated, and the snapshot of another replica cannot be
-  // resumed elsewhere.
+  // Keep the staged data only for a full sync from the master. A rewind is cheap to repeat, and
+  // another replica's snapshot cannot be resumed elsewhere.
   if (resync_ && (resync_->is_rewind() || upstream_.chained())) DropResync(actions);
   dial_failed_ = phase_ == Phase::kDialled;
   CloseStream(why, actions);
@@ -132,8 +136,8 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now, Actions& a
   if (!following()) return;
   const bool is_reader = state_.configurations.At(progress.last).IsReader(state_.id);
   const absl::Duration heartbeat = (is_reader ? kReaderHeartbeats : 1) * options_.heartbeat;
-  // A heartbeat is overdue, and records may be stuck before it. After link_timeout, the
-  // master has had its time.
+  // An overdue heartbeat suggests that records are stuck in the network ahead of it. Stop assuming
+  // so after link_timeout, when the master has had enough time to deliver them.
   const absl::Duration silence = now - upstream_.heard();
   if (silence > options_.link_timeout)
     congested_ = false;
@@ -154,20 +158,20 @@ void ReplicaCore::OnTick(const LogProgressed& progress, MonoTime now, Actions& a
     if (welcomed) upstream_.ExtendTimeout();
     return OnLinkClosed("the master is silent", now, actions);
   }
-  // A tick commits the new data set, not the message that completed it. By now
-  // every piece is known to be staged, so the state in CommitStaging is never
-  // ahead of the data.
+  // Commit the new data set at a tick, instead of when its last message arrives. By now all staging
+  // actions are known to have succeeded, so the state in CommitStaging is never ahead of the data.
   if (replacing() && resync_->IsExact()) return CommitResync(actions);
   if (linked() && needs_repair() && !stream_.asked_for_repair)
     return OnLinkClosed("this node repairs its data", now, actions);
-  // After the back-off, the other replica most likely has all the records that
-  // this node has.
+  // Switch between the master and a relaying replica if necessary. After the redial back-off, the
+  // relaying replica most likely has all the records that this node has.
   if (linked() && chained() != MayChain(progress.last, now)) {
     return OnLinkClosed(chained() ? "this node is no longer a read replica"
                                   : "this node now follows another replica",
                         now, actions);
   }
-  // The new log may end where the old one did. Then no LogProgressed comes.
+  // Acknowledge a finished resync here, because no LogProgressed arrives if the new log ends at the
+  // same index as the old one.
   const bool switched = std::exchange(stream_.switched, false);
   if (welcomed && (switched || now - acked_ >= heartbeat)) Acknowledge(progress, now, actions);
 }
@@ -179,7 +183,8 @@ void ReplicaCore::OnMessage(MessageReceived& event, const LogProgressed& progres
   upstream_.OnHeard(now);
   Message* const message = &event.message;
   const bool awaits_entries = replacing() && resync_->AwaitsEntries();
-  // A resync has no progress to acknowledge, but the master waits for room in its window.
+  // During a resync, acknowledge by the number of bytes received. The log makes no progress then,
+  // but the master needs acknowledgements to free its send window.
   constexpr size_t kHalfStep = SendWindow::kBytesMin / SendWindow::kSteps / 2;
   if (replacing() && stream_.bytes_since_ack >= kHalfStep) Acknowledge(progress, now, actions);
   stream_.bytes_since_ack += RecordBytes(*message);
@@ -203,8 +208,8 @@ void ReplicaCore::OnMessage(MessageReceived& event, const LogProgressed& progres
   }
 }
 
-// For good: the next master could not tell, because it has not seen this member's
-// acknowledgements.
+// Marks this member's data as outdated, and persists that. The next master has not seen this
+// member's acknowledgements, so it could not detect the outdated data by itself.
 void ReplicaCore::Retire(bool expelled, Actions& actions) {
   if (expelled) Stop("expelled", actions);
   refusal_ = OldCopyAdvice(expelled);
@@ -221,7 +226,8 @@ bool ReplicaCore::Fits(const Welcome& welcome, uint64_t last) const {
     return false;
   }
   if (state_.lineage && last > 0 && state_.lineage != welcome.lineage) return false;
-  // Otherwise records would be missing, and with them perhaps a configuration.
+  // Reject a full sync whose log starts beyond the end of the master's log (`target`). Records
+  // would be skipped, possibly including a configuration.
   if (welcome.full && welcome.from > welcome.target) return false;
   if (welcome.resumed) return resync_ && resync_->IsResumedBy(welcome);
   if (welcome.full) return true;
@@ -237,17 +243,18 @@ void ReplicaCore::OnWelcome(const Welcome& welcome, const LogProgressed& progres
   if (!refusal_.empty()) return Abort(refusal_, now, actions);
   refusal_ =
       MembersMismatch(state_.configurations.At(progress.last), welcome.configurations.newest());
-  if (options_.autopilot) refusal_.clear();  // addresses are only hints then
+  // With the autopilot, ignore a mismatch, because the members in the options are only hints.
+  if (options_.autopilot) refusal_.clear();
   if (!refusal_.empty()) return Abort(refusal_, now, actions);
-  // Only a full sync can do without the old data. If they were freed for the
-  // staged ones, Abort() has them loaded again.
+  // While this node's own data are not in memory, accept only a full sync. If the data were
+  // unloaded to make room for an earlier full sync, Abort() makes the engine reload them.
   if (progress.loading && !welcome.full)
     return Abort("this node is still loading its own data", now, actions);
   if (!welcome.resumed) DropResync(actions);
   if (!welcome.full && !welcome.rewind) return BeginStreaming(welcome, actions);
 
   phase_ = Phase::kResyncing;
-  // The first heartbeat, which AckSender repeats: what follows may take long.
+  // The next actions may take long, so send a heartbeat now. AckSender keeps repeating it.
   Acknowledge(progress, now, actions);
   if (!welcome.resumed) return BeginResync(welcome, progress.last, actions);
   ++counters_.resumed_full_syncs;
@@ -342,8 +349,8 @@ void ReplicaCore::OnRecords(Records records,
   if (linked() && std::max(progress.last, records.last) >= records.end) upstream_.ResetTimeout();
   if (records.records.empty()) {  // a heartbeat
     if (!linked()) return;
-    // The replica's own heartbeat goes out now rather than at a tick: both nodes
-    // are awake anyway. The master's heartbeat may be quicker than this node's.
+    // Send this replica's heartbeat now instead of at a tick, because both nodes are awake anyway.
+    // The master's heartbeat interval may also be shorter than this node's.
     const bool due =
         !stream_.switched && now - acked_ >= std::min(options_.heartbeat / 2, kAnswerAfter);
     if (new_round || due || (stream_.owes_ack && !stream_.ack_later))
@@ -380,7 +387,8 @@ void ReplicaCore::OnProgress(const LogProgressed& progress, MonoTime now, Action
   CommitWhatBothHold(progress);
 }
 
-// Once the master has reported a commit, every later record is of its own epoch.
+// True if this node and the master together form a commit quorum. The master must have reported a
+// commit, because only then is every later record known to be from its own epoch.
 bool ReplicaCore::CompletesQuorum(uint64_t last) const {
   if (!linked() || chained() || observer() || !state_.formed || stream_.switched ||
       stream_.commit == 0)
@@ -404,8 +412,8 @@ void ReplicaCore::RequestReadIndex(uint64_t read, const LogProgressed& progress,
                                    Actions& actions) {
   assert(linked());
   stream_.read = read;
-  // After a switch `progress` may be the old log's, which must not be
-  // acknowledged.
+  // Send the request in an acknowledgement. Right after a resync, leave it to the next one, because
+  // `progress` may still describe the old log.
   if (!stream_.switched) Acknowledge(progress, now, actions);
 }
 

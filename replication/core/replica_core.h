@@ -2,7 +2,7 @@
 //
 //            Follow            Welcome(continue)
 //   idle ───────────▶ dialled ──────────────────▶ streaming
-//    ▲                   │                            ▲ exact: commit
+//    ▲                   │                            ▲ the new data are complete
 //    │                   └──────────────────────▶ resyncing
 //    │                     Welcome(full or rewind)
 //    └── from every phase: closed, refused, silent
@@ -10,29 +10,29 @@
 // Upstream chooses whom to dial and when. ResyncProgress tracks a full sync or a
 // rewind; if a rewind fails, a full sync follows.
 //
-// The staged data of a full sync survive a broken stream. The next stream
-// resumes with them if it goes to the same master in the same epoch, and that
-// master's log still reaches back. Anything else (another master, a fence, bad
-// data) drops them. If the engine had freed the old data set, it then loads it
-// again, and until that is done this node can only begin another full sync.
+// The staged data of a full sync survive a broken stream. The next stream resumes the sync if it
+// connects to the same master in the same epoch, and that master still has the required log. A new
+// master, a fence or bad data discards the staged data. If the engine had unloaded the old data
+// set, it then reloads it. Until the reload is done, this node can only start another full sync.
 //
-// A node whose old data are unloaded can neither serve reads nor be promoted. So
-// it drops the staged data as soon as its master does not answer a new call,
-// unless the old data are known to be damaged.
+// A node whose old data are unloaded can neither serve reads nor be promoted. It therefore discards
+// the staged data as soon as a reconnection to its master fails, unless the old data are known to
+// be corrupt.
 //
-// A member whose machine went down with unsynced data is formed again when it
-// holds the log up to the index that the master had when it read the nonce of
-// this start.
+// A member whose machine went down with unsynced data is not "formed", and does not count towards
+// quorums. It becomes formed again once it has the log up to Welcome::target, which is where the
+// master's log ended when it received a Hello from this process.
 //
-// A node that a majority has outvoted (self_check.h) asks for a full sync. Like any other, that
-// replaces its data in one step at its end, so it never lacks what it has acknowledged.
+// A node whose digest differs from the majority's (self_check.h) requests a full sync. Every full
+// sync replaces the data atomically at its end, so the node never lacks a record that it has
+// acknowledged.
 //
-// In a group of two or three, what the master and this node hold is committed. So this node
-// raises its commit index without waiting to be told.
+// In a group of two or three, a record that both the master and this node have persisted is
+// committed. So this node advances its commit index without waiting for the master to report it.
 //
-// MemberState (lineage, history, configurations, formed) changes only by a
-// Welcome of the epoch that this node was told to follow, and by configurations
-// among the records. Those are on disk before the records are applied.
+// The lineage, history and configurations in MemberState change only through a Welcome from the
+// followed epoch, or through configuration records. A configuration is persisted before its record
+// is applied.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_REPLICA_CORE_H_
@@ -58,12 +58,12 @@
 
 namespace vigil::replication {
 
-// QueueingDelay: how long the last message of a stream has waited on its way, by the times at
-// which messages were sent and have arrived (Lindley's recursion). The two clocks need no common
-// origin, and their rates may differ by a tenth.
+// QueueingDelay: estimates how long a stream's latest message was queued in the network, from the
+// send and arrival times of the messages (Lindley's recursion). The two clocks need no common
+// origin, and their rates may differ by 10%.
 //
-// A master announces the end of its log when it sends a message, and the message may then wait
-// in a socket's buffer. So a replica behind a slow link sees no lag but this.
+// A master announces the end of its log when it sends a message, but the message may then wait in a
+// socket buffer. For a replica behind a slow link, this delay is therefore the only sign of lag.
 //
 // Pure. Thread-compatible.
 class QueueingDelay {
@@ -94,13 +94,15 @@ class ReplicaCore {
 
   void OnOptionsChanged() { upstream_.ResetTimeout(); }
 
-  // Follows `master`, and dials at once. `last` is the end of this node's log.
-  // `handed_over`: this node gave up the role itself, and that is reported already.
+  // Starts following `master`, and dials immediately. `last` is the end of this node's log.
+  // `handed_over` is true if this node has just handed over the master role. The role change is
+  // then logged only at debug level.
   void Follow(const ReplicaOfRequest& master, uint64_t last, MonoTime now, Actions& actions,
               bool handed_over = false);
-  // Follows nobody. Drops an unfinished full sync.
+  // Stops following, and discards an unfinished full sync.
   void Stop(std::string_view why, Actions& actions);
-  // See MemberState::old_copy and MemberState::expelled.
+  // Marks this member's data as an outdated copy, so that it no longer counts towards quorums. See
+  // MemberState::old_copy and MemberState::expelled.
   void Retire(bool expelled, Actions& actions);
 
   // `progress` is the state of the log before the message.
@@ -111,7 +113,7 @@ class ReplicaCore {
   void OnTailRead(std::vector<std::string> keys, MonoTime now, Actions& actions);
   void OnApplyFailed(std::string_view why, MonoTime now, Actions& actions);
   void OnProgress(const LogProgressed& progress, MonoTime now, Actions& actions);
-  // This node was stalled: that the master was silent until now means nothing.
+  // Restarts the master's timeout, because this node was stalled and could not receive messages.
   void OnStalled(MonoTime now) { upstream_.OnHeard(now); }
   void OnTick(const LogProgressed& progress, MonoTime now, Actions& actions);
 
@@ -119,33 +121,34 @@ class ReplicaCore {
   // `read`. REQUIRES: linked().
   void RequestReadIndex(uint64_t read, const LogProgressed& progress, MonoTime now,
                         Actions& actions);
-  // The master's last answer on this stream: reads up to the first number must
-  // see the log up to the second.
+  // Returns the master's last answer on this stream as (read, index). The reads numbered up to
+  // `read` must see the log up to `index`.
   std::pair<uint64_t, uint64_t> read_index() const { return stream_.read_index; }
 
   const ReplicaOfRequest& master() const { return upstream_.master(); }
   bool following() const { return static_cast<bool>(epoch()); }
-  // It follows under an identity that lasts for this start only, and that nobody counts.
+  // True if this node follows under a temporary identity, and does not count towards quorums.
   bool observer() const { return master().observer || state_.old_copy; }
-  // The stream is up, and this node acknowledges what it holds.
+  // True if the stream is up and no resync is in progress.
   bool linked() const { return phase_ == Phase::kStreaming; }
-  // The stream is up, and a log that ends at `last` has all that the master had when the
-  // stream began.
+  // True if the stream is up, and a log that ends at `last` has every record that the master had
+  // when the stream began.
   bool HasCaughtUp(uint64_t last) const;
-  // A full sync or a rewind is under way.
+  // True during a full sync or a rewind.
   bool replacing() const { return phase_ == Phase::kResyncing; }
   LinkId link() const { return upstream_.link(); }
-  // The log comes from another replica, not from the master.
+  // True if the log comes from another replica instead of the master.
   bool chained() const { return linked() && upstream_.chained(); }
-  // The same, or another replica was dialled for it.
+  // True if the node dialled last was another replica, whether or not the stream is up.
   bool dialled_replica() const { return upstream_.chained(); }
-  // Why the master refuses this node, or it the master; empty: neither does.
+  // Returns why the master refused this node or this node refused the master, or "" if neither did.
   const std::string& refusal() const { return refusal_; }
   uint64_t commit() const { return stream_.commit; }
   uint64_t master_last() const { return stream_.master_last; }
   // `last` is the end of this node's log.
   FollowedLog Followed(uint64_t last) const;
-  // The last message, also of a stream that has ended, had records and was late; or the next is overdue.
+  // True if more records seem to be queued in the network: the last message carried records and
+  // arrived late, or the next message is overdue. The value outlasts the stream.
   bool is_congested() const { return congested_; }
   const ReplicaCounters& counters() const { return counters_; }
   void SendDigest(DigestReport report, Actions& actions) const;
@@ -156,27 +159,27 @@ class ReplicaCore {
  private:
   enum class Phase { kIdle, kDialled, kStreaming, kResyncing };
 
-  // What is forgotten when the stream ends.
+  // The state that is reset when the stream ends.
   struct Stream {
-    uint64_t formed_at = 0;  // formed when the log is held up to here
-    // The end of the master's log, as the first Records message has told it.
+    uint64_t formed_at = 0;  // The member is formed once it has persisted this index.
+    // The end of the master's log according to the first Records message.
     std::optional<uint64_t> first_end;
     uint64_t commit = 0;
     uint64_t master_last = 0;
     uint64_t master_held = 0;
     uint64_t sync_requested = 0;
-    uint64_t seen = 0;   // Records messages read
-    uint64_t round = 0;  // of ReadIndex, to be echoed
-    uint64_t read = 0;   // the newest read that wants a read index
+    uint64_t seen = 0;   // The number of Records messages read, for ReplicaAck::seen.
+    uint64_t round = 0;  // The ReadIndex round to echo.
+    uint64_t read = 0;   // The number of the newest read that needs a read index.
     std::pair<uint64_t, uint64_t> read_index;
-    // A resync has replaced the log, and no LogProgressed has said yet where
-    // the new one ends.
+    // True if a resync has replaced the log, and no LogProgressed has reported the new log's end
+    // yet.
     bool switched = false;
-    bool ack_later = false;  // as the last message has said
-    bool owes_ack = false;   // it holds more than it has acknowledged
+    bool ack_later = false;  // True if the last message allows deferring the acknowledgement.
+    bool owes_ack = false;   // True if the log has progressed since the last acknowledgement.
     uint64_t acked_durable = 0;
     size_t bytes_since_ack = 0;
-    bool asked_for_repair = false;  // in the Hello of this stream
+    bool asked_for_repair = false;  // True if this stream's Hello had `damaged` set.
     QueueingDelay delay;
   };
 
@@ -208,10 +211,10 @@ class ReplicaCore {
   Upstream upstream_;
   Phase phase_ = Phase::kIdle;
   Stream stream_;
-  // While resyncing, and between the streams of a full sync.
+  // Set during a resync, and while an interrupted full sync waits to be resumed.
   std::optional<ResyncProgress> resync_;
-  bool rewind_failed_ = false;  // with this master
-  bool dial_failed_ = false;    // the last stream has ended without a Welcome
+  bool rewind_failed_ = false;  // True if a rewind from the current master has failed.
+  bool dial_failed_ = false;    // True if the last stream ended without a Welcome.
   bool congested_ = false;
   MonoTime acked_;
   std::string refusal_;

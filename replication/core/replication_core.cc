@@ -12,9 +12,10 @@
 namespace vigil::replication {
 namespace {
 
-// The configuration that a promotion appends after its epoch record, if any. A new
-// group has the protocol and the policy of its first master, which may ask for an older protocol. Otherwise only this node knows
-// what its log has of them. `is_unchanged`: its data are those with which it was opened.
+// Returns the configuration that a promotion appends after its epoch record, if any. A new group
+// gets the protocol and the policy of its first master, which may request an older protocol. An
+// existing group keeps the values in this node's log, which the leader of the failover may not
+// know. `is_unchanged` is true if the log has not changed since the node was opened.
 std::optional<Configuration> ToRecord(NodeId id, const Options& options,
                                       const Configuration& recorded, const PromoteRequest& request,
                                       bool is_unchanged) {
@@ -23,18 +24,21 @@ std::optional<Configuration> ToRecord(NodeId id, const Options& options,
   };
   const bool is_new = recorded.version == 0;
   Configuration next = request.next_configuration.value_or(recorded);
-  // A log may end among records from before version 0.4, if this node was replaying them.
+  // Raise an existing group's protocol to at least kOldestProtocol. The recorded one can be lower
+  // if this node was still replaying records from before version 0.4.
   next.protocol = is_new ? std::min(options.protocol, recorded.protocol)
                          : std::max(recorded.protocol, kOldestProtocol);
   next.policy = recorded.policy.value_or(options.policy);
-  // The only node of a group may have a new name, address or policy. No quorum
-  // changes with them, so the version stays.
+  // For a new group or a group of one, take the members from the request and the policy from the
+  // options, because a lone node may have a new name, address or policy. An existing configuration
+  // keeps its version, since no quorum changes.
   if (!request.next_configuration &&
       (is_new || (is_alone_in(recorded) && is_alone_in(request.configuration)))) {
     next.version = std::max<uint64_t>(recorded.version, 1);
     next.members = request.configuration.members;
     next.policy = NextPolicy(*next.policy, options.policy, {}, true, options.inherits_spared);
-    // A node asks for at least the databases that had keys when it was opened.
+    // If nothing was written since the node was opened, adopt the limits in its options even if
+    // they are lower. This is safe, because the options cover all databases that had keys then.
     if (is_unchanged) next.policy->limits = options.policy.limits;
   }
   if (next == recorded) return std::nullopt;
@@ -66,7 +70,8 @@ ReplicationCore::ReplicationCore(const Options& options, MemberState state, uint
 Actions ReplicationCore::Step(Event event, MonoTime now) {
   actions_.clear();
   std::visit([&](auto& e) { On(e, now); }, event);
-  // GateClosed comes in the middle of another step, which does the rest.
+  // Skip the work below for GateClosed, which reports that the engine has stopped accepting writes.
+  // It arrives in the middle of another step's actions, and that step has done this work.
   if (std::holds_alternative<GateClosed>(event)) return {};
   relay_.SetSource(replica_.linked() ? replica_.link() : 0, actions_);
   SettleDroppedRecords();
@@ -76,7 +81,9 @@ Actions ReplicationCore::Step(Event event, MonoTime now) {
     master_->Advance(log_.last, now, actions_);
     if (master_->membership().MasterIsRemoved()) {
       StepDown("it is no longer a member");
-      AdvanceReads(now);  // or the next master's commit would confirm what they saw
+      // Restart the pending reads now. Otherwise a commit by the next master could confirm data
+      // that they read in this epoch.
+      AdvanceReads(now);
     }
   }
   return std::move(actions_);
@@ -121,8 +128,8 @@ MemberView ReplicationCore::ViewAt(uint64_t last) const {
           .relay = replica_.master().relay};
 }
 
-// The newest configuration of a master is in its log, or will be before the
-// master does anything else.
+// A master uses its newest configuration even if `log_.last` has not reached it, because that
+// record is appended before the master does anything else.
 const Configuration& ReplicationCore::configuration() const {
   return master_ ? state_.configurations.newest() : state_.configurations.At(log_.last);
 }
@@ -161,8 +168,8 @@ void ReplicationCore::On(const LogProgressed& event, MonoTime now) {
 void ReplicationCore::On(const GateClosed& event, MonoTime) { log_.last = event.last; }
 
 void ReplicationCore::On(const StorageFailed&, MonoTime) {
-  // This member can no longer hold records or make promises, so it must not be
-  // master. Reads go on.
+  // This member can no longer persist records or promises, so it must not be master. It continues
+  // to serve reads.
   if (!healthy_ && !master_ && !replica_.following()) return;
   healthy_ = false;
   StepDown("the storage failed");
@@ -176,9 +183,10 @@ void ReplicationCore::On(const Ticked& event, MonoTime now) {
     stall_.Restart(now);
   }
   DetectStall(now);
-  // After a stall, the peers get a full timeout to be heard again.
+  // After this process was paused, give the peers a full timeout to be heard again.
   const bool checks_timeouts = !stalled_until_ || now - *stalled_until_ > options_.link_timeout;
-  // A rewind may end where the log ended before. Then no LogProgressed comes.
+  // Recheck the reads that wait for a record at each tick, because no LogProgressed arrives if a
+  // rewound log ends at the same index as before.
   AdvanceReadsByReceipt();
   if (master_) {
     if (!master_->drain().paused()) master_->membership().OnTick(log_.last, now, actions_);
@@ -203,15 +211,15 @@ void ReplicationCore::DetectStall(MonoTime now) {
 }
 
 void ReplicationCore::On(const OptionsChanged& event, MonoTime now) {
-  // The peers were right to be silent for the old heartbeat, whatever the new
-  // time-outs say.
+  // If the heartbeat interval shrinks, restart the timeouts. Peers that kept to the old interval
+  // must not be judged by the new, shorter timeouts.
   if (event.options.heartbeat < options_.heartbeat) {
     stalled_until_ = now;
     replica_.OnStalled(now);
     if (master_) master_->ExcuseSilence(2 * options_.heartbeat, now);
   }
-  // Writes obey a new number before the next tick. The count by the old number ends
-  // the grace period of a new master that had enough replicas.
+  // Apply a new min_replicas_to_write without waiting for a tick. Count with the old value first,
+  // to end the grace period of a new master that already had enough replicas.
   const bool recount =
       master_ && event.options.min_replicas_to_write != options_.min_replicas_to_write;
   if (recount) master_->CountReplicas(now, actions_);
@@ -228,7 +236,8 @@ void ReplicationCore::On(const FenceAsked& event, MonoTime) {
     actions_.push_back(AnswerFence{event.token, false});
     return;
   }
-  // A master that resigns has the longest log, and would be chosen again if it counted.
+  // A master that asks to be replaced accepts the new epoch, but replies as if it had refused. It
+  // has the longest log, so the failover would otherwise choose it again.
   const bool counts = !resigns();
   RaisePromise(epoch, "fenced");
   if (event.request.wiped && state_.formed && state_.history.last_epoch() < epoch) {
@@ -264,8 +273,8 @@ void ReplicationCore::On(const ReplicaOfAsked& event, MonoTime now) {
 
 void ReplicationCore::On(const DetachAsked&, MonoTime now) {
   if (!healthy_ || configuration().version == 0) return;
-  // Otherwise the end of the log or the data are not final in this step, and the node's sentinel
-  // promotes it later.
+  // Promote this node now only if its log end and its data are already final. Otherwise its
+  // sentinel promotes it later.
   const bool is_promotable = !master_ && !replica_.replacing() && !log_.loading;
   const NodeId id{random_.Next() | 1};
   Configuration alone{.members = {{state_.name, options_.address, id}},
@@ -293,8 +302,8 @@ void ReplicationCore::On(const ReplicationBegun& event, MonoTime now) {
   if (master_) master_->drain().OnReplicationBegun(event.last, now, actions_);
 }
 
-// Stops everything below `epoch` at once. The promise is on disk before the
-// later actions of this step.
+// Immediately stops all activity in epochs below `epoch`. The promise is persisted before the later
+// actions of this step are executed.
 void ReplicationCore::RaisePromise(const Epoch& epoch, std::string_view why) {
   if (epoch <= state_.promise) return;
   actions_.push_back(
@@ -338,9 +347,10 @@ std::string ReplicationCore::RefusalToPromote(const PromoteRequest& request) con
   const Configuration& members = request.next_configuration ? *request.next_configuration
                                  : recorded.version > 0     ? recorded
                                                             : request.configuration;
-  // The leader may know a joint configuration that names this node, while the node's own log ends
-  // before that record, or after the one that removes it. The node then commits its log, and steps
-  // down (Ongaro's dissertation, 4.2.2).
+  // Allow the promotion of a node that is missing from its own configuration, if the failover's
+  // leader knows a joint configuration that names it. The node's log then ends before that record,
+  // or after the one that removes the node. It commits its log, and steps down (Ongaro's
+  // dissertation, 4.2.2).
   const Configuration& leaders = request.configuration;
   const bool is_changing =
       !request.next_configuration && leaders.joint() && leaders.Find(state_.id) != nullptr &&
@@ -353,8 +363,8 @@ std::string ReplicationCore::RefusalToPromote(const PromoteRequest& request) con
 void ReplicationCore::BecomeMaster(const PromoteRequest& request, MonoTime now) {
   assert(!master_ && request.epoch == state_.promise);
   replica_.Stop("promoted", actions_);
-  // Before the log has a record of this epoch, which must not go out on the old
-  // streams.
+  // Disconnect chained replicas first, because records of the new epoch must not be sent on their
+  // old streams.
   relay_.SetSource(0, actions_);
   const uint64_t first = log_.last + 1;
   std::string configuration_record;
@@ -372,14 +382,14 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request, MonoTime now) 
   if (!state_.lineage) state_.lineage = Lineage{random_.Next() | 1};
   state_.formed = true;
   state_.history.Append(request.epoch, first, request.leap);
-  // The detector must not take this term for a continuation of an earlier one.
+  // Reset the stall detector, so that it carries nothing over from an earlier term as master.
   DetectStall(now);
   master_ = std::make_unique<MasterRole>(options_, state_, request, log_, now);
   actions_.push_back(Persist{state_});
   // Resets the ReadIndex round of an older epoch.
   actions_.push_back(AskRound{});
   actions_.push_back(OpenGate{ToString(request.epoch), std::move(configuration_record)});
-  // A power cut must not take back a forced recovery that anybody has learned of.
+  // Sync a forced recovery before anybody learns of it, so that a power failure cannot undo it.
   if (configuration().recovery == request.epoch) actions_.push_back(SyncLog{});
   actions_.push_back(Report{
       .about_role = true,
@@ -391,8 +401,8 @@ void ReplicationCore::BecomeMaster(const PromoteRequest& request, MonoTime now) 
               : absl::StrCat("; the previous master had ", missing_records_, " more records"))});
 }
 
-// Until the present epoch has committed a record, a member with a longer tail of
-// an older one can still win the next election.
+// True if dropped records can no longer come back. Until the current epoch has committed a record,
+// a member with more records of an older epoch can still win the next election.
 bool ReplicationCore::LossesAreFinal() const {
   return (master_ || replica_.linked()) && commit() > 0;
 }
@@ -432,7 +442,8 @@ void ReplicationCore::On(DigestTaken& event, MonoTime now) {
   engine::TakenDigest& taken = event.taken;
   replica_.self_check().OnDigest(taken);
   NoteIfVerified();
-  // The rounds of another epoch have the same numbers, and its master may not know the message.
+  // Ignore a digest that was requested in another epoch. Round numbers repeat across epochs, and
+  // the current master may not support DigestReport.
   const bool is_current = taken.index == 0 || state_.history.EpochAt(taken.index) == epoch();
   if (!is_current) return;
   if (master_) return master_->check().OnOwnDigest(std::move(taken), now);
@@ -468,12 +479,12 @@ void ReplicationCore::NoteIfVerified() {
 
 // --- Streams
 
-// The stream on which this node gets the log.
+// True if this node receives the log on `link`.
 bool ReplicationCore::IsUpstream(LinkId link) const {
   return replica_.following() && link == replica_.link();
 }
 
-// A stream on which this node, as master, sends the log.
+// True if this node is master and sends the log on `link`.
 bool ReplicationCore::IsDownstream(LinkId link) const {
   return master_ && master_->links().contains(link);
 }
@@ -495,7 +506,8 @@ void ReplicationCore::On(MessageReceived& event, MonoTime now) {
   if (!IsUpstream(link)) return;
   if (const Refused* refused = std::get_if<Refused>(&event.message);
       refused != nullptr && !replica_.dialled_replica() && refused->promise > state_.promise) {
-    // The master knows of a newer epoch; the sentinel will name its master.
+    // The dialled node knows of a newer epoch, so adopt that epoch and stop following. The local
+    // sentinel will report the new master.
     return RaisePromise(refused->promise, refused->why);
   }
   replica_.OnMessage(event, log_, now, actions_);
@@ -553,7 +565,7 @@ void ReplicationCore::On(TailRead& event, MonoTime now) {
 }
 
 void ReplicationCore::On(const ApplyFailed& event, MonoTime now) {
-  settled_ = {};  // a SettleDropped after the failed action may be void
+  settled_ = {};  // Repeat SettleDropped, which may have been skipped after the failed action.
   if (IsUpstream(event.link)) replica_.OnApplyFailed(event.why, now, actions_);
 }
 
@@ -603,13 +615,13 @@ void ReplicationCore::AdvanceReads(MonoTime now) {
   reads_.Advance(log_.last, commit(), is_isolated(), now, actions_);
 }
 
-// Call this only when the end of the log is known: in the step that replaces
-// the log it is not.
+// Answers the reads that wait for a particular record. Do not call this in the step that replaces
+// the log, because the end of the log is unknown then.
 void ReplicationCore::AdvanceReadsByReceipt() {
   if (!reads_.awaits_records()) return;
   if (LossesAreFinal()) reads_.FailLostRecords(state_.history, actions_);
-  // While the data are being loaded, the log has the record, but a read would
-  // find nothing.
+  // Keep the reads waiting while the data are being replaced or loaded. The log may have the
+  // awaited record, but a read would not see its effect.
   if (!replica_.replacing() && !log_.loading)
     reads_.ConfirmRecords(state_.history, log_.last, actions_);
 }

@@ -7,24 +7,22 @@
 //    └──────┘          Fence, ReplicaOf or Hello of a higher epoch;
 //    ReplicaOf, Fence  a broken disk
 //
-// This class keeps the promise, changes the role, and passes each event to the
-// part that it concerns: MasterRole, ReplicaCore, Relay or ConsistentReads.
+// This class maintains the promise (the highest epoch that the member has accepted) and the role.
+// It passes each event to MasterRole, ReplicaCore, Relay or ConsistentReads.
 //
-// Rules, each with the invariant of protocol.md that it keeps:
-//   - the promise never falls, and is on disk before anyone is answered (4, 9);
-//   - a message of a higher epoch first raises the promise; one of a lower
-//     epoch is refused;
-//   - a member is promoted only in the epoch that it promised, only from the
-//     position and the start (nonce) that it reported to the leader of the
-//     failover, never twice (1);
-//   - a master that stepped down never writes in its old epoch again (2);
-//   - one change of members at a time, joint and then final, each recorded in
-//     the log and in force from its append on (membership_change.h);
-//   - dropped records are reported when the epoch that they were dropped for
-//     has committed a record: before that, another master could bring them back
-//     (7).
+// It enforces these rules. The numbers refer to the section "Invariants" in protocol.md.
+//   - The promise never decreases, and is on disk before any reply is sent (4, 9).
+//   - A message from a higher epoch first raises the promise. A message from a lower epoch is
+//     refused.
+//   - A member is promoted only in the epoch that it promised, and only once. Its position and
+//     nonce must still be those that it reported to the leader of the failover (1).
+//   - A master that has stepped down never writes in its old epoch again (2).
+//   - Membership changes happen one at a time, as a joint and then a final configuration. Each is
+//     in force as soon as it is appended (membership_change.h).
+//   - Dropped records are reported only after the new epoch has committed a record. Until then,
+//     another master could bring them back (7).
 //
-// Time: as an argument. Randomness: seeded. Thread-compatible.
+// Time is passed in as an argument, and randomness is seeded. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_REPLICATION_CORE_H_
 #define VIGIL_REPLICATION_CORE_REPLICATION_CORE_H_
 
@@ -59,28 +57,28 @@ class ReplicationCore {
 
   Actions Step(Event event, MonoTime now);
 
-  // The state of the member if its log ends at `last`.
+  // Returns the member's state, given that its log ends at `last`.
   MemberView ViewAt(uint64_t last) const;
 
   bool is_master() const { return master_ != nullptr; }
-  // The epoch that it is master of; {} on a replica.
+  // Returns the epoch in which this node is master, or {} on a replica.
   Epoch master_epoch() const { return master_ ? epoch() : Epoch{}; }
-  // As master: has the epoch record been committed? Only then are records of
-  // older epochs safe, and only then is the role reported to the application. A master that
-  // witnesses have made cannot wait for that.
+  // True on a master whose epoch record is committed. Only then are records of older epochs safe,
+  // and only then is the role reported to the application. A master promoted by witnesses counts as
+  // settled immediately, because it cannot commit while the other member is down.
   bool is_settled_master() const { return master_ && (commit() > 0 || master_->witnessed()); }
   bool is_isolated() const { return master_ && master_->isolated(); }
-  // As master: records have waited for a commit for a while (stall_detector.h).
+  // True on a master whose records have waited too long for a commit (stall_detector.h).
   bool is_stalled() const { return master_ && stall_.stalled(); }
   bool is_interim() const { return master_ && master_->interim(); }
-  // As master: records that the previous master had announced, and that no
-  // member in reach had when this one was promoted.
+  // On a master, returns the number of records that the previous master had announced, but that no
+  // reachable member had at the promotion.
   uint64_t missing_records() const { return master_ ? missing_records_ : 0; }
-  // As master: the good replicas, and whether they are too few to accept
-  // writes.
+  // On a master, these return the number of good replicas (MasterCore::GoodReplicas), and whether
+  // there are too few to accept writes.
   int good_replicas() const { return master_ ? master_->good_replicas() : 0; }
   bool lacks_replicas() const { return master_ && master_->lacks_replicas(); }
-  // Whether the group keeps what a quorum has acknowledged (policy.h).
+  // True if the group guarantees that writes acknowledged by a quorum survive (policy.h).
   bool is_strict() const;
   uint64_t commit() const;
   FollowedLog followed() const { return replica_.Followed(log_.last); }
@@ -89,11 +87,11 @@ class ReplicationCore {
   const Relay& relay() const { return relay_; }
   const MemberState& state() const { return state_; }
   const Options& options() const { return options_; }
-  // As master: the replica on each stream, member or not.
+  // On a master, returns the replica on each stream, including non-members.
   const std::map<LinkId, Follower>& replica_links() const;
   // The configuration that is in force.
   const Configuration& configuration() const;
-  // As master: see MembershipChange::waits_for().
+  // On a master, returns MembershipChange::waits_for().
   std::string change_waits_for() const { return master_ ? master_->membership().waits_for() : ""; }
   std::vector<UpgradeHold> upgrade_holds() const {
     if (!master_) return {};
@@ -160,18 +158,18 @@ class ReplicationCore {
   std::optional<MonoTime> stalled_until_;
   Position announced_end_;  // the furthest log end that a master has announced
   uint64_t missing_records_ = 0;
-  bool handed_over_ = false;   // and has followed nobody since
-  std::string possible_loss_;  // of its last promotion
+  bool handed_over_ = false;   // True from a handover until this node follows a master.
+  std::string possible_loss_;  // PromoteRequest::possible_loss of the last promotion.
   // The epoch, and the number of resyncs, at the last SettleDropped.
   std::pair<Epoch, uint64_t> settled_;
 
-  std::unique_ptr<MasterRole> master_;  // while master
+  std::unique_ptr<MasterRole> master_;  // Null unless this node is master.
   ReplicaCore replica_;
   Relay relay_;
   ConsistentReads reads_;
   StallDetector stall_;
 
-  Actions actions_;  // of the current step
+  Actions actions_;  // The actions collected during the current step.
 };
 
 }  // namespace vigil::replication

@@ -72,12 +72,14 @@ void ResyncProgress::OnEntriesEnd(const EntriesEnd& end, Actions& actions) {
   assert(AwaitsEntries());
   piece_requested_ = false;
   if (!pieces_.empty()) return RequestNextPiece(actions);
-  // No entry follows, so no record need be held back any more.
+  // Signal the end of the snapshot with an empty batch whose `floor` is the maximum. The engine
+  // then no longer holds back any staged log records.
   if (!is_rewind()) actions.push_back(StageEntries{link_, "", UINT64_MAX});
   exact_at_ = std::max(end.last, welcome_.target);
 }
 
-// The configurations are persisted, and the records synced, by the switch.
+// Stages the records without syncing them. Commit() later makes both the records and their
+// configurations durable.
 void ResyncProgress::OnRecords(Records records,
                                const std::vector<ConfigurationLog::Entry>& configurations,
                                Actions& actions) {

@@ -1,17 +1,17 @@
-// ResyncProgress: a full sync or a rewind in progress. It tracks what has been staged,
-// and says when the staged data set is exact.
+// ResyncProgress: tracks what a full sync or a rewind has staged, and decides when the staged data
+// set is "exact", that is, complete and consistent.
 //
-//   full sync   the master's snapshot, with its log in between
+//   full sync   the master's snapshot, interleaved with its log
 //   rewind      a full sync of only some keys. The tail is the part of this
 //               node's log above the common index, which the group does not
 //               have. The replica reads the tail, asks the master for the keys
-//               in it, piece by piece, and then gets the log
+//               in it, batch by batch, and then gets the log
 //
 // Both save the tail first, to hand it to the application.
 //
-// Meanwhile the old data set stays complete on disk, and is the one that counts.
-// One atomic write replaces it when the new one is exact: all entries have
-// arrived, and the staged log has reached the index where the master was then.
+// Meanwhile the old data set stays complete on disk and remains authoritative. One atomic write
+// replaces it when the new data set is exact: all entries have arrived, and the staged log has
+// reached the index at which the master sent the last entry.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_RESYNC_PROGRESS_H_
@@ -31,17 +31,18 @@ class ResyncProgress {
   // `welcome` has come on `link`, and asks for a full sync or a rewind.
   ResyncProgress(const Welcome& welcome, LinkId link);
 
-  // `history` and `last` describe this node's old log.
+  // Saves the records that the group lacks. `history` and `last` describe this node's old log.
   void KeepTail(const History& history, uint64_t last, Actions& actions) const;
-  // After that. `repairs`: as in BeginStaging.
+  // Starts the resync. Call this after KeepTail(). `repairs` is true if the old data are corrupt.
   void Begin(bool repairs, Actions& actions) const;
 
-  // For the Hello of the next stream. REQUIRES: it is a full sync.
+  // Returns the progress to report in the next stream's Hello. REQUIRES: !is_rewind().
   StagedSync ResumePoint() const;
   bool IsResumedBy(const Welcome& welcome) const;
   void Resume(const Welcome& welcome, LinkId link);
 
-  // The keys of the tail, in pieces. REQUIRES: is_rewind(), and there is one.
+  // Requests the keys of the tail from the master, one batch at a time.
+  // REQUIRES: is_rewind(), and `pieces` is not empty.
   void RequestKeys(std::vector<std::string> pieces, Actions& actions);
 
   bool AwaitsEntries() const { return is_rewind() ? piece_requested_ : exact_at_ == 0; }
@@ -50,7 +51,7 @@ class ResyncProgress {
   void OnEntriesEnd(const EntriesEnd& end, Actions& actions);
 
   bool AcceptsRecords() const { return !is_rewind() || exact_at_ != 0; }
-  // REQUIRES: AcceptsRecords(), and they follow last().
+  // REQUIRES: AcceptsRecords(), and `records` begins at last() + 1.
   void OnRecords(Records records, const std::vector<ConfigurationLog::Entry>& configurations,
                  Actions& actions);
 
@@ -68,10 +69,11 @@ class ResyncProgress {
   Welcome welcome_;  // describes the staged data set
   LinkId link_;
   uint64_t last_;
-  engine::SnapshotCursor cursor_;    // how far the snapshot has come
-  uint64_t exact_at_ = 0;            // 0: more entries will come
-  std::vector<std::string> pieces_;  // not requested yet, the next one last
-  bool piece_requested_ = false;     // and not answered yet
+  engine::SnapshotCursor cursor_;  // how far the snapshot has come
+  // The index that the staged log must reach. 0 until all entries have arrived.
+  uint64_t exact_at_ = 0;
+  std::vector<std::string> pieces_;  // The key batches still to request, taken from the back.
+  bool piece_requested_ = false;     // True while a requested batch is unanswered.
 };
 
 }  // namespace vigil::replication

@@ -1,5 +1,6 @@
-// SelfCheck: decides whether this node's copy is damaged: only if a verdict says that a majority had
-// another digest than this node's own at the same index. The two may come in either order.
+// SelfCheck: decides whether this node's data are corrupt. They count as corrupt only if a
+// consistency check found a majority digest that differs from this node's own digest at the same
+// index. The check's result and the local digest may arrive in either order.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_SELF_CHECK_H_
@@ -30,7 +31,8 @@ class SelfCheck {
     judged_at_ = report_.majority ? report_.index : 0;
     Compare();
   }
-  // After a rewind the same index may be another record. A full sync also ends the damage.
+  // Forgets the last comparison, because after a resync the same index may refer to another record.
+  // A full sync also repairs the corruption.
   void OnResync(bool full) {
     index_ = 0;
     judged_at_ = 0;
@@ -38,9 +40,10 @@ class SelfCheck {
   }
 
   bool outvoted() const { return outvoted_; }
-  // A majority has had its digest, since its last resync.
+  // True if a check since the last resync found that this node's digest matches the majority's.
   bool confirmed() const { return IsJudged() && !outvoted_; }
-  // The newest verdict, with this node's digest even if that came too late for the master.
+  // Returns the newest check result. It includes this node's digest even if the digest reached the
+  // master too late.
   const CheckReport& report() const { return report_; }
 
  private:
@@ -56,9 +59,10 @@ class SelfCheck {
   }
 
   CopyReport own_;
-  uint64_t index_ = 0;  // at which own_ was taken
+  uint64_t index_ = 0;  // The index at which the digest in `own_` was computed.
   CheckReport report_;
-  uint64_t judged_at_ = 0;  // the index of its majority, in the present log
+  // The index of `report_`, or 0 if the report has no majority or predates a resync.
+  uint64_t judged_at_ = 0;
   bool outvoted_ = false;
 };
 

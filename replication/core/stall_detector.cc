@@ -7,7 +7,8 @@ namespace vigil::replication {
 namespace {
 
 constexpr absl::Duration kPatienceMin = absl::Seconds(2);
-// Much longer than a round of failovers through all members takes.
+// The back-off is reset after this long without a request for a failover. It is much longer than
+// failing over to each member in turn takes.
 constexpr absl::Duration kCalmPeriod = absl::Minutes(10);
 
 }  // namespace
@@ -17,10 +18,12 @@ absl::Duration FailoverBackOff::ShortestPatience(const Options& options) {
 }
 
 void FailoverBackOff::Update(bool asks, const Options& options, MonoTime now) {
-  // Only at the end of a request, which a longer patience would otherwise take back.
+  // Double the time that this master waits before requesting a failover, but only once its current
+  // request has ended. Doubling it earlier would withdraw that request.
   if (std::exchange(asks_, asks) && !asks) factor_ *= 2;
   if (asks) asked_at_ = now;
-  // The other members may each take as long before it is this node's turn again.
+  // Reset the back-off after kCalmPeriod without a request, plus the time that every member would
+  // need to become master and give up in turn.
   if (now - asked_at_ > kCalmPeriod + kMembersMax * Patience(options)) factor_ = 1;
 }
 
@@ -31,11 +34,13 @@ void StallDetector::Update(const MasterCore* master, const LogProgressed& log, b
   const absl::Duration waited = now - committed_at_;
   const absl::Duration overdue = waited - FailoverBackOff::ShortestPatience(options);
   const bool is_overdue = overdue > absl::ZeroDuration();
-  // Later writes are not what holds the commit up, so they must not prolong the wait.
+  // Stop counting bytes once the commit is overdue. Later writes did not cause the delay, so they
+  // must not extend the timeout.
   if (master != nullptr && !is_overdue) waiting_bytes_ = log.bytes - master->unreplicated().bytes;
   stalled_ = is_overdue && (!master->StreamsToQuorum() ||
                             overdue > absl::Seconds(waiting_bytes_ / kReplicatedBytesPerSecondMin));
-  // A replica whose Welcome does not arrive says nothing until it dials again.
+  // Count a replica as reachable for up to two handshake timeouts after its last message. If its
+  // Hello gets no answer, it sends nothing until it dials again.
   const absl::Duration silence_max = 2 * options.first_message_timeout();
   resigns_ = stalled_ && may_resign && waited > back_off_.Patience(options) &&
              master->StreamsFailToMajority(now, silence_max);

@@ -1,15 +1,15 @@
 // StallDetector: notices a master that cannot commit, although it answers every ping.
 //
-// Pings are small, and records are not. If a network drops large packets, the sentinels see a
-// healthy master, while each stream stops at its first large message. The replica then finds the
-// master silent, and dials again without having received a record.
+// Pings are small, but records can be large. If a network drops large packets, the sentinels see a
+// healthy master, while each stream stops at its first large message. The replica then times out,
+// and dials again without having received a record.
 //
 //   working ── records wait, and the commit ──▶ stalled ── the streams of a majority ──▶ resigns
 //              index does not move                         of other members keep failing
 //
-// A stalled master only reports that. A master that resigns also calls itself unhealthy, so that
-// the other members elect one of themselves. The master goes on until it is fenced. It returns to
-// working as soon as the streams deliver again.
+// A stalled master only reports the stall. A master that resigns also reports itself as unhealthy,
+// so that the other members elect a new master. It continues as master until it is fenced, and
+// returns to the working state as soon as the streams deliver again.
 //
 // A large record gets more time, and its parts keep the stream alive. Replicas that are down, that
 // have slow disks, or that are receiving a full sync can stall a master, but it does not resign: a
@@ -29,22 +29,25 @@
 
 namespace vigil::replication {
 
-// Far less than a network carries and a busy replica applies. It bounds the time for a large record.
+// A throughput far below that of any network or busy replica. The extra time allowed for a large
+// record is computed from it.
 inline constexpr uint64_t kReplicatedBytesPerSecondMin = 1 << 20;
 
-// FailoverBackOff: the patience of a master: how long it may fail to do its work before it asks
-// to be replaced.
+// FailoverBackOff: computes a master's "patience", which is how long the master may fail to make
+// progress before it asks to be replaced.
 //
-// If all members have the same fault, no failover helps. So the time doubles whenever this node
-// has asked, and failovers become ever rarer. After a calm period it is the shortest again.
+// If all members have the same fault, no failover helps. So the patience doubles each time that
+// this node asks to be replaced, and failovers become ever rarer. It is reset after a period
+// without such requests.
 //
 // Pure. Thread-compatible.
 class FailoverBackOff {
  public:
-  // The time before any doubling. A healthy disk or network has shorter stalls.
+  // Returns the patience before any doubling. It is longer than the stalls of a healthy disk or
+  // network.
   static absl::Duration ShortestPatience(const Options& options);
 
-  // Call it regularly. `asks`: this node asks to be replaced.
+  // Call this regularly. `asks` is true while this node asks to be replaced.
   void Update(bool asks, const Options& options, MonoTime now);
   absl::Duration Patience(const Options& options) const {
     return factor_ * ShortestPatience(options);
@@ -58,12 +61,12 @@ class FailoverBackOff {
 
 class StallDetector {
  public:
-  // Call it at each tick. `master` is null on a replica.
-  // `may_resign`: the group is strict. In the available mode the witnesses choose the master, and
-  // clients that reach it must not lose their writes because its replicas do not.
+  // Call this at each tick. `master` is null on a replica. `may_resign` is true only in the strict
+  // mode. In the available mode the witnesses choose the master, and clients must not lose their
+  // writes just because the replicas cannot reach it.
   void Update(const MasterCore* master, const LogProgressed& log, bool may_resign,
               const Options& options, MonoTime now);
-  // This process has stood still: the wait so far means nothing.
+  // Restarts the timeout, for example after this process was paused.
   void Restart(MonoTime now) { committed_at_ = now; }
 
   bool stalled() const { return stalled_; }
@@ -71,8 +74,8 @@ class StallDetector {
 
  private:
   uint64_t commit_ = 0;
-  MonoTime committed_at_;       // when the commit index last moved, or nothing waited
-  uint64_t waiting_bytes_ = 0;  // at the beginning of the wait
+  MonoTime committed_at_;       // When the commit index last moved or was at the end of the log.
+  uint64_t waiting_bytes_ = 0;  // The uncommitted bytes at the time when the commit became overdue.
   bool stalled_ = false;
   bool resigns_ = false;
   FailoverBackOff back_off_;

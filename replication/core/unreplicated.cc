@@ -5,8 +5,8 @@
 namespace vigil::replication {
 namespace {
 
-// With a look every millisecond, enough for a second; a healthy group commits
-// much sooner. 24 KiB.
+// The maximum number of log segments tracked before adjacent ones are merged. At one sample per
+// millisecond they cover a second, and take 24 KiB. A healthy group commits much sooner.
 constexpr size_t kPiecesMax = 1024;
 
 }  // namespace
@@ -39,8 +39,8 @@ void Unreplicated::OnCommitted(uint64_t commit) {
   from_.since = pieces_.empty() ? MonoTime::InfiniteFuture() : pieces_.front().since;
 }
 
-// Merges pairs of neighbours into one piece, as old as the older of them. Later
-// pieces cover twice as many looks.
+// Merges each pair of adjacent segments, keeping the older time. Later segments cover twice as many
+// samples.
 void Unreplicated::Halve() {
   std::deque<Piece> halved;
   for (size_t i = 0; i < pieces_.size(); i += 2) {

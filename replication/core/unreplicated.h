@@ -2,14 +2,14 @@
 // that is, what a failover could lose at this moment.
 //
 //   log     ... 40 | 41 42 43 | 44 45 46 47 | 48
-//                  └ commit   └ pieces: where the log ended when it was sampled,
-//                               how many bytes it had then, and since when
+//                  └ commit   └ segment boundary
 //
-// The number of records is exact. Bytes and age are never too low, and too high
-// by one piece at most: by what was appended between two samples. If nothing is
-// committed for long, pieces are merged, so that there are never many of them.
+// The log is sampled periodically. Each sample ends a segment, which stores the last index, the
+// byte count and the time. The number of records is exact. The bytes and the age are never too low,
+// and are too high by at most one segment. If nothing is committed for a long time, segments are
+// merged to bound their number.
 //
-// Pure. Time: as an argument. Thread-compatible.
+// Pure. Time is passed in as an argument. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_UNREPLICATED_H_
 #define VIGIL_REPLICATION_CORE_UNREPLICATED_H_
 
@@ -23,20 +23,19 @@ namespace vigil::replication {
 
 // Where the unreplicated part of the log begins.
 struct UnreplicatedFrom {
-  uint64_t index = 0;  // of the last record before it
-  uint64_t bytes = 0;  // appended by writers up to `index`, or fewer
-  // When the first unreplicated record was seen; infinite future: there is
-  // none.
+  uint64_t index = 0;  // The index of the last record before the unreplicated part.
+  uint64_t bytes = 0;  // A lower bound on the bytes that writers appended up to `index`.
+  // When the first unreplicated record was seen, or the infinite future if there is none.
   MonoTime since = MonoTime::InfiniteFuture();
   friend bool operator==(const UnreplicatedFrom&, const UnreplicatedFrom&) = default;
 };
 
 class Unreplicated {
  public:
-  // For an epoch that begins after `index`.
+  // Starts tracking after `index`, up to which writers have appended `bytes`.
   Unreplicated(uint64_t index, uint64_t bytes);
 
-  // The log ends at `last` now. `bytes` as in UnreplicatedFrom.
+  // Records a sample: the log ends at `last`, and writers have appended `bytes` in total.
   void OnAppended(uint64_t last, uint64_t bytes, MonoTime now);
   void OnCommitted(uint64_t commit);
 
@@ -46,13 +45,13 @@ class Unreplicated {
  private:
   struct Piece {
     uint64_t last = 0;
-    uint64_t bytes = 0;  // up to there
+    uint64_t bytes = 0;  // The total bytes appended up to `last`.
     MonoTime since;
   };
   void Halve();
 
   UnreplicatedFrom from_;
-  uint64_t samples_max_ = 1;  // for one piece
+  uint64_t samples_max_ = 1;  // The number of samples that one segment covers.
   uint64_t samples_in_last_ = 0;
   std::deque<Piece> pieces_;  // in the order of the log
 };

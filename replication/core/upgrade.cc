@@ -31,7 +31,8 @@ std::vector<UpgradeHold> UpgradeHolds(const Configuration& group,
 uint32_t DueProtocol(const Configuration& group, uint32_t newest,
                      const std::vector<UpgradeHold>& holds) {
   if (!std::ranges::all_of(holds, IsRollbackWindow)) return group.protocol;
-  // Nodes go back by one version at most, so a window keeps nothing older.
+  // While a node may still be rolled back, upgrade only to `newest - 1`. That is safe, because a
+  // rollback goes back by only one version.
   return std::max(group.protocol, holds.empty() ? newest : newest - 1);
 }
 
@@ -55,7 +56,8 @@ std::string ToString(const UpgradeHold& hold) {
     case UpgradeHold::Cause::kRollbackWindow:
       break;
   }
-  // An infinite window ends with the monotonic clock, in some 290 years.
+  // Treat more than 100 years as an infinite rollback window. Such a window is stored as the
+  // monotonic clock's maximum, which is about 290 years away.
   if (hold.remaining > absl::Hours(24 * 365 * 100))
     return name + "allows a roll-back until the upgrade is finished by hand";
   return absl::StrCat(name, "allows a roll-back for another ",

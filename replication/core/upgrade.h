@@ -1,12 +1,13 @@
-// When a master raises the protocol of its group, as etcd does its cluster version, and how long
-// it waits before, so that the nodes can be rolled back (protocol.md, "Upgrades").
+// Decides when a master raises its group's protocol, which is like etcd's cluster version. The
+// master first waits for the nodes' rollback windows to end, so that they can still be downgraded
+// (protocol.md, "Upgrades").
 //
 //   nodes know    7 7 7     8 7 7     8 8 8  ... rollback windows ...
 //   the log       ......... only what 7 can read .................... | configuration: 8 | anything
 //
-// The protocol is a part of the configuration. So it outlasts restarts and failovers, and every log
-// that has a record of the new protocol has that configuration before it. Code that writes or sends a
-// new format asks engine::FormatGate, which follows the configuration.
+// The protocol is part of the configuration, so it survives restarts and failovers. In every log,
+// that configuration precedes all records of the new protocol. Code that writes or sends a new
+// format consults engine::FormatGate, which follows the configuration.
 //
 // Pure.
 #ifndef VIGIL_REPLICATION_CORE_UPGRADE_H_
@@ -22,8 +23,9 @@
 
 namespace vigil::replication {
 
-// Who keeps `group` below the newest protocol that one of `nodes` knows: the master, and the replicas
-// on its streams. Only an open stream counts: a node that is away may return with any version.
+// Returns the nodes that keep `group` below the newest protocol that any of `nodes` supports, each
+// with the cause. `nodes` are the master and its connected replicas. A disconnected node blocks the
+// upgrade, because it may return with any version.
 std::vector<UpgradeHold> UpgradeHolds(const Configuration& group,
                                       const std::vector<Follower>& nodes, MonoTime now);
 
@@ -31,11 +33,12 @@ inline bool IsRollbackWindow(const UpgradeHold& hold) {
   return hold.cause == UpgradeHold::Cause::kRollbackWindow;
 }
 
-// The protocol that `group` is to have now, if its master knows `newest`.
+// Returns the protocol that `group` should use now. `newest` is the newest protocol that the master
+// supports.
 uint32_t DueProtocol(const Configuration& group, uint32_t newest,
                      const std::vector<UpgradeHold>& holds);
 
-// `group` with that protocol.
+// Returns the next version of `group`, which uses `protocol`.
 Configuration Upgraded(Configuration group, uint32_t protocol);
 
 }  // namespace vigil::replication

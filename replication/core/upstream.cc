@@ -38,7 +38,7 @@ void Upstream::BackOff(MonoTime now) {
     chain_at_ = now + chain_back_off_;
     chain_back_off_ = std::min(chain_back_off_ * 2, kChainBackOffMax);
   }
-  // With jitter, so that not all replicas dial a returning master at once.
+  // Add jitter, so that the replicas do not all dial a returning master at the same time.
   redial_at_ = now + random_.Between(back_off_ / 2, back_off_);
   back_off_ = std::min(back_off_ * 2, options_.redial_max);
 }
@@ -48,7 +48,8 @@ bool Upstream::IsSilent(bool welcomed, MonoTime now) const {
 }
 
 void Upstream::ExtendTimeout() {
-  if (chained_) return;  // the master is tried next
+  // Do not extend the timeout for a relaying replica, because the master is dialled next.
+  if (chained_) return;
   timeout_ = std::min(2 * timeout_, kTimeoutFactorMax * options_.link_timeout);
 }
 

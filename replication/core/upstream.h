@@ -1,9 +1,9 @@
-// Upstream: a replica's connection to the source of its log: whom to dial, when
-// to dial again, and when to give up a silent stream.
+// Upstream: a replica's connection to the source of its log. It decides which node to dial, when to
+// dial again, and when a stream has timed out.
 //
-// The source is the master. A read replica may be chained to another replica
-// instead (Options::replicate_from). If that one cannot serve it, it falls back
-// to the master, and tries the replica again after a back-off.
+// The source is normally the master. A read replica may be chained to another replica instead
+// (Options::replicate_from), called the relay. If the relay fails, the read replica falls back to
+// the master, and retries the relay after a back-off.
 //
 // Pure; the jitter is seeded. Thread-compatible.
 #ifndef VIGIL_REPLICATION_CORE_UPSTREAM_H_
@@ -26,54 +26,55 @@ class Upstream {
   // `options` must outlive this object.
   Upstream(const Options& options, uint64_t seed) : options_(options), random_(seed) {}
 
-  // {}: follows nobody. REQUIRES: there is no link.
+  // Sets the master to follow, or none if `master` is empty. REQUIRES: there is no link.
   void SetMaster(const ReplicaOfRequest& master);
 
   // Whether another replica is configured as the source, and may be tried now.
   bool MayChain(MonoTime now) const;
 
-  // Dials the other replica if `hello.chained`, and else the master.
+  // Dials the relay if `hello.chained` is true, and otherwise the master.
   void Connect(Hello hello, MonoTime now, Actions& actions);
 
   // Closes the link, if there is one.
   void Close(std::string_view why, Actions& actions);
 
-  // The link has failed: sets the time of the next attempt.
+  // Schedules the next connection attempt after the link has failed.
   void BackOff(MonoTime now);
 
   bool RedialIsDue(MonoTime now) const { return now >= redial_at_; }
-  // This node has a stream, or a new data set.
+  // Call this when streaming begins or a resync completes.
   void ResetBackOff() { back_off_ = options_.redial_min; }
-  // The other replica serves this node.
+  // Call this when streaming from the relay begins.
   void ResetChainBackOff() { chain_back_off_ = kChainBackOffMin; }
 
   void OnHeard(MonoTime now) { heard_ = now; }
   MonoTime heard() const { return heard_; }
-  // Whether the source has been silent for too long. `welcomed`: it has
-  // answered the Hello.
+  // True if the source has timed out. `welcomed` is true if the source has answered the Hello.
   bool IsSilent(bool welcomed, MonoTime now) const;
 
-  // On a slow network one message of a backlog can take longer than
-  // link_timeout, and would be requested again for ever. So the timeout doubles
-  // each time it expires, until this node has caught up.
+  // ExtendTimeout doubles the timeout of the stream from the master. Call it each time the timeout
+  // expires, and ResetTimeout once this node has caught up. On a slow network one message can take
+  // longer than link_timeout, and would otherwise be requested again for ever.
   void ExtendTimeout();
 
   void ResetTimeout() { timeout_ = options_.link_timeout; }
 
   const ReplicaOfRequest& master() const { return master_; }
-  LinkId link() const { return link_; }  // 0: none
-  // The last node dialled was the other replica.
+  LinkId link() const { return link_; }  // Returns 0 if there is no link.
+  // True if the node dialled last was the relay.
   bool chained() const { return chained_; }
-  // The source, for the log.
+  // Describes the source for log messages.
   std::string Describe() const;
 
  private:
   const std::string& relay() const;
 
-  // Each attempt to chain interrupts the stream from the master.
+  // These back-offs are long, because each attempt to use the relay interrupts the stream from the
+  // master.
   static constexpr absl::Duration kChainBackOffMin = absl::Seconds(1);
   static constexpr absl::Duration kChainBackOffMax = absl::Minutes(1);
-  // In link timeouts. By default enough for a message at 130 kbit/s.
+  // The maximum timeout, as a multiple of link_timeout. With the default options it suffices for
+  // one message at 130 kbit/s.
   static constexpr int kTimeoutFactorMax = 16;
 
   const Options& options_;
@@ -86,7 +87,7 @@ class Upstream {
   MonoTime redial_at_;
   absl::Duration back_off_ = options_.redial_min;
   bool chained_ = false;
-  MonoTime chain_at_;  // not before this time
+  MonoTime chain_at_;  // The earliest time to try the relay again.
   absl::Duration chain_back_off_ = kChainBackOffMin;
 };
 

@@ -26,7 +26,7 @@ absl::StatusOr<std::vector<std::string>> GetAddrInfo(const std::string& address,
   hints.ai_flags = flags;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
-  // No host means the loopback addresses.
+  // Pass a null host for localhost, so that getaddrinfo returns the loopback addresses.
   if (const int error = getaddrinfo(IsLocalhost(host) ? nullptr : host.c_str(),
                                     PortIn(address).c_str(), &hints, &found)) {
     return absl::UnavailableError(error == EAI_SYSTEM ? std::generic_category().message(errno)
@@ -47,7 +47,7 @@ absl::StatusOr<std::vector<std::string>> GetAddrInfo(const std::string& address,
 std::string HostIn(const std::string& address) {
   std::string host = address.substr(0, address.rfind(':'));
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  // By itself, %25 is the zone with that number.
+  // Unescape the "%25" before an IPv6 zone to "%". Keep a trailing "%25", which is zone number 25.
   if (const size_t zone = host.find("%25"); zone != std::string::npos && zone + 3 < host.size()) {
     host.erase(zone + 1, 2);
   }

@@ -1,11 +1,11 @@
-// The addresses of nodes, and the endpoints that they stand for.
+// Parses node addresses, and resolves them to endpoints.
 //
 //   address    as in the options: "host:port", "[IPv6]:port" or "unix:/path"
 //   endpoint   needs no look-up: "10.0.0.2:7001", "[fe80::1%2]:7001", "unix:/path"
 //
-// A host means what it means to curl: whatever the system's resolver makes of it
-// (nsswitch.conf, /etc/hosts, search domains), except that localhost and the
-// names below it are always this machine (RFC 6761).
+// Host names are resolved as curl does it, by the system's resolver (nsswitch.conf, /etc/hosts,
+// search domains). As an exception, localhost and its subdomains always mean this machine (RFC
+// 6761).
 #ifndef VIGIL_REPLICATION_DNS_ADDRESS_H_
 #define VIGIL_REPLICATION_DNS_ADDRESS_H_
 
@@ -18,24 +18,26 @@ struct sockaddr;
 
 namespace vigil::replication {
 
-// The host as getaddrinfo takes it: without brackets, and with a plain % before
-// a zone, which a URL spells %25. REQUIRES: it is not a Unix socket.
+// Returns the host of `address` in the form that getaddrinfo takes: without brackets, and with "%"
+// instead of a URL's "%25" before an IPv6 zone.
+// REQUIRES: `address` is not a Unix socket.
 std::string HostIn(const std::string& address);
 bool IsLocalhost(const std::string& host);
 
-// The address as a certificate names it: without a zone or a trailing dot.
+// Returns `address` with its host as a certificate names it: without an IPv6 zone or a trailing
+// dot.
 std::string AuthorityOf(const std::string& address);
 
-// REQUIRES: `name` is of IPv4 or IPv6.
+// REQUIRES: `name` is an IPv4 or IPv6 socket address.
 std::string EndpointOf(const sockaddr& name);
 
-// Does not block. Empty: the address needs a look-up.
+// Returns the endpoints of `address` without blocking, or an empty list if a DNS look-up is needed.
 std::vector<std::string> LiteralEndpoints(const std::string& address);
-// Blocks for as long as DNS takes. At least one endpoint, the best first;
-// kUnavailable says why there is none.
+// Resolves `address`, and blocks for as long as DNS takes. Returns at least one endpoint, in order
+// of preference, or kUnavailable with the reason.
 absl::StatusOr<std::vector<std::string>> LookUpEndpoints(const std::string& address);
 
-// Whether it is plain without a look-up that only this machine reaches it.
+// True if `address` is a loopback address or a Unix socket. Makes no DNS look-up.
 bool IsLocalOnly(const std::string& address);
 
 }  // namespace vigil::replication

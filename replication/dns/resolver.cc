@@ -22,7 +22,7 @@ void LookUpOnAThread(const std::string& address, Resolver::Found found) {
 
 }  // namespace
 
-// Shared with its look-up.
+// The cached state of one address. A look-up in progress shares ownership of it.
 struct Resolver::Host {
   explicit Host(std::vector<std::string> literal)
       : needs_dns(literal.empty()),
@@ -62,7 +62,7 @@ struct Resolver::Host {
   Mutex mu;
   std::vector<std::string> endpoints ABSL_GUARDED_BY(mu);
   std::string in_use ABSL_GUARDED_BY(mu);
-  std::optional<MonoTime> answered_at ABSL_GUARDED_BY(mu);  // at in_use
+  std::optional<MonoTime> answered_at ABSL_GUARDED_BY(mu);  // When `in_use` last answered.
   bool asking ABSL_GUARDED_BY(mu) = false;
   std::optional<MonoTime> asked_at ABSL_GUARDED_BY(mu);
   absl::Status last_look_up ABSL_GUARDED_BY(mu);
@@ -110,12 +110,13 @@ void Resolver::Failed(const std::string& address, const std::string& endpoint, M
 }
 
 bool Resolver::Redirect(const std::string& alias, const std::string& address, MonoTime now) {
-  constexpr size_t kAddressBytesMax = 260;  // a DNS name and a port
-  constexpr size_t kHostsMax = 4096;        // a stranger could name ever new ones
+  constexpr size_t kAddressBytesMax = 260;  // Enough for a DNS name and a port.
+  // Limits the size of `hosts_`, which an attacker could otherwise grow through redirections.
+  constexpr size_t kHostsMax = 4096;
   if (address.size() > kAddressBytesMax || address.starts_with("unix:") ||
       address.find(':') == address.npos || !std::ranges::all_of(address, absl::ascii_isgraph))
     return false;
-  // Another machine's loopback address would lead to another node.
+  // Reject a remote peer's redirection to a loopback address, which would lead to this machine.
   if (IsLocalOnly(address) && !IsLocalOnly(alias)) return false;
   if (MutexLock lock(mu_); hosts_.size() >= kHostsMax && !hosts_.contains(address)) return false;
   const std::shared_ptr<Host> host = HostAt(alias);

@@ -1,18 +1,19 @@
-// Resolver: says at once which endpoint to dial for an address (address.h).
+// Resolver: a non-blocking DNS cache that chooses the endpoint to dial for an address (address.h).
 //
-//   Resolve ─▶ the endpoint in use ◀── Reached: this one   Failed: the next one
-//      └─▶ a look-up in the background ─▶ other endpoints, or the old ones stay
+//   Resolve ─▶ the endpoint in use ◀── Reached keeps it; Failed moves to the next endpoint
+//      └─▶ a look-up in the background ─▶ replaces the endpoints if it succeeds
 //
-// Nobody waits for DNS: a host keeps its last good endpoints however long DNS is
-// slow or down (serve-stale, RFC 8767). Callers resolve when they need a new
-// connection, or doubt the one they have. So a host that fails is looked up again
-// and again, and one that works is not looked up at all.
+// Callers never wait for DNS. A host keeps its last good endpoints for as long as DNS is slow or
+// down (serve-stale, RFC 8767). Callers resolve only when they need a new connection or suspect
+// their current one. So a failing host is looked up repeatedly, and a working host is not looked up
+// at all.
 //
 // gRPC's own resolver cannot do this: each channel begins without an address, asks
 // again only after it lost its connection, and bypasses nsswitch.conf.
 //
-// Time: as an argument. Thread-safety: thread-safe. No method blocks.
-// Lifetime: a look-up may outlive it, because getaddrinfo cannot be interrupted.
+// Time: passed in as an argument.
+// Thread-safety: thread-safe. No method blocks.
+// Lifetime: a look-up may outlive the Resolver, because getaddrinfo cannot be interrupted.
 #ifndef VIGIL_REPLICATION_DNS_RESOLVER_H_
 #define VIGIL_REPLICATION_DNS_RESOLVER_H_
 
@@ -31,53 +32,54 @@ namespace vigil::replication {
 
 class Resolver {
  public:
-  // A host is looked up at most this often, and a look-up that takes longer is
-  // worth mentioning.
+  // The minimum interval between look-ups of a host. DnsTrouble() reports a look-up that takes
+  // longer than this.
   static constexpr absl::Duration kLookUpPeriod = absl::Seconds(1);
-  // How long an endpoint is kept after its last answer, although it fails: two of
-  // the longest ping periods. Its refusals tell the sentinel that the process has
-  // died, which the host's other endpoints may not.
+  // How long a failing endpoint stays in use after its last answer: twice the longest ping period.
+  // Refused connections to this endpoint show the sentinel that the process has died. The host's
+  // other endpoints might not show that.
   static constexpr absl::Duration kKeptAfterAnswer = absl::Seconds(2);
 
-  // How long new connections follow a redirection. Then they ask at the alias again, which
+  // How long new connections follow a redirection. Afterwards they dial the alias again, because it
   // may stand for several nodes.
   static constexpr absl::Duration kRedirectionTime = absl::Seconds(5);
 
   using Found = std::function<void(absl::StatusOr<std::vector<std::string>>)>;
-  // Calls `found` once, as LookUpEndpoints() would answer.
+  // Looks up `address`, and calls `found` once with a result like that of LookUpEndpoints().
   using LookUp = std::function<void(const std::string& address, Found found)>;
 
-  // Each look-up has a thread for as long as it takes, so that a name which hangs
-  // holds up no other.
+  // Runs each look-up on its own thread, so that a hanging look-up delays no other.
   Resolver();
   explicit Resolver(LookUp look_up);
 
-  // Empty: there is none yet, and DnsTrouble() says why.
+  // Returns the endpoint to dial, or "" if none is known yet. DnsTrouble() then gives the reason.
   std::string Resolve(const std::string& address, MonoTime now);
 
-  // All that DNS has listed for the host so far. Empty if it needs no look-up.
+  // Returns all endpoints from the host's last successful look-up. The list is empty if the address
+  // needs no look-up.
   std::vector<std::string> List(const std::string& address, MonoTime now);
 
-  // The node at `address` has answered at `endpoint`.
+  // Records that the node at `address` has answered at `endpoint`.
   void Reached(const std::string& address, const std::string& endpoint, MonoTime now);
-  // No connection could be made to `endpoint`.
+  // Records that connecting to `endpoint` has failed.
   void Failed(const std::string& address, const std::string& endpoint, MonoTime now);
 
-  // Whoever answers at `alias` asks to be dialled at `address`. It has proved nothing.
-  // False: it is not followed.
+  // Records that the peer at `alias` asks to be dialled at `address` instead. The peer has not
+  // authenticated yet. Returns false if the redirection is rejected.
   bool Redirect(const std::string& alias, const std::string& address, MonoTime now);
-  // The address to resolve in place of `alias`: mostly, the same.
+  // Returns the address to which `alias` is currently redirected, or else `alias` itself.
   std::string Follow(const std::string& alias, MonoTime now);
 
-  // Where TLS is optional: whether the next connection to `address` uses it. At first, no.
+  // True if the next connection to `address` should use TLS. Initially false. Only used if TLS is
+  // optional.
   bool DialsTls(const std::string& address);
   void SetDialsTls(const std::string& address, bool tls);
 
-  // The addresses that the operator has written.
+  // Seeds are the addresses that the operator has configured.
   void SetSeeds(std::vector<std::string> seeds);
   bool IsSeed(const std::string& address);
 
-  // Why the endpoint is missing, or may be out of date. Empty: DNS works.
+  // Describes why the endpoint of `address` is missing or may be stale. Returns "" if DNS works.
   std::string DnsTrouble(const std::string& address, MonoTime now);
 
  private:

@@ -24,13 +24,14 @@ namespace fs = std::filesystem;
 constexpr size_t kLogReadBytes = 1 << 20;
 constexpr char kPending[] = ".pending";
 
-// The number in "7.pending"; 0: the name has another form.
+// Returns the number in a name like "7.pending", or 0 if the name has another form.
 uint64_t NumberOf(const std::string& name) {
   const size_t end = name.rfind(kPending);
   return end < 19 ? ParseNumber(name.substr(0, end)).value_or(0) : 0;
 }
 
-// Under its own name, a file that is not listed is taken for that of a switch that never happened.
+// Renames a pending file so that Recover() leaves it alone. Recover() deletes pending files that
+// the metadata does not list, because it assumes that their records were never dropped.
 void KeepUnlisted(const fs::path& file) {
   const std::string name = file.filename().string();
   std::error_code failed;
@@ -45,9 +46,11 @@ void KeepPendingFiles(const std::string& dir) {
 }
 
 struct DroppedFiles::Losses {
-  DroppedTail lost;                  // without records that came back or are in an earlier item
-  uint64_t came_back = 0;            // the last index that came back
-  std::vector<uint64_t> done_again;  // rising indexes, few (write_session.h)
+  DroppedTail lost;        // Excludes records that came back or are in an earlier item.
+  uint64_t came_back = 0;  // The last index that the group's log contains after all.
+  // The sorted indexes of writes that the new master executed again. There are few of them (see
+  // write_session.h).
+  std::vector<uint64_t> done_again;
   uint64_t writes = 0;
   uint64_t bytes = 0;
   bool nothing() const { return writes == 0 && lost.unread == 0; }
@@ -82,14 +85,14 @@ void DroppedFiles::Warn(const absl::Status& s) const {
              absl::StrCat("dropped writes: ", std::string(s.message())));
 }
 
-// --- At the start
+// --- Recovery at startup
 
 void DroppedFiles::Recover() {
   if (!on_disk()) return;
   const std::string names = engine_.ReadMeta(kDroppedMeta);
   for (const absl::string_view name : absl::StrSplit(names, '\n', absl::SkipEmpty())) {
     Item item{.name = std::string(name)};
-    // A number is used once, even if its file cannot be read.
+    // Never reuse a file number, even if its file cannot be read.
     pending_made_ = std::max(pending_made_, NumberOf(item.name));
     const auto tail = DroppedReader(SourceOf(item)).ReadHead();
     if (!tail.ok()) {
@@ -107,7 +110,8 @@ void DroppedFiles::Recover() {
     const uint64_t number = NumberOf(name);
     pending_made_ = std::max(pending_made_, number);
     const bool listed = std::ranges::count(items_, name, &Item::name) > 0;
-    // The switch of an unlisted file never happened.
+    // Delete a pending file that the metadata does not list. Its records were never dropped from
+    // the log.
     if (number != 0 && !listed) fs::remove(file.path(), ignored);
   }
   for (size_t i = 0; i < items_.size(); ++i) {
@@ -121,7 +125,7 @@ void DroppedFiles::Recover() {
   }
 }
 
-// --- Around a switch
+// --- Switching to the group's data
 
 absl::Status DroppedFiles::Keep(uint64_t after, const History& history) {
   Abandon();
@@ -139,7 +143,7 @@ absl::Status DroppedFiles::Keep(uint64_t after, const History& history) {
   if (on_disk()) {
     item.name = absl::StrCat(++pending_made_, kPending);
     file.emplace(PathOf(item.name));
-    kept_ = item;  // so that Abandon() removes the file
+    kept_ = item;  // Set early, so that Abandon() removes the file after an error.
   }
   const auto failed = [this](const absl::Status& s) {
     Abandon();
@@ -174,7 +178,7 @@ engine::MetaMap DroppedFiles::MetaOfSwitch() const {
 }
 
 void DroppedFiles::Switched() {
-  retry_.reset();  // its history is outdated, and another Settle will come
+  retry_.reset();  // The retry's history is outdated, and Settle will be called again.
   if (!kept_.has_value()) return;
   items_.push_back(*std::exchange(kept_, std::nullopt));
 }
@@ -186,7 +190,7 @@ void DroppedFiles::Abandon() {
   kept_.reset();
 }
 
-// --- When it is certain
+// --- Reporting records that are permanently lost
 
 absl::StatusOr<DroppedFiles::Losses> DroppedFiles::FindLosses(size_t nth, const History& history) {
   const Item& item = items_[nth];
@@ -251,7 +255,8 @@ void DroppedFiles::Settle(const History& history) {
   if (!settled) retry_ = Retry{history};
 }
 
-// False: another attempt may settle more. It would not mend a damaged file.
+// Determines and reports the lost records of each item that has not been reported yet. Returns
+// false if a failure is worth a retry, which is any failure but a corrupt file.
 bool DroppedFiles::SettleAll(const History& history) {
   bool all = true;
   for (size_t i = 0; i < items_.size(); ++i) {
@@ -263,7 +268,7 @@ bool DroppedFiles::SettleAll(const History& history) {
   return all;
 }
 
-// Backs off, because each attempt may copy a long tail.
+// Retries a failed Settle with exponential back-off, because each attempt may copy many records.
 void DroppedFiles::RetryIfDue() {
   constexpr int kPauseMax = 1024;  // about a minute of the replicator's ticks
   if (!retry_ || ++retry_->waited < retry_->pause) return;
@@ -298,13 +303,12 @@ absl::Status DroppedFiles::SettleOne(size_t nth, const History& history) {
     if (made.ok()) made = file.Finish();
     std::error_code ignored;
     if (!made.ok()) {
-      fs::remove(PathOf(name), ignored);  // the log needs the space
+      fs::remove(PathOf(name), ignored);  // Free the disk space for the log.
       return made;
     }
     const std::string pending = std::exchange(item.name, name);
-    // If the new name cannot be saved, the next start finds the old one, and
-    // reports these writes again. But there may be no next start with this
-    // disk, so they are reported now, too.
+    // Report the writes even if the file's new name cannot be saved, because the node may never
+    // start with this disk again. If it does, it finds the old name and reports them a second time.
     const absl::Status saved = SaveNames();
     Warn(saved);
     if (saved.ok()) fs::remove(PathOf(pending), ignored);
@@ -342,10 +346,11 @@ void DroppedFiles::Tidy() {
   std::vector<Item> gone;
   std::ranges::copy_if(items_, std::back_inserter(gone), done);
   std::erase_if(items_, done);
-  if (!SaveNames().ok()) return;  // the engine reports it
+  if (!SaveNames().ok()) return;  // The engine reports the disk error itself.
   std::error_code ignored;
   for (const Item& item : gone) {
-    // A file that is still pending: nothing in it was lost after all.
+    // Delete a finished file that still has its ".pending" name, because none of its records was
+    // lost.
     if (on_disk() && NumberOf(item.name) != 0) fs::remove(PathOf(item.name), ignored);
   }
 }

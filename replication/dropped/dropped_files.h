@@ -1,21 +1,21 @@
-// DroppedFiles: keeps the records that this member had to drop, because its
-// group does not have them, until the application has been told.
+// DroppedFiles: keeps the records that this member had to drop because its group does not have
+// them, until they have been reported to the application.
 //
-//   Keep ─▶ 7.pending ── switch: its name is in the same atomic write ──▶ dropped
-//                                                                           │
-//        told ◀── <epoch>-<first>-<last>.log ◀── Settle: it never comes back ┘
+//   Keep ─▶ 7.pending ── the switch records the file's name ──▶ dropped
+//                                                                  │
+//   reported ◀── <epoch>-<first>-<last>.log ◀── Settle ────────────┘
 //
-// The switch to the group's data set is one atomic write. The file is on disk
-// before it, and the switch adds the file's name to the named value "dropped".
-// So a crash at any point leaves either the records in the log, or the file and
-// its name. The next start repeats what a crash or a failed disk interrupted: a
-// file is made once, but a report may come twice.
+// "The switch" is the atomic write that replaces this member's data with the group's at the end of
+// a rewind or a full sync. The file is synced before the switch, and the switch adds the file's
+// name to the metadata entry "dropped". So after a crash, either the records are still in the log,
+// or the file exists and is listed. The next start repeats whatever a crash or a disk failure
+// interrupted. Each file is created once, but may be reported twice.
 //
-// Until Settle, dropped records can come back: a member that was away may have
-// them, and win the next election. Records that came back are not reported.
+// Until Settle is called, dropped records can come back: an absent member may have them and win the
+// next election. Records that came back are not reported.
 //
-// Without a directory everything is kept in memory. It takes no more than the
-// log did.
+// A node without a directory keeps the records in memory, where they take no more space than they
+// did in the log.
 //
 // Thread-safety: one caller at a time, except for DroppedReport::mark_delivered.
 // Lifetime: `engine` must outlive this object.
@@ -40,11 +40,11 @@
 
 namespace vigil::replication {
 
-// The named value that lists the files that the application does not know of
-// yet.
+// The metadata entry that lists the files not yet delivered to the application.
 inline constexpr char kDroppedMeta[] = "dropped";
 
-// Where the files are, and how the names of those end whose records are lost for good.
+// The subdirectory for the files. A file whose records are permanently lost has the extension
+// kSettledExtension.
 inline constexpr char kDroppedFolder[] = "dropped";
 inline std::string DroppedDirIn(const std::string& data_dir) {
   return data_dir + "/" + kDroppedFolder;
@@ -54,59 +54,59 @@ inline constexpr char kSettledExtension[] = ".log";
 // Records that are lost for good.
 struct DroppedReport {
   DroppedSource source;
-  // Call this, from any thread, when the application knows of them.
+  // Call this, from any thread, once the application has received the records.
   std::function<void()> mark_delivered;
 };
 
 struct DroppedOptions {
-  // The directory for the files, created when it is needed. Empty: keep them in
-  // memory.
+  // The directory for the files, created on demand. If empty, the records are kept in memory.
   std::string dir;
-  // Receives each report on the caller's thread; must not block. Empty: nobody
-  // is told, and the file is all there is.
+  // Receives each report on the caller's thread, and must not block. If unset, the application is
+  // not notified and only the file remains.
   std::function<void(const DroppedReport&)> listener;
-  // Whether the current master has executed the write of this record again,
-  // because the node that forwarded it got no answer. Such a write is not lost.
-  // Empty: never.
+  // Returns true if the current master has executed the write of `record` again, because the
+  // forwarding node got no reply and retried. Such a write is not lost. If unset, no write counts
+  // as repeated.
   std::function<bool(const engine::RecordView& record)> done_again;
 };
 
-// Call it before the storage that lists the files in `dir` is given up. The next start then deletes none.
+// Renames the pending files in `dir` so that the next start does not delete them. Call this before
+// discarding the storage whose metadata lists the files.
 void KeepPendingFiles(const std::string& dir);
 
 class DroppedFiles {
  public:
   DroppedFiles(engine::Engine& engine, DroppedOptions options, Logger logger);
 
-  // Continues what the last process left. Call this once, at the start.
+  // Resumes the work that the previous process left unfinished. Call this once, at startup.
   void Recover();
 
   // Saves the records above `after`, as far as the log still holds them.
   absl::Status Keep(uint64_t after, const History& history);
-  // What the switch must write, if Keep has saved anything for it.
+  // Returns the metadata that the switch must write. It is empty unless Keep has saved a file.
   engine::MetaMap MetaOfSwitch() const;
   // Call Switched after the switch, or Abandon if there will be none.
   void Switched();
   void Abandon();
 
-  // Dropped records can no longer come back: reports them, except for those
-  // that `history` contains.
+  // Reports the dropped records, except for those that `history` contains. Call this when dropped
+  // records can no longer come back.
   void Settle(const History& history);
-  // Forgets the files that the application knows of, and now and then repeats a
-  // Settle that failed. Call it regularly.
+  // Forgets the files that have been delivered to the application, and occasionally retries a
+  // failed Settle. Call this regularly.
   void Tidy();
 
   const DroppedCounters& counters() const { return counters_; }
 
  private:
   struct Item {
-    std::string name;  // of the file, without directory; empty: in memory
+    std::string name;  // The file name without its directory. Empty if kept in memory.
     std::shared_ptr<const std::string> bytes;
-    DroppedTail tail;  // as it was kept
+    DroppedTail tail;  // The header as Keep wrote it.
     bool settled = false;
     std::shared_ptr<std::atomic<bool>> delivered = std::make_shared<std::atomic<bool>>(false);
   };
-  struct Losses;  // which records of an item are lost
+  struct Losses;  // Describes which records of an Item are lost.
 
   bool on_disk() const { return !options_.dir.empty(); }
   std::string PathOf(const std::string& name) const;
@@ -126,12 +126,12 @@ class DroppedFiles {
   const DroppedOptions options_;
   const Logger logger_;
   uint64_t pending_made_ = 0;
-  std::optional<Item> kept_;  // for a switch that has not happened yet
-  std::vector<Item> items_;   // dropped; the application does not know yet
+  std::optional<Item> kept_;  // Saved by Keep for a switch that has not happened yet.
+  std::vector<Item> items_;   // Dropped, but not yet delivered to the application.
   // A Settle that failed, perhaps on a full disk.
   struct Retry {
     History history;
-    int pause = 1;  // in calls of Tidy()
+    int pause = 1;  // The number of Tidy() calls between retries.
     int waited = 0;
   };
   std::optional<Retry> retry_;

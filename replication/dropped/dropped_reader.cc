@@ -24,11 +24,11 @@ absl::Status DroppedReader::Named(const absl::Status& s) const {
   if (source_.path.empty()) return s;
   if (file_ != nullptr && std::ferror(file_.get()))
     return absl::UnavailableError(absl::StrCat(source_.path, ": read error"));
-  // A file that ends within a record was cut off.
+  // Any other error is data loss. That includes a file that ends in the middle of a record.
   return absl::DataLossError(absl::StrCat(source_.path, ": ", s.message()));
 }
 
-// False at the end of the file.
+// Reads more of the file into the buffer. Returns false at the end of the file or on an error.
 bool DroppedReader::Refill() {
   if (file_ == nullptr || std::ferror(file_.get())) return false;
   buffer_.erase(0, buffer_.size() - rest_.size());

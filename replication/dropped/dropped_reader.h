@@ -19,23 +19,22 @@
 
 namespace vigil::replication {
 
-// Where a tail is: in a file or, on a node without a directory, in memory.
+// The location of dropped records: a file or, on a node without a directory, memory.
 struct DroppedSource {
   std::string path;
-  std::shared_ptr<const std::string> bytes;  // if `path` is empty
+  std::shared_ptr<const std::string> bytes;  // Used if `path` is empty.
 };
 
 class DroppedReader {
  public:
   explicit DroppedReader(DroppedSource source);
 
-  // Both return kUnavailable after a read error, which may pass.
-  //
-  // Call this first. kNotFound: the file cannot be opened. kDataLoss: it is not
-  // a file of dropped writes.
+  // Reads the header. Call this first. Returns kNotFound if the file cannot be opened, kDataLoss if
+  // it is not a file of dropped writes, and kUnavailable after a read error, which may be
+  // transient.
   absl::StatusOr<DroppedTail> ReadHead();
-  // The next record, valid until the next call; nullopt after the last.
-  // kDataLoss: the file is damaged, or ends too soon.
+  // Returns the next record, which is valid until the next call, or nullopt after the last record.
+  // Returns kDataLoss if the file is corrupt or truncated, and kUnavailable after a read error.
   absl::StatusOr<std::optional<engine::EncodedRecord>> Next();
 
  private:

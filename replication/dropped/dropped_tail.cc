@@ -22,7 +22,8 @@ constexpr std::pair<const char*, uint64_t DroppedTail::*> kTailNumbers[] = {
     {"unread", &DroppedTail::unread},
     {"durable", &DroppedTail::durable}};
 
-// Reads one line of the head into `tail`. False: it is unknown or malformed.
+// Parses one header line into `tail` or `history`. Returns false if the line is unknown or
+// malformed.
 bool ReadLine(const std::vector<std::string>& words, DroppedTail& tail,
               std::vector<History::Entry>& history) {
   const std::string& word = words[0];

@@ -1,10 +1,10 @@
-// DroppedTail: the records that a member dropped because its group does not
-// have them, in the form in which they are kept for the application.
+// DroppedTail: describes the records that a member dropped from the end of its log because its
+// group does not have them. They are kept for the application in this format:
 //
-//     head (a marker record: text lines) | record | record | ...
+//     header (a marker record with text lines) | record | record | ...
 //
-// The records are copied from the log byte for byte. The head adds what they do
-// not say: their epochs, which of them were synced, and how many there are.
+// The records are copied from the log byte for byte. The header adds their epochs, which of them
+// were synced, and their number.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_REPLICATION_DROPPED_DROPPED_TAIL_H_
@@ -23,16 +23,16 @@ namespace vigil::replication {
 struct DroppedTail {
   uint64_t first = 0;  // index of the first record that was dropped
   uint64_t last = 0;
-  uint64_t records = 0;  // how many are in this tail
-  // How many from `first` on are missing here, because the log no longer held
-  // them.
+  uint64_t records = 0;  // The number of records that follow the header.
+  // The number of records, starting at `first`, that could not be saved because the log no longer
+  // held them.
   uint64_t unread = 0;
-  uint64_t durable = 0;   // synced up to this index; 0: none of them
+  uint64_t durable = 0;   // The last index that was synced to disk, or 0 if none was.
   std::string databases;  // the member's map of databases (engine/record/databases.h)
-  History history;        // names the epochs of the records
+  History history;        // Gives the epoch of each record.
 
-  // Whether the record at this position is in this tail. REQUIRES: none was
-  // taken out.
+  // True if the record at position `at` is in this tail.
+  // REQUIRES: no record has been filtered out of the tail.
   bool Holds(const Position& at) const {
     return at.index >= first + unread && at.index <= last && history.EpochAt(at.index) == at.epoch;
   }
@@ -43,10 +43,10 @@ struct DroppedTail {
 // deduplication entry of a write (engine/draft/dedup_entry.h).
 bool IsWrite(const engine::RecordView& effect);
 
-// Encodes the head.
+// Encodes the header.
 std::string EncodeDroppedTail(const DroppedTail& tail);
-// Takes the head off `bytes`. kOutOfRange: `bytes` ends within the head.
-// kDataLoss: there is no head. On error `bytes` is unchanged.
+// Decodes the header and removes it from `bytes`. Returns kOutOfRange if the header is incomplete,
+// and kDataLoss if it is invalid. On error `bytes` is unchanged.
 absl::StatusOr<DroppedTail> TakeDroppedTail(std::string_view& bytes);
 
 }  // namespace vigil::replication

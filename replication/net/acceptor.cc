@@ -20,9 +20,11 @@
 namespace vigil::replication {
 namespace {
 
-// After a failure, the connection still waits, and would be reported at once.
+// The pause after a failed accept. The connection is still pending, so without a pause poll() would
+// spin.
 constexpr int kPauseMs = 20;
-// A stranger can exceed its bytes by what gRPC reads in this time.
+// The interval between checks of the connection limits. An unauthenticated client can exceed its
+// byte limit by as much as gRPC reads in this time.
 constexpr int kSweepMs = 10;
 
 std::string PeerIn(const sockaddr_storage& peer) {
@@ -62,7 +64,8 @@ void Acceptor::Run() {
     sockets.resize(listening);
     for (const Silent& each : silent_)
       sockets.push_back({.fd = each.descriptor, .events = POLLIN, .revents = 0});
-    // A source serves others, too, who must not wait for room here.
+    // A full table pauses accepting only on this node's own sockets. A ConnectionSource also
+    // accepts connections for other services, which must not be delayed.
     if (sockets_ && connections_.full()) {
       poll(nullptr, 0, kSweepMs);
     } else if (poll(sockets.data(), sockets.size(), connections_.needs_sweeps() ? kSweepMs : -1) >

@@ -1,13 +1,12 @@
-// Acceptor: a thread that accepts a node's connections, hands them on, and keeps
-// them within the bounds of a ConnectionTable. It sleeps while all have
-// authenticated.
+// Acceptor: a thread that accepts a node's connections, passes them to gRPC, and enforces the
+// limits of a ConnectionTable. The thread sleeps while all connections are authenticated.
 //
-// gRPC 1.51 would accept any number, so a stranger could use up the descriptors
-// of the process, which the disk and the application need, too. And after one
-// such failure it would never accept a connection again (grpc/grpc#31080).
+// gRPC 1.51 would accept any number of connections. An unauthenticated client could then exhaust
+// the process's file descriptors, which the storage and the application also need. Worse, after one
+// failed accept gRPC would never accept a connection again (grpc/grpc#31080).
 //
-// Thread-safety: the intakes and the logger are called on its thread.
-// Lifetime: the destructor stops listening; no call of an intake follows.
+// Thread-safety: the Intakes callbacks and the logger run on the acceptor's thread.
+// Lifetime: the destructor stops listening. No callback runs after it returns.
 #ifndef VIGIL_REPLICATION_NET_ACCEPTOR_H_
 #define VIGIL_REPLICATION_NET_ACCEPTOR_H_
 
@@ -25,26 +24,26 @@
 
 namespace vigil::replication {
 
-// The connections of a node that does not listen itself. Explained in
+// Supplies connections to a node that has no listening socket of its own. See
 // vigil/internal/hooks.h.
 struct ConnectionSource {
-  int ready = -1;  // a descriptor that is readable when `accept` is due
+  int ready = -1;  // A descriptor that becomes readable when `accept` should be called.
   std::function<std::vector<int>()> accept = {};
 };
 
 class Acceptor {
  public:
-  // Gets the descriptor of a connection, which does not block, and must close it
-  // some time. `listener` is the socket that accepted it, or -1.
+  // A callback that takes ownership of a connection's non-blocking descriptor. `listener` is the
+  // socket that accepted the connection, or -1.
   using Take = std::function<void(int listener, int descriptor)>;
   struct Intakes {
     Take usual;
-    // If it is set, it gets the connections that do not begin with a TLS handshake. Each
-    // connection then stays here until its first byte, within the bounds of the table.
+    // If set, receives the connections that do not begin with a TLS handshake. The acceptor then
+    // holds each connection until its first byte arrives, subject to the ConnectionTable's limits.
     Take plain = {};
   };
 
-  // `connections` must outlive it. If `sockets` is null, `source` takes their place.
+  // `connections` must outlive the acceptor. If `sockets` is null, connections come from `source`.
   Acceptor(std::unique_ptr<ListeningSockets> sockets, ConnectionSource source,
            ConnectionTable& connections, Intakes intakes, Logger logger);
   ~Acceptor();
@@ -56,14 +55,15 @@ class Acceptor {
   };
 
   void Run();
-  // Accepts all that wait and have room. False: the process has no descriptor or
-  // no memory left.
+  // Accepts pending connections until the table is full. Returns false if the process is out of
+  // descriptors or memory.
   bool Accept(int socket);
   void AcceptFromSource();
   void Admit(int listener, int descriptor, const std::string& peer);
-  // Hands on those of `silent_` that have spoken, or ended.
+  // Passes each connection in `silent_` that has sent a byte or has closed to the matching
+  // callback.
   void SortByFirstByte();
-  // Logs each `why` once a minute, however many hosts a stranger has.
+  // Logs each distinct `why` at most once a minute, even if an attacker connects from many hosts.
   void Warn(const std::string& what, const std::string& why);
 
   const std::unique_ptr<ListeningSockets> sockets_;
@@ -74,10 +74,10 @@ class Acceptor {
   const Logger logger_;
   LogRateLimiter log_limiter_;
   std::atomic<bool> stopped_{false};
-  // An eventfd, or -1. Linux also wakes the thread when a socket is shut down,
-  // but not every sandbox does.
+  // An eventfd that wakes the thread for shutdown, or -1. Shutting down a socket also wakes the
+  // thread on Linux, but not in every sandbox.
   const int wake_;
-  Thread thread_;  // last: it uses the rest
+  Thread thread_;  // Declared last, because the thread uses the other members.
 };
 
 }  // namespace vigil::replication

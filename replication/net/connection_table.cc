@@ -22,11 +22,10 @@
 namespace vigil::replication {
 namespace {
 
-// The members on one host rarely have more connections that have yet to
-// authenticate.
+// The members on one host rarely have more than this many unauthenticated connections at a time.
 constexpr size_t kUsualOfOneHost = 16;
 
-// 0: the descriptor is closed, or is no socket.
+// Returns the inode of a socket, or 0 if the descriptor is closed or is not a socket.
 ino_t InodeOf(int descriptor) {
   struct stat found {};
   if (fstat(descriptor, &found) != 0 || !S_ISSOCK(found.st_mode)) return 0;
@@ -40,7 +39,8 @@ uint64_t ReceivedBytes(int descriptor) {
   return info.tcpi_bytes_received;
 }
 
-// As the peer spells it, also if IPv4 arrives at a socket of IPv6.
+// Returns the local endpoint of a connection as the peer would write it. An IPv4-mapped IPv6
+// address is converted to IPv4.
 std::string OwnEndpointOf(int descriptor) {
   sockaddr_storage storage{};
   socklen_t bytes = sizeof(storage);
@@ -52,25 +52,25 @@ std::string OwnEndpointOf(int descriptor) {
              : endpoint;
 }
 
-// gRPC then sees the end of the connection, and closes the descriptor. False:
-// it has done so already, or the process has no descriptor left.
+// Shuts a socket down, so that gRPC sees the connection end and closes the descriptor. Returns
+// false if gRPC has already closed it, or if the process is out of descriptors.
 bool ShutDown(int descriptor, ino_t inode) {
-  // At any moment the number may become that of a socket of the application.
-  // That of a copy cannot.
+  // Work on a duplicate. At any moment gRPC may close the original descriptor, and the application
+  // may reuse its number.
   const int copy = fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
   if (copy < 0) return false;
   const bool same = InodeOf(copy) == inode;
   if (same) {
     shutdown(copy, SHUT_RDWR);
-    // Discards what has arrived, which gRPC would still work through.
+    // Discard the buffered input, which gRPC would otherwise still process.
     recv(copy, nullptr, INT_MAX, MSG_TRUNC | MSG_DONTWAIT);
   }
   close(copy);
   return same;
 }
 
-// The same for all spellings of a peer: "::ffff:10.0.0.1:80" and
-// "ipv4:10.0.0.1:80"; "fe80::1%eth0:80" and "ipv6:%5Bfe80::1%252%5D:80".
+// Returns a peer's normalized host and port. For example, "::ffff:10.0.0.1:80" and
+// "ipv4:10.0.0.1:80" give the same result, as do "fe80::1%eth0:80" and "ipv6:%5Bfe80::1%252%5D:80".
 std::pair<std::string, std::string> HostAndPortOfPeer(const std::string& peer) {
   const std::string plain =
       absl::StrReplaceAll(peer, {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", ""}, {"[", ""}});
@@ -132,7 +132,7 @@ std::vector<ConnectionTable::Closed> ConnectionTable::Sweep(MonoTime now) {
   size_t clients = 0;
   size_t operators = 0;
   for (Connection& each : connections_) {
-    // Beyond their own places, operators are clients like the others.
+    // Operators beyond kOperatorsMax count as ordinary clients.
     const bool client = each.state == State::kClient ||
                         (each.state == State::kOperator && ++operators > kOperatorsMax);
     if (client && ++clients > kClientsMax)
@@ -171,7 +171,8 @@ void ConnectionTable::Refresh() {
     ends_.erase(each.inode);
     return true;
   });
-  // The bytes first: a member may send many as soon as it has authenticated.
+  // Read the byte counts before the list of authenticated peers. Otherwise a member that
+  // authenticates in between and then sends a lot would appear to exceed the limit.
   for (Connection& each : connections_) {
     if (each.state == State::kUnauthenticated) each.received_bytes = ReceivedBytes(each.descriptor);
   }
@@ -197,7 +198,8 @@ size_t ConnectionTable::CountOpen() const {
       connections_, [](const Connection& each) { return each.state != State::kClosing; }));
 }
 
-// When descriptors are scarce, strangers keep only what members need to get in.
+// When descriptors are scarce, allow only as many unauthenticated connections as members need in
+// order to connect.
 size_t ConnectionTable::ConnectionsMax() const {
   if (!scarce_) return kConnectionsMax;
   const auto known = absl::c_count_if(connections_, [](const Connection& each) {
@@ -206,8 +208,9 @@ size_t ConnectionTable::ConnectionsMax() const {
   return std::min(kConnectionsMax, static_cast<size_t>(known) + kUsualOfOneHost);
 }
 
-// The oldest, because a member authenticates at once. But a host that opens
-// connections quickly displaces only its own.
+// Chooses the oldest unauthenticated connection, because a real member authenticates immediately.
+// But if one host has unusually many, chooses that host's oldest, so that a flood displaces only
+// its own connections.
 ConnectionTable::Connection* ConnectionTable::ChooseVictim() {
   struct OfHost {
     Connection* oldest = nullptr;

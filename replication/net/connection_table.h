@@ -1,22 +1,21 @@
-// ConnectionTable: the connections that a node has accepted, and which of them
-// must be closed.
+// ConnectionTable: tracks the connections that a node has accepted, and closes those that exceed a
+// limit.
 //
 //   Add ─▶ unauthenticated ── Authenticated() ─▶ stays until its peer closes it
-//               └── too old, has sent too much, or its place is needed ─▶ closed
+//               └── too old, has sent too much, or the table is full ─▶ closed
 //
-// gRPC 1.51 has no such bounds: it looks at the size of a message when it has
-// all of it, and limits streams and metadata only for a peer that acknowledges
-// the limits. A bound on the bytes of a connection covers all of these.
+// gRPC 1.51 has no such limits. It checks the size of a message only after receiving all of it, and
+// it limits streams and metadata only if the peer acknowledges the limits. Limiting the bytes
+// received on a connection covers these cases, together with the bound of UnauthenticatedCalls.
 //
-// gRPC owns the descriptors. It does not tell when it closes one, and has no call
-// that closes a connection. So the table looks at the sockets, and shuts them
-// down.
+// gRPC owns the descriptors. It does not report when it closes one, and has no API to close a
+// connection. So the table inspects the sockets and shuts them down directly.
 //
-// The peers of a Unix socket cannot be told apart. They count as authenticated
-// here: the permissions of its folder say who may connect.
+// The peers of a Unix socket cannot be distinguished. The table counts them as authenticated,
+// because the permissions of the socket's directory control who may connect.
 //
-// Thread-safety: Authenticated() and OwnEndpoint() are thread-safe; the rest is
-// for one thread.
+// Thread-safety: Authenticated(), OwnEndpoint() and NoteFloodOfCalls() are thread-safe. All other methods must be
+// called from a single thread.
 #ifndef VIGIL_REPLICATION_NET_CONNECTION_TABLE_H_
 #define VIGIL_REPLICATION_NET_CONNECTION_TABLE_H_
 
@@ -39,17 +38,20 @@ namespace vigil::replication {
 
 class ConnectionTable {
  public:
-  // A quarter of the descriptors that a process usually may have. The largest
-  // group has 38 other nodes, each with three connections.
+  // The maximum number of open connections: a quarter of the usual per-process descriptor limit. In
+  // the largest group, 38 other nodes make three connections each.
   static constexpr size_t kConnectionsMax = 256;
-  // Of these. Further clients are closed, so that they keep no member out.
+  // The share of kConnectionsMax for clients. Further clients are disconnected, so that they cannot
+  // lock out members.
   static constexpr size_t kClientsMax = 120;
-  // Of these, too: with Access::kAdmin, so that clients keep no operator out.
+  // The share of kConnectionsMax reserved for Access::kAdmin, so that clients cannot lock out
+  // operators.
   static constexpr size_t kOperatorsMax = 16;
-  // Those that gRPC has yet to close come on top.
+  // Extra room beyond kConnectionsMax for connections that are shut down but not yet closed by
+  // gRPC.
   static constexpr size_t kClosingMax = 32;
-  // A member needs a TLS handshake and two small calls to authenticate: a few
-  // KiB. It gives up after this time itself.
+  // Limits for a connection that has not authenticated. A member needs only a few KiB, for a TLS
+  // handshake and two small calls, and its own timeout equals this time limit.
   static constexpr uint64_t kUnauthenticatedBytesMax = 32 << 10;
   static constexpr absl::Duration kUnauthenticatedTimeMax = absl::Seconds(10);
   // Without mutual TLS, anybody's bytes reach gRPC's parser, where they can take many times their
@@ -59,22 +61,25 @@ class ConnectionTable {
   // Replaces the total for a second after NoteFloodOfCalls(). As calls, these bytes take 20 MB.
   static constexpr uint64_t kFloodedTotalBytesMax = 24 << 10;
 
-  // `credentials` must outlive it. While they ask for no authentication, a peer's
-  // first call counts as that, and may have any size.
+  // `credentials` must outlive the table. If they require no authentication, a peer counts as
+  // authenticated after its first call, which may have any size.
   explicit ConnectionTable(const Credentials& credentials) : credentials_(credentials) {}
 
   bool full() const { return connections_.size() >= ConnectionsMax() + kClosingMax; }
   // Whether Sweep() may have work to do, even if nothing is added.
   bool needs_sweeps() const;
 
-  // `peer` is "IP address:port", or empty for a Unix socket. Call it before gRPC
-  // gets the descriptor. REQUIRES: !full().
+  // Registers a connection. `peer` is "IP address:port", or empty for a Unix socket. Call this
+  // before gRPC gets the descriptor.
+  // REQUIRES: !full().
   void Add(int descriptor, const std::string& peer, MonoTime now);
 
-  // `peer` is as gRPC names it. Call it before the peer is told.
+  // Marks a connection as authenticated. `peer` is gRPC's name for the peer. Call this before
+  // replying to the peer.
   void Authenticated(std::string peer, Access access = Access::kMember);
 
-  // This node's end of the connection of `peer`. Empty: a Unix socket, or closed.
+  // Returns this node's end of the connection from `peer`, or "" if the connection is closed or
+  // uses a Unix socket.
   std::string OwnEndpoint(const std::string& peer);
 
   // Reports that unauthenticated connections have opened too many calls. Cancelling the calls is
@@ -85,14 +90,14 @@ class ConnectionTable {
     std::string host;
     std::string why;
   };
-  // Closes the connections that are beyond a bound.
+  // Closes the connections that exceed a limit, and returns their hosts and the reasons.
   std::vector<Closed> Sweep(MonoTime now);
 
  private:
   enum class State { kUnauthenticated, kAuthenticated, kClient, kOperator, kClosing };
   struct Connection {
     int descriptor;
-    ino_t inode;  // tells it from a later use of the descriptor
+    ino_t inode;  // Detects that the descriptor number has been reused.
     std::string host;
     std::string port;
     MonoTime accepted;
@@ -108,7 +113,7 @@ class ConnectionTable {
   void Refresh();
   size_t CountOpen() const;
   size_t ConnectionsMax() const;
-  // Null: all have authenticated.
+  // Returns the connection to close to make room, or null if all are authenticated.
   Connection* ChooseVictim();
   // Returns a connection to close if the unauthenticated connections have together sent more than
   // `total_max` bytes, and null otherwise.
@@ -116,14 +121,15 @@ class ConnectionTable {
 
   const Credentials& credentials_;
   std::vector<Connection> connections_;  // the oldest first
-  bool scarce_ = false;                  // at the last Add, the process was down to its reserve
+  bool scarce_ = false;  // True if the process was short of descriptors at the last Add().
 
   std::atomic<bool> saw_flood_ = false;
   MonoTime flooded_until_;
 
   Mutex mu_;
   std::map<ino_t, Ends> ends_ ABSL_GUARDED_BY(mu_);
-  // Since the last sweep. Collected only while a further one is certain.
+  // The peers that have authenticated since the last Sweep(). They are collected only while
+  // `collects_` is true, which means that another Sweep() will follow.
   std::map<std::string, Access> authenticated_ ABSL_GUARDED_BY(mu_);
   bool collects_ ABSL_GUARDED_BY(mu_) = false;
 };

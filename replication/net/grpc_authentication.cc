@@ -20,7 +20,7 @@ namespace {
 constexpr char kChallengePath[] = "/vigil.v1.Admission/Challenge";
 constexpr char kProvePath[] = "/vigil.v1.Admission/Prove";
 constexpr std::string_view kBearer = "Bearer ";  // RFC 6750
-// A proof has about a hundred bytes, and an address.
+// The size limit of a handshake request, which needs about a hundred bytes plus an address.
 constexpr size_t kProofBytesMax = 4 << 10;
 
 std::string Header(const grpc::ServerContextBase& context, const char* name) {
@@ -54,7 +54,9 @@ class GrpcAuthenticator final : public Authenticator {
   absl::Status Authenticate(const grpc::ServerContextBase& context, Access needed) override {
     const auto now = credentials_.now();
     if (IsOpen(now->security.secrets) && !now->security.requires_certificate()) {
-      // Only the method tells a client from a member here, and both write.
+      // Classify the connection for the connection limits by the access that its call needs, since
+      // no secret identifies the caller. Members forward writes too, so a writer counts as a
+      // member.
       connections_.Authenticated(context.peer(),
                                  needed == Access::kWrite ? Access::kMember : needed);
       return absl::OkStatus();
@@ -70,8 +72,7 @@ class GrpcAuthenticator final : public Authenticator {
     const std::string pass = Header(context, kPassHeader);
     const absl::Status checked =
         authentication_.Check(pass, context.peer(), now->number, clock_.Mono(), needed);
-    // A pass that has expired is normal: the caller asks for another. No log
-    // line.
+    // An expired session token is normal and is not logged. The caller requests a new one.
     if (checked.ok() || !pass.empty()) return checked;
     return Refuse(context,
                   WrongSecret("it asks for a shared secret or a certificate, and none was shown"));
@@ -133,8 +134,8 @@ class GrpcAuthenticator final : public Authenticator {
     return out.SerializeAsString();
   }
 
-  // Since the handshake the authority may have been replaced, or the certificate
-  // may have expired.
+  // Verifies the caller's certificate again. Since the TLS handshake, the CA may have been replaced
+  // or the certificate may have expired.
   absl::Status VerifyAgain(const grpc::ServerContextBase& context, const Security& security) {
     if (!security.requires_certificate()) return absl::OkStatus();
     const auto shown = context.auth_context();
@@ -147,7 +148,7 @@ class GrpcAuthenticator final : public Authenticator {
   }
 
   absl::Status Refuse(const grpc::ServerContextBase& context, const absl::Status& why) {
-    // Without the port, which differs each time.
+    // Omit the port, which differs for each connection and would defeat the rate limit.
     const std::string peer = context.peer();
     const std::string line =
         absl::StrCat("refused ", peer.substr(0, peer.rfind(':')), ": ", why.message());
@@ -171,14 +172,15 @@ class GrpcAuthenticator final : public Authenticator {
   LogRateLimiter log_limiter_ ABSL_GUARDED_BY(mu_);
 };
 
-// Whether whoever stands between this node and the dialled one may see a proof for any address.
-// To its seed, vigil-server sends the password itself, as Redis does.
+// True if a proxy at the dialled address may be given a proof that is valid for another address.
+// This holds for a configured seed address with a Redis password, because vigil-server sends the
+// password itself to that address anyway, as Redis does.
 bool TrustsRelay(const GrpcConnection& connection) {
   return connection.IsSeed() &&
          connection.security().secrets.front().starts_with("redis-password=");
 }
 
-// The second of the dialling node's two calls.
+// Answers the challenge and verifies the peer's proof. This is the second call of the handshake.
 void SendProof(UnaryCaller& caller, const std::string& nonce, const v1::ChallengeReply& challenge,
                const PassReceived& done) {
   const GrpcConnection& connection = caller.connection();

@@ -33,21 +33,21 @@ inline absl::Status RevokedError() {
   return absl::UnavailableError("the node's credentials have changed; authenticate again");
 }
 
-// The dialled node's side.
+// The server side of authentication.
 //
-// Thread-safe. Lifetime: it must outlive the services that call it. The
-// arguments of the factory must outlive it.
+// Thread-safety: thread-safe.
+// Lifetime: the Authenticator must outlive the services that call it. The arguments of
+// MakeAuthenticator must outlive the Authenticator.
 class Authenticator : public GrpcService {
  public:
-  // Every handler calls this first. OK if no authentication is required, or if
-  // the caller has authenticated on this connection under the current
-  // credentials. Otherwise the handler returns this status at once, so the
-  // caller has learnt and changed nothing. kPermissionDenied: the caller is a
-  // client, and has less access than `needed`.
+  // Every handler calls this first. Returns OK if no authentication is required, or if the caller
+  // has authenticated on this connection under the current credentials. Returns kPermissionDenied
+  // if the caller has less access than `needed`. The handler must return any error immediately, so
+  // that the caller learns and changes nothing.
   virtual absl::Status Authenticate(const grpc::ServerContextBase& context,
                                     Access needed = Access::kMember) = 0;
 
-  // For the server. It learns here which connections have authenticated.
+  // Returns the table from which the server learns which connections have authenticated.
   virtual ConnectionTable& connections() = 0;
 
   // Works as Authenticate does, for a call that stays open.
@@ -58,17 +58,18 @@ class Authenticator : public GrpcService {
   virtual uint64_t failed_logins() const = 0;
 };
 
-// `address` is where the other members reach this node. Logs refusals, each at
-// most once a minute.
+// `address` is where the other members reach this node. The Authenticator logs each distinct
+// refusal at most once a minute.
 std::unique_ptr<Authenticator> MakeAuthenticator(const Credentials& credentials,
                                                  std::string address, const Clock& clock,
                                                  Logger logger);
 
-// The dialling node's side. It makes two calls, and gets a pass for the other
-// calls on that connection. Use it only if Security::requires_authentication().
+// The client side of authentication. RequestPass makes two calls to obtain a session token for
+// later calls on the same connection. Use it only if Security::requires_authentication().
 //
-// Calls `done` once, as UnaryCaller::Call does. kUnauthenticated: one side refused the
-// other. kUnavailable also if the address is redirected: a new connection will follow.
+// Calls `done` once, as UnaryCaller::Call does. The error is kUnauthenticated if either side
+// rejected the other. It is kUnavailable if the peer redirects to another address, which the next
+// connection will dial.
 using PassReceived = std::function<void(const absl::StatusOr<std::string>&)>;
 void RequestPass(UnaryCaller& caller, PassReceived done);
 

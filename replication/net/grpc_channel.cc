@@ -9,10 +9,11 @@
 namespace vigil::replication {
 namespace {
 
-// Nodes move and leave, and gRPC would go on dialling their addresses.
+// An unused connection is dropped after this time. gRPC would otherwise keep dialling nodes that
+// have moved or left.
 constexpr absl::Duration kUnusedPeerKept = absl::Seconds(30);
-// gRPC 1.51 measures its back-off by the wall clock. If that steps back, a channel that has
-// failed does not dial again. So it is replaced at this age.
+// A failing channel is replaced at this age. gRPC 1.51 measures its back-off by the wall clock, so
+// a failed channel stops redialling if the clock steps back.
 constexpr absl::Duration kFailingPeerKept = absl::Seconds(1);
 
 }  // namespace
@@ -33,14 +34,15 @@ struct UnaryChannel::Peer {
   const GrpcConnection connection;
   const MonoTime made_at = SystemClock().Mono();
   std::atomic<bool> doubted{false};
-  MonoTime called_at;  // under the channel's lock
+  MonoTime called_at;  // Guarded by UnaryChannel::mu_.
   Mutex mu;
-  // Empty: not authenticated yet. It also says that the peer has proved itself,
-  // so it must not outlive the connection: a stranger may answer the next one.
+  // The session token, or empty before authentication. Having a token implies that the peer has
+  // proved itself. So the token must not outlive the TCP connection, because an impostor may answer
+  // the next connection.
   std::string pass ABSL_GUARDED_BY(mu);
 };
 
-// Its steps run one after the other.
+// A call in flight. Its steps run sequentially, so it needs no lock.
 struct UnaryChannel::Pending {
   const uint64_t number;
   const std::shared_ptr<Peer> peer;
@@ -132,7 +134,8 @@ void UnaryChannel::Begin(Pending& call) {
     });
   }
   if (!connection.security().requires_authentication()) return Send(call, {});
-  // gRPC would connect again, to a peer that has proved nothing.
+  // If the connection was lost, authenticate again. gRPC would otherwise reconnect and send the
+  // request to an unverified peer.
   if (!connection.IsIn(GRPC_CHANNEL_READY)) call.peer->SetPass({});
   const std::string pass = call.peer->GetPass();
   if (pass.empty()) {
@@ -155,7 +158,8 @@ void UnaryChannel::Authenticate(Pending& call) {
 
 void UnaryChannel::Send(Pending& call, const std::string& pass) {
   call.caller.Call(call.path, call.request, pass, [this, &call](UnaryResult result) {
-    // If the peer rejects this node for good, it says so in Authenticate.
+    // If the session token is rejected, assume that it has expired, and authenticate again. If the
+    // peer really refuses this node, that attempt fails and ends the call.
     const bool again = !result.sent && absl::IsUnauthenticated(result.reply.status()) &&
                        call.peer->connection.security().requires_authentication() &&
                        call.authentications_left > 0;
@@ -192,11 +196,12 @@ void UnaryChannel::End(Pending& call, UnaryResult result) {
     call.peer->doubted = false;
   } else if (result.refusal.ok() && !result.cancelled &&
              !absl::IsDeadlineExceeded(result.reply.status())) {
-    // Not after a time-out: on a slow network only one call may fit into it.
+    // The connection may be broken, so discard the session token. The token is kept after a
+    // timeout, because a slow network may leave no time to authenticate before each call.
     call.peer->SetPass({});
   }
   std::exchange(call.done, nullptr)(call.peer->connection, std::move(result));
-  // Hold the lock to the end: the destructor may go on as soon as it is free.
+  // Notify under the lock, because the destructor may proceed as soon as the lock is released.
   MutexLock lock(mu_);
   calls_.erase(uint64_t{call.number});
   ended_.NotifyAll();

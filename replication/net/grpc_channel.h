@@ -1,18 +1,18 @@
-// UnaryChannel: calls the unary methods of any node. It keeps a connection to
-// each, authenticates on it, and repeats a call whose pass is void.
+// UnaryChannel: calls the unary methods of any node. It keeps one authenticated connection per
+// node, and retries a call whose session token was rejected.
 //
-//   Call ─ no pass ─▶ Authenticate ─▶ Send ─▶ done
-//     └─ the connection's pass ─────────▲ │
-//                     Authenticate ◀──────┘ the pass is void
+//   Call ─ no token ─▶ Authenticate ─▶ Send ─▶ done
+//     └─ the connection's token ─────────▲ │
+//                      Authenticate ◀──────┘ the token is invalid
 //
-// A pass becomes void when it expires, when the peer restarts, and when the
-// credentials or the connection change. The peer has then not looked at the
-// request. Where TLS is optional, a call that has found a peer of the other kind begins again,
-// once: so its caller does not take that peer for dead. No other call is repeated.
+// A session token becomes invalid when it expires, when the peer restarts, and when the credentials
+// or the connection change. A retry is safe, because the peer has not processed the request. If TLS
+// is optional, a call that made the wrong choice between TLS and plaintext is also retried once, so
+// that the caller does not consider the peer dead. No other call is retried.
 //
 // Thread-safety: thread-safe.
-// Lifetime: `loop` and `credentials` must outlive it. What `done` uses must live
-// until Close() has returned.
+// Lifetime: `loop` and `credentials` must outlive the channel. Everything that `done` uses must
+// live until Close() has returned.
 #ifndef VIGIL_REPLICATION_NET_GRPC_CHANNEL_H_
 #define VIGIL_REPLICATION_NET_GRPC_CHANNEL_H_
 
@@ -38,26 +38,26 @@ class UnaryChannel {
  public:
   using Done = std::function<void(const GrpcConnection& used, UnaryResult)>;
 
-  // When the credentials change, it connects anew. The last two are as for
-  // MakeChannel().
+  // The channel reconnects when the credentials change. `message_bytes_max` and `arguments` are
+  // passed to MakeChannel().
   UnaryChannel(GrpcLoop& loop, const Credentials& credentials, size_t message_bytes_max,
                grpc::ChannelArguments arguments = {});
   ~UnaryChannel();
 
-  // Does not block. `done` is called once, on a thread of the loop and under no
-  // lock, at the latest a moment after `timeout`. Returns the number for Cancel(),
-  // or 0 after Close(): then `done` is not called.
+  // Starts a call without blocking. `done` is called once, on a thread of the loop with no lock
+  // held, at the latest shortly after `timeout`. Returns an ID for Cancel(). After Close(), returns
+  // 0 and never calls `done`.
   uint64_t Call(const std::string& address, std::string path, std::string request,
                 absl::Duration timeout, Done done);
   void Cancel(uint64_t call);
 
-  // Until a call succeeds, each one checks whether the node has another endpoint
-  // now, and then dials that.
+  // Marks the connection to `address` as suspect. Until a call succeeds, each call resolves the
+  // address again, and reconnects if the endpoint has changed.
   void Doubt(const std::string& address);
-  // Closes the connection when its calls have ended. The next call dials again,
-  // without gRPC's back-off. With `only`: unless that one is replaced already.
+  // Closes the connection once its calls have ended. The next call dials again, without gRPC's
+  // back-off. If `only` is set, does nothing unless `only` is still the current connection.
   void Disconnect(const std::string& address, const GrpcConnection* only = nullptr);
-  // Cancels all calls, and waits for their `done`. Idempotent.
+  // Cancels all calls, and waits for their `done` callbacks to return. Idempotent.
   void Close();
 
  private:
@@ -68,7 +68,7 @@ class UnaryChannel {
   void Begin(Pending& call);
   void Authenticate(Pending& call);
   void Send(Pending& call, const std::string& pass);
-  // Replaces `call` by one on a new connection. False: it is cancelled.
+  // Restarts `call` on a new connection. Returns false if the call has been cancelled.
   bool Redial(Pending& call);
   void End(Pending& call, UnaryResult result);
 

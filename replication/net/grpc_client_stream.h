@@ -3,11 +3,11 @@
 //   authenticated, if the peer demands it ─▶ connected ─▶ messages ─▶ OnEnd
 //      └── no address, no connection, refused, or not in time ──────▶ OnEnd
 //
-// Messages that are sent before the stream has begun wait (grpc_writer.h).
+// Messages that are sent before the stream has started are queued (grpc_writer.h).
 //
 // Thread-safety: thread-safe.
-// Lifetime: the handler must outlive it. The destructor ends the stream, and
-// waits until no call of the handler is running; do not call it in one.
+// Lifetime: the handler must outlive the stream. The destructor ends the stream and waits for
+// running handler calls, so it must not be called from the handler.
 #ifndef VIGIL_REPLICATION_NET_GRPC_CLIENT_STREAM_H_
 #define VIGIL_REPLICATION_NET_GRPC_CLIENT_STREAM_H_
 
@@ -43,14 +43,15 @@ class GrpcClientStream {
   class Handler {
    public:
     virtual ~Handler() = default;
-    // May block, and the peer then waits. An error ends the stream.
+    // Handles a message. Blocking here applies back-pressure to the peer. Returning an error ends
+    // the stream.
     virtual absl::Status OnMessage(In message) = 0;
-    // The last call. `why`: the error of OnMessage, or that of the call in words
-    // (grpc_credentials.h).
+    // Called last, when the stream has ended. `why` is the error from OnMessage, or else the gRPC
+    // status as described by FailureInWords (grpc_credentials.h).
     virtual void OnEnd(const absl::Status& why) = 0;
   };
 
-  // `path`: of the method, such as "/vigil.v1.Replication/Sync".
+  // `path` names the gRPC method, such as "/vigil.v1.Replication/Sync".
   GrpcClientStream(GrpcLoop& loop, GrpcConnection connection, const char* path, Handler& handler)
       : loop_(loop),
         connection_(std::move(connection)),
@@ -67,8 +68,7 @@ class GrpcClientStream {
 
   Writer& writer() { return writer_; }
   const GrpcConnection& connection() const { return connection_; }
-  // Whether the stream has begun, now or earlier. Until then no message has left
-  // this node.
+  // True if the stream has ever started. While false, no message has left this node.
   bool has_begun() const { return has_begun_; }
 
   // Ends the stream soon. Does not block. Idempotent.
@@ -124,18 +124,18 @@ class GrpcClientStream {
       if (error_.ok()) return Read();
     }
     writer_.Close();
-    // Another thread may process the end before this one goes on. End() waits
-    // for the lock, so the context lives until it is released.
+    // Another thread may handle the completion of Finish() before TryCancel() runs. End() needs
+    // this lock, so holding it keeps `context_` alive.
     MutexLock lock(mu_);
-    // In this order: if the peer has ended the call, its status is here already.
-    // If it has not (it sent something that is no message), this ends it.
+    // Call Finish() first, to get the peer's status if the peer has ended the call. If the peer
+    // instead sent an invalid message, TryCancel() ends the call.
     rpc_->Finish(&status_, &finished_);
     context_.TryCancel();
   }
 
   void OnFinished() {
-    connection_.SwitchKindAfter(status_);  // for the owner's next stream
-    // A write may not have ended yet.
+    connection_.SwitchKindAfter(status_);  // Chooses TLS or plaintext for the next stream.
+    // Wait for any write that is still in flight.
     writer_.Finish([this] { End(error_.ok() ? connection_.InWords(status_) : error_); });
   }
 
@@ -143,7 +143,7 @@ class GrpcClientStream {
     writer_.Close();
     if (!has_begun_ && !absl::IsUnauthenticated(why)) connection_.Failed();
     HadMemory([&] { handler_.OnEnd(connection_.Explain(why)); });
-    // Hold the lock to the end: the destructor may go on as soon as it is free.
+    // Notify under the lock, because the destructor may proceed as soon as the lock is released.
     MutexLock lock(mu_);
     ended_ = true;
     changed_.NotifyAll();
@@ -158,8 +158,8 @@ class GrpcClientStream {
   grpc::ClientContext context_;
   std::unique_ptr<Rpc> rpc_;
   In in_;
-  absl::Status error_;   // of the handler
-  grpc::Status status_;  // of the call
+  absl::Status error_;   // The error that the handler returned.
+  grpc::Status status_;  // The final status of the gRPC call.
   std::atomic<bool> has_begun_{false};
   GrpcEvent started_{[this](bool ok) { OnStarted(ok); }};
   GrpcEvent read_{[this](bool ok) { OnRead(ok); }};

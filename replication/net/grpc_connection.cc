@@ -12,7 +12,7 @@
 namespace vigil::replication {
 namespace {
 
-// The URI of gRPC's doc/naming.md.
+// Returns the target URI for `endpoint`, in the syntax of gRPC's doc/naming.md.
 std::string TargetOf(const std::string& endpoint) {
   if (endpoint.starts_with("unix:")) return endpoint;
   if (!endpoint.starts_with('[')) return "ipv4:" + endpoint;
@@ -40,7 +40,8 @@ GrpcConnection::GrpcConnection(Resolver& resolver, std::string address,
       endpoint_(resolver_.Resolve(dialled_, SystemClock().Mono())) {
   if (endpoint_.empty()) return;
   const std::string authority = AuthorityOf(address_);
-  // Also the server name of the TLS handshake.
+  // Set the HTTP/2 authority to the node's address instead of the resolved endpoint. gRPC also uses
+  // it as the server name in the TLS handshake.
   if (!address_.starts_with("unix:")) arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, authority);
   channel_ = MakeChannel(authority, security(), message_bytes_max, std::move(arguments), decompress,
                          TargetOf(endpoint_));
@@ -83,7 +84,8 @@ bool GrpcConnection::HasSwitchedKind() const {
 
 absl::Status GrpcConnection::Explain(const absl::Status& why) const {
   if (channel_ == nullptr) return why;
-  // It tried one address. And its "UNKNOWN" would read as the outcome of a write.
+  // Reword gRPC's message. Only one address was tried, and "UNKNOWN" could be misread as meaning
+  // that the outcome of a write is unknown.
   std::string text = absl::StrReplaceAll(
       why.message(), {{"failed to connect to all addresses; last error", "cannot connect"},
                       {"UNKNOWN: ", ""},

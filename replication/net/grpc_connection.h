@@ -1,11 +1,11 @@
-// GrpcConnection: a channel to a node, at the endpoint that the resolver names
-// for its address now.
+// GrpcConnection: a gRPC channel to the endpoint that a node's address currently resolves to.
 //
-// gRPC gets one endpoint and no name to look up, so all its versions dial alike.
-// TLS still checks the certificate against the address.
+// gRPC is given a single endpoint instead of a host name, so all gRPC versions dial in the same
+// way. TLS still checks the certificate against the address.
 //
-// Where TLS is optional, a connection is still of one kind, plain or TLS, and security() is
-// that of its kind. If the peer seems to be of the other kind, so is the next connection.
+// Even if TLS is optional, each connection is either plaintext or TLS. This is called its "kind",
+// and security() reflects it. If the peer seems to expect the other kind, the next connection
+// switches.
 //
 // Thread-safety: thread-safe. Lifetime: the resolver must outlive the last call.
 #ifndef VIGIL_REPLICATION_NET_GRPC_CONNECTION_H_
@@ -26,43 +26,46 @@ namespace vigil::replication {
 
 class GrpcConnection {
  public:
-  // Does not block. The last three are as for MakeChannel().
+  // Does not block. `message_bytes_max`, `arguments` and `decompress` are passed to MakeChannel().
   GrpcConnection(Resolver& resolver, std::string address,
                  std::shared_ptr<const Credentials::Version> credentials, size_t message_bytes_max,
                  grpc::ChannelArguments arguments, bool decompress = false);
 
   const std::string& address() const { return address_; }
-  // What was dialled: address(), unless that is redirected; and its endpoint.
+  // The address and the endpoint that were dialled. dialled() differs from address() only after a
+  // redirection.
   const std::string& dialled() const { return dialled_; }
   const std::string& endpoint() const { return endpoint_; }
   const std::shared_ptr<const Credentials::Version>& credentials() const { return credentials_; }
   const Security& security() const { return credentials_->security; }
-  // Null: the address has no endpoint yet, and Unresolved() says why.
+  // Returns null if the address has not been resolved yet. Unresolved() then gives the reason.
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
   absl::Status Unresolved() const;
   bool IsIn(grpc_connectivity_state state) const {
     return channel_ && channel_->GetState(/*try_to_connect=*/false) == state;
   }
 
-  // As those of Resolver.
+  // These four call the Resolver methods of the same names for this connection.
   void Reached() const;
   void Failed() const;
   bool Redirect(const std::string& to) const;
   bool IsSeed() const { return resolver_.IsSeed(address_); }
-  // Where a new connection would go. Ask only after a failure: the host is looked up again.
+  // Returns the endpoint that a new connection would dial. This triggers a DNS look-up, so call it
+  // only after a failure.
   std::string NextEndpoint() const;
   bool IsOutdated() const;
 
-  // For a call that has failed. True: it has not left this node, and a new connection, which
-  // will be of the other kind, may do better.
+  // Switches future connections between TLS and plaintext if the `status` of a failed call suggests
+  // a mismatch. Returns true if it switched. The request was then never sent, and may succeed on a
+  // new connection.
   bool SwitchKindAfter(const grpc::Status& status) const;
   bool HasSwitchedKind() const;
 
   absl::Status InWords(const grpc::Status& status) const {
     return FailureInWords(status, address_, security().tls);
   }
-  // Adds to the error of a call what gRPC does not know: where it waited in vain,
-  // and that DNS has failed.
+  // Returns the error `why` with details that gRPC lacks: the endpoint that timed out, and any DNS
+  // failure.
   absl::Status Explain(const absl::Status& why) const;
 
  private:

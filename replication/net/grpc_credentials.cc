@@ -27,8 +27,8 @@ constexpr char kVerdict[] = "this node does not believe ";
 
 std::string_view View(const grpc::string_ref& s) { return {s.data(), s.size()}; }
 
-// The part of "host:port" or "[host]:port" that a certificate is for. A Unix
-// socket has none: its folder's permissions say who may listen there.
+// Returns the host that the peer's certificate must match. Returns nullopt for a Unix socket, where
+// the directory's permissions control who may listen.
 std::optional<std::string> HostOf(const std::string& address) {
   if (address.starts_with("unix:")) return std::nullopt;
   return HostIn(address);
@@ -59,11 +59,13 @@ class DialledVerifier final : public tls::ExternalCertificateVerifier {
   const std::optional<std::string> host_;
 };
 
-// gRPC has renamed all of this, and deprecated the old names.
+// Puts the certificates and the key into `options`. Newer gRPC versions have renamed this API and
+// deprecated the old names.
 void SetMaterial(const Security& security, tls::TlsChannelCredentialsOptions& options) {
   const TlsMaterial material = security.material.ForDialling();
 #if GRPC_CPP_VERSION_MAJOR > 1 || GRPC_CPP_VERSION_MINOR >= 83
-  // The material has passed CheckMaterial(). Without it a handshake would fail.
+  // Errors are ignored, because the material has passed CheckMaterial(). If an update failed
+  // anyway, the handshake would fail.
   const auto provider = std::make_shared<tls::InMemoryCertificateProvider>();
   provider->UpdateRoot(material.authority).IgnoreError();
   options.set_root_certificate_provider(provider);
@@ -82,15 +84,16 @@ void SetMaterial(const Security& security, tls::TlsChannelCredentialsOptions& op
 #endif
 }
 
-// Not the stable SslCredentials(): it cannot do without the check of the host.
+// Uses gRPC's experimental TLS API, because the stable SslCredentials() cannot skip the host name
+// check.
 std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(const Security& security,
                                                                const std::string& address) {
   if (!security.tls) return grpc::InsecureChannelCredentials();
   const TlsMaterial& material = security.material;
   tls::TlsChannelCredentialsOptions options;
   SetMaterial(security, options);
-  // DialledVerifier checks instead: gRPC's own check says "verify failed",
-  // whatever the reason.
+  // Leave verification to DialledVerifier. gRPC's own check reports only "verify failed", whatever
+  // the reason.
   options.set_verify_server_certs(false);
   options.set_check_call_host(false);
   options.set_certificate_verifier(tls::ExternalCertificateVerifier::Create<DialledVerifier>(
@@ -98,15 +101,15 @@ std::shared_ptr<grpc::ChannelCredentials> ChannelCredentialsOf(const Security& s
   return tls::TlsCredentials(options);
 }
 
-// Makes C++ credentials of those of gRPC's C API, and owns them. gRPC has a
-// constructor for that ...
+// Wraps and owns server credentials from gRPC's C API. This variant is for newer gRPC versions,
+// whose base class has a suitable constructor.
 template <typename Base, bool = std::is_abstract_v<Base>>
 class FromCApi : public Base {
  public:
   explicit FromCApi(grpc_server_credentials* made) : Base(made) {}
 };
 
-// ... but in 1.51 the class is an interface.
+// The variant of FromCApi for gRPC 1.51, where the base class is abstract.
 template <typename Base>
 class FromCApi<Base, true> : public Base {
  public:
@@ -123,8 +126,9 @@ class FromCApi<Base, true> : public Base {
   grpc_server_credentials* const made_;
 };
 
-// The C++ API of gRPC 1.51 reloads only files, once a second at most, with a
-// thread of its own. The C API asks for the material at each handshake.
+// Server credentials that pick up replaced certificates. They use gRPC's C API, which fetches the
+// TLS material at each handshake. The C++ API of gRPC 1.51 can reload only from files, at most once
+// a second, and needs an extra thread.
 class ReloadedServerCredentials {
  public:
   explicit ReloadedServerCredentials(const Credentials& credentials)
@@ -161,19 +165,21 @@ class ReloadedServerCredentials {
   FromCApi<grpc::ServerCredentials> made_;
 };
 
-// Longer than a lossy network takes for a packet, and far shorter than TCP's
-// longest pauses.
+// How long sent data may stay unacknowledged before the connection is closed. This is longer than a
+// lossy network needs to deliver a packet, and far shorter than TCP's longest retransmission
+// interval.
 constexpr int kUnacknowledgedMsMax = 3000;
 constexpr int kDayMs = 24 * 60 * 60 * 1000;
 
-// A peer's own error may quote these words, but does not begin with them.
+// True if gRPC could not connect. Only the prefix is matched, because an error returned by the peer
+// may quote the same words.
 bool FailedToConnect(const grpc::Status& status) {
   return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
          status.error_message().starts_with("failed to connect");
 }
 
-// A read meets the end or a reset, a write a reset or a broken pipe: whichever
-// comes first.
+// True if `message` says that the peer closed the connection. The wording depends on whether a read
+// (end of file or reset) or a write (reset or broken pipe) noticed first.
 bool WasCut(std::string_view message) {
   return message.find("Socket closed") != message.npos || message.find("reset") != message.npos ||
          message.find("Broken pipe") != message.npos;
@@ -185,23 +191,22 @@ std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const Sec
                                            size_t message_bytes_max,
                                            grpc::ChannelArguments arguments, bool decompress,
                                            const std::string& target) {
-  // gRPC limits the size of what it has inflated only afterwards.
+  // Decompress only on request, because gRPC checks a message's size only after decompressing it.
   arguments.SetInt(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, decompress);
   arguments.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
   arguments.SetMaxSendMessageSize(static_cast<int>(message_bytes_max));
-  // A connection of its own: bulk data must not delay a sentinel's ping, and a
-  // new dial must not inherit an old one's back-off.
+  // Do not share the TCP connection with other channels. Bulk data must not delay a sentinel's
+  // ping, and a new channel must not inherit an old channel's back-off.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  // When packets are lost, TCP tries again at ever longer intervals, up to two
-  // minutes, and does not notice when the network has recovered. So if the
-  // other machine acknowledges nothing for this long, the connection ends and
-  // is dialled again (TCP_USER_TIMEOUT; a slow network still acknowledges bit
-  // by bit). gRPC sets this option only together with its own keep-alive, which
-  // would take a busy connection for a dead one, and so runs only once a day.
+  // After packet loss, TCP retransmits at growing intervals of up to two minutes, so it is slow to
+  // notice that the network has recovered. TCP_USER_TIMEOUT closes the connection instead, and the
+  // node dials again. A network that is merely slow still delivers acknowledgements. gRPC sets
+  // TCP_USER_TIMEOUT only if its own keep-alive is enabled. That keep-alive could mistake a busy
+  // connection for a dead one, so it is set to run only once a day.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kUnacknowledgedMsMax);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kDayMs);
-  // gRPC would repeat a call on a new connection, to a peer that has proved
-  // nothing.
+  // Disable gRPC's retries, which could resend a call on a new connection whose peer has not
+  // authenticated.
   if (security.requires_authentication()) arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   // Members connect directly, even if the environment names a proxy.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
@@ -215,8 +220,8 @@ std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(const Credentials
   return {owner, owner->get()};
 }
 
-// gRPC tells only in words what happened in a TLS handshake. If the words
-// change, only the error message gets worse.
+// gRPC reports TLS handshake failures only as text, so this function matches on the text. If gRPC
+// changes its wording, the error merely becomes less helpful.
 absl::Status FailureInWords(const grpc::Status& status, const std::string& address, bool tls) {
   const std::string& message = status.error_message();
   const auto code = static_cast<absl::StatusCode>(status.error_code());
@@ -242,7 +247,9 @@ absl::Status FailureInWords(const grpc::Status& status, const std::string& addre
   return absl::UnavailableError(message);
 }
 
-// A TLS port cuts a plain connection. A plain port answers TLS in many ways, or not at all.
+// After a plaintext attempt, only a connection closed by the peer suggests a TLS port. After a TLS
+// attempt, any failure but "Connection refused" suggests a plaintext port, because such a port
+// reacts to a TLS handshake in many different ways, or not at all.
 bool SuggestsOtherKind(const grpc::Status& status, bool tls) {
   if (!FailedToConnect(status)) return false;
   const std::string message = status.error_message();

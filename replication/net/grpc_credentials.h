@@ -1,11 +1,10 @@
 // Makes all gRPC channels and server credentials: insecure, or TLS with the
 // current material of a Credentials.
 //
-// Each side checks the other's certificate in the TLS handshake, so nothing is
-// sent to a stranger, and nothing of a stranger reaches HTTP/2. The dialling node
-// can say why it refuses. If it is refused itself, it may see only a closed
-// connection, as if the process had died, and gRPC prints the reason to the
-// other's standard error.
+// Each side checks the other's certificate in the TLS handshake. So no data is sent to an untrusted
+// peer, and no data from such a peer reaches HTTP/2. A dialling node that rejects a certificate can
+// report the reason. A dialling node whose own certificate is rejected may see only a closed
+// connection, as if the peer had died. gRPC then prints the reason to the peer's standard error.
 #ifndef VIGIL_REPLICATION_NET_GRPC_CREDENTIALS_H_
 #define VIGIL_REPLICATION_NET_GRPC_CREDENTIALS_H_
 
@@ -20,31 +19,31 @@
 
 namespace vigil::replication {
 
-// Makes a channel to a member, with a connection of its own.
-// `message_bytes_max` bounds messages in both directions. The channel keeps
-// these credentials: make another one for newer ones. `target`, if given, is the
-// URI that gRPC dials in place of `address` (grpc_connection.h).
+// Creates a channel to a member, with its own TCP connection. `message_bytes_max` limits messages
+// in both directions. The channel keeps using `security`, so new credentials need a new channel.
+// `target`, if given, is the URI that gRPC dials in place of `address` (grpc_connection.h).
 std::shared_ptr<grpc::Channel> MakeChannel(const std::string& address, const Security& security,
                                            size_t message_bytes_max,
                                            grpc::ChannelArguments arguments,
                                            bool decompress = false, const std::string& target = {});
 
-// Each connection uses the material that is current when it is accepted.
-// `credentials` and the result must outlive the server.
+// Returns the credentials for a gRPC server. Each TLS connection uses the certificates that are
+// current when it is accepted. `credentials` and the result must outlive the server.
 std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials(const Credentials& credentials);
 
-// gRPC and Abseil have the same numbers for their codes.
+// Converts a status for gRPC, which numbers its codes as Abseil does.
 inline grpc::Status ToGrpc(const absl::Status& status) {
   return {static_cast<grpc::StatusCode>(status.code()), std::string(status.message())};
 }
 
-// Why a call failed, in words that say which side refused. kUnauthenticated:
-// one side did. Other errors that the peer returned keep their code.
+// Converts the status of a failed call into a readable error. If either side rejected the other's
+// credentials, returns kUnauthenticated with a message that says which side. Other errors from the
+// peer keep their code.
 absl::Status FailureInWords(const grpc::Status& status, const std::string& address, bool tls);
 
-// Whether no connection came about, in a way that may mean that the peer is of the other kind:
-// without TLS if `tls`, else with it. Never if the port is closed, or if a connection that was
-// made has ended: those tell a sentinel that a process has died.
+// True if a failure to connect suggests that the peer expects plaintext (if `tls` is true) or TLS
+// (if `tls` is false). Returns false if the port is closed or an established connection has ended,
+// because a sentinel relies on these errors to detect a dead process.
 bool SuggestsOtherKind(const grpc::Status& status, bool tls);
 
 }  // namespace vigil::replication

@@ -12,8 +12,8 @@
 namespace vigil::replication {
 namespace {
 
-// A call of a method that no service has. gRPC 1.51 by itself leaves it unanswered.
-// It deletes itself at its end.
+// Answers a call to an unknown method, which gRPC 1.51 would leave unanswered. The object deletes
+// itself when the call ends.
 class UnknownCall {
  public:
   static void Await(GrpcLoop& loop, grpc::AsyncGenericService& service) {
@@ -62,7 +62,7 @@ GrpcLoop::~GrpcLoop() {
     threads.swap(threads_);
   }
   for (Thread& thread : threads) thread.Join();
-  MutexLock lock(alarm_mu_);  // the last Post() may still be returning
+  MutexLock lock(alarm_mu_);  // Wait for a Post() that is still setting the alarm.
 }
 
 bool GrpcLoop::StartServer(const std::vector<GrpcService*>& services) {
@@ -78,7 +78,8 @@ bool GrpcLoop::StartServer(const std::vector<GrpcService*>& services) {
 void GrpcLoop::StopServer() {
   if (server_ == nullptr) return;
   server_->Shutdown(std::chrono::system_clock::now());
-  // gRPC does not wait for calls whose connection has ended.
+  // Wait until all incoming calls are freed. Shutdown() does not wait for calls whose connection
+  // has ended.
   MutexLock lock(mu_);
   while (server_calls_ > 0) server_idle_.Wait(mu_);
 }
@@ -95,7 +96,7 @@ void GrpcLoop::Post(std::function<void()> work) {
     posted_.push_back(std::move(work));
     if (posted_.size() > 1) return;
   }
-  // Not under mu_: the thread that this wakes needs it, and may get this core.
+  // Set the alarm without holding mu_. The woken thread needs mu_, and may preempt this thread.
   MutexLock lock(alarm_mu_);
   alarm_.Set(queue_.get(), gpr_inf_past(GPR_CLOCK_MONOTONIC), &posted_event_);
 }
@@ -110,12 +111,13 @@ void GrpcLoop::RunPosted() {
 }
 
 void GrpcLoop::Run(bool polls) {
-  // Without memory one event is lost, and its call ends by a time-out. The others go on.
+  // If memory runs out, one event is lost and its call times out. Polling resumes for the other
+  // calls.
   for (bool has_polled = polls; polls || RunWatchdog(has_polled); has_polled = true)
     polls = !HadMemory([this] { Poll(); });
 }
 
-// Returns when another thread has taken over, or when the queue has ended.
+// Handles events until another thread has become the poller, or the queue has shut down.
 void GrpcLoop::Poll() {
   poller_ = std::this_thread::get_id();
   void* tag = nullptr;
@@ -134,11 +136,12 @@ void GrpcLoop::Poll() {
   changed_.NotifyAll();
 }
 
-// Returns true when the caller has become the poller, and false when there is
-// nothing left to do.
+// Runs the calling thread as the watchdog, which takes over polling if a handler blocks the polling
+// thread. Returns true when the thread has become the poller, and false when it should exit.
 //
-// A thread that was held up replaces the watchdog that was started meanwhile. So the same
-// two threads take turns: malloc keeps the buffers of each thread that has ever polled.
+// A former poller that is no longer blocked replaces the watchdog that was started in the meantime.
+// So the same two threads take turns. This saves memory, because malloc keeps buffers for every
+// thread that has ever polled.
 bool GrpcLoop::RunWatchdog(bool has_polled) {
   const SystemClock clock;
   const std::thread::id self = std::this_thread::get_id();
@@ -150,7 +153,9 @@ bool GrpcLoop::RunWatchdog(bool has_polled) {
   uint64_t seen = 0;
   absl::Duration pause = LoopHandoff::kPauseMin;
   while (!ended_ && watchdog_ == self) {
-    // Either the poller sees this flag, or this thread sees its work.
+    // Before an indefinite sleep, set the flag that asks the poller for a wake-up, and then check
+    // for new events. Either the poller sees the flag or this check sees its event, so no wake-up
+    // is lost.
     watchdog_sleeps_ = pause == absl::InfiniteDuration();
     if (!watchdog_sleeps_ || !handoff_.HasWorkedSince(seen))
       changed_.WaitUntil(mu_, clock.Mono() + pause);
@@ -161,9 +166,10 @@ bool GrpcLoop::RunWatchdog(bool has_polled) {
       pause = LoopHandoff::NextPause(pause, before, seen);
       continue;
     }
-    // Another thread must be the watchdog now.
+    // This thread becomes the poller, so a new watchdog is needed.
     watchdog_ = {};
-    // If the system refuses one, that which was held up will be, when it returns.
+    // If no thread can be started, the blocked poller becomes the watchdog when its handler
+    // returns.
     if (auto next = Thread::Start("vigil-net", [this] { Run(/*polls=*/false); }); next.ok())
       threads_.push_back(*std::move(next));
     return true;
@@ -172,10 +178,10 @@ bool GrpcLoop::RunWatchdog(bool has_polled) {
   return false;
 }
 
-// The calling thread is one too many, and is about to end.
+// Detaches the calling thread, which is no longer needed and is about to exit.
 void GrpcLoop::Retire() {
   const auto own = std::ranges::find_if(threads_, &Thread::IsCurrent);
-  if (own == threads_.end()) return;  // the destructor is joining it
+  if (own == threads_.end()) return;  // The destructor is already joining this thread.
   own->Detach();
   threads_.erase(own);
 }

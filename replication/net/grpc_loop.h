@@ -1,23 +1,22 @@
-// GrpcLoop: does all network work of a node, one event after the other.
+// GrpcLoop: the event loop that does all the network work of a node.
 //
-//   poller:    waits for an event ─▶ does what it asks for ─▶ waits ...
-//   watchdog:  checks now and then whether the poller is stuck; sleeps if no events come
-//   the rest:  begins writes (grpc_writer.h), or asks the poller, with Post()
+//   poller:         waits for an event ─▶ runs its handler ─▶ waits ...
+//   watchdog:       periodically checks whether the poller is stuck; sleeps if no events come
+//   other threads:  start writes (grpc_writer.h), or Post() work to the poller
 //
-// gRPC has one queue for the events of all calls here, and one thread that
-// polls it. If two threads poll, gRPC lets one of them watch the sockets; it
-// wakes the other one for each event that is not its own, and to hand over the
-// watching. If several threads use one connection, gRPC gives the work to a
-// further one. Each of these thread switches takes as long as a small message.
+// All calls share one gRPC completion queue, which one thread polls. With two polling threads, gRPC
+// would let one watch the sockets, and wake the other to pass on events or the watching itself. If
+// several threads use one connection, gRPC moves the work to yet another thread. Each such thread
+// switch costs as much as a small message.
 //
-// An event's handler may block, for example on a hanging disk. The watchdog then
-// becomes the poller, so the other calls go on (loop_handoff.h). So a handler
-// may run while an earlier one of the same stream is still returning. A handler
-// holds up the others for about as long as eight events take to come: 10 to 330 ms.
-// With a short down_after there are more pings, so the watchdog is quicker.
+// A handler may block, for example on a hanging disk. The watchdog then becomes the poller, so that
+// other calls continue (loop_handoff.h). As a result, a handler may run while an earlier handler of
+// the same stream is still returning. A blocked handler delays the others by about the time in
+// which eight events arrive, between 10 and 330 ms. A short down_after causes more pings, so the
+// watchdog reacts sooner.
 //
 // Thread-safety: thread-safe.
-// Lifetime: all calls to other nodes must have ended before it is destroyed.
+// Lifetime: all calls to other nodes must have ended before the loop is destroyed.
 #ifndef VIGIL_REPLICATION_NET_GRPC_LOOP_H_
 #define VIGIL_REPLICATION_NET_GRPC_LOOP_H_
 
@@ -41,8 +40,8 @@ namespace vigil::replication {
 
 class GrpcService;
 
-// What to do when an operation on the queue has ended. The tag of the operation
-// is the address of its GrpcEvent.
+// The completion callback of an operation on the queue. The operation's gRPC tag is the address of
+// its GrpcEvent.
 struct GrpcEvent {
   std::function<void(bool ok)> done;
 };
@@ -53,18 +52,19 @@ class GrpcLoop {
   ~GrpcLoop();
 
   grpc::ServerCompletionQueue* queue() { return queue_.get(); }
-  // All connections of a node share what it knows about hosts.
+  // Returns the DNS cache that all connections of the node share.
   Resolver& resolver() { return resolver_; }
   UnauthenticatedCalls& unauthenticated_calls() { return unauthenticated_calls_; }
 
-  // Describe the server here, and then start it, once. False: it cannot listen.
+  // Configure the server through builder(), then call StartServer() once. StartServer() returns
+  // false if the server cannot start.
   grpc::ServerBuilder& builder() { return builder_; }
   bool StartServer(const std::vector<GrpcService*>& services);
-  // Refuses new calls from other nodes, cancels those under way, and waits for
-  // their handlers. Idempotent.
+  // Refuses new calls from other nodes, cancels the calls in flight, and waits for their handlers.
+  // Idempotent.
   void StopServer();
 
-  // A call from another node, with its context: StopServer() waits for its end.
+  // Counts an incoming call as in flight. StopServer() waits until every ServerCall is destroyed.
   class ServerCall {
    public:
     explicit ServerCall(GrpcLoop& loop) : loop_(loop) { loop_.Count(1); }
@@ -78,8 +78,8 @@ class GrpcLoop {
 
   // Runs `work` soon, on the thread that polls.
   void Post(std::function<void()> work);
-  // Whether the caller is that thread, in a handler. Such a thread must not wait
-  // for another event: nobody would process it for a while.
+  // True if the caller is the polling thread. That thread must not wait for another event, because
+  // no event is processed until the watchdog steps in.
   bool IsPolling() const { return poller_ == std::this_thread::get_id(); }
 
  private:
@@ -95,7 +95,7 @@ class GrpcLoop {
   grpc::AsyncGenericService unknown_methods_;
   grpc::ServerBuilder builder_;
   const std::unique_ptr<grpc::ServerCompletionQueue> queue_;
-  // gRPC uses it until the queue has ended.
+  // Kept after StopServer(), because gRPC uses the server until the queue has shut down.
   std::unique_ptr<grpc::Server> server_;
   LoopHandoff handoff_;
   std::atomic<std::thread::id> poller_;
@@ -107,7 +107,7 @@ class GrpcLoop {
   int server_calls_ ABSL_GUARDED_BY(mu_) = 0;
   std::vector<std::function<void()>> posted_ ABSL_GUARDED_BY(mu_);
   GrpcEvent posted_event_;
-  std::thread::id watchdog_ ABSL_GUARDED_BY(mu_);  // of no thread: there is none
+  std::thread::id watchdog_ ABSL_GUARDED_BY(mu_);  // A default id if there is no watchdog.
   bool ended_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Thread> threads_ ABSL_GUARDED_BY(mu_);
 

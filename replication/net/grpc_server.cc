@@ -13,28 +13,28 @@
 namespace vigil::replication {
 namespace {
 
-// What unread requests may take: for small ones and the connections, and so
-// many of the largest size.
+// gRPC's memory quota is kBufferBytes for connections and small requests, plus room for
+// kMessagesAtOnce requests of the maximum size.
 constexpr size_t kBufferBytes = 128 << 20;
 constexpr size_t kMessagesAtOnce = 16;
-// Calls at once on one connection; a gRPC client lets further ones wait. A
-// sentinel has about four pings and a request under way.
+// The limit on concurrent calls per connection. A gRPC client queues further calls. A sentinel has
+// about four pings and one request in flight.
 constexpr int kCallsMax = 32;
 
 bool IsReachableFromOtherMachines(const std::string& endpoint) {
   return !IsLocalOnly(endpoint) && !endpoint.starts_with("[::ffff:127.");
 }
 
-// How the server gets the connections that the Acceptor has accepted. gRPC has
-// no stable call for that with TLS. Newer versions still have the older call, but
-// there it leaks the descriptor of a connection that the peer has reset.
+// Returns a callback that passes accepted connections to the gRPC server. gRPC has no stable API
+// for this that supports TLS. Newer versions still offer ExternalConnectionAcceptor, but there it
+// leaks the descriptor of a connection that the peer has reset.
 Acceptor::Take AddIntake(grpc::ServerBuilder& builder,
                          std::shared_ptr<grpc::ServerCredentials> credentials) {
 #if __has_include(<grpcpp/passive_listener.h>)
   std::unique_ptr<grpc::experimental::PassiveListener> added;
   builder.experimental().AddPassiveListener(std::move(credentials), added);
   return [intake = std::shared_ptr(std::move(added))](int, int descriptor) {
-    // It fails only after the server's shutdown, which the Acceptor precedes.
+    // This fails only after the server has shut down, and the Acceptor is stopped before that.
     intake->AcceptConnectedFd(descriptor).IgnoreError();
   };
 #else
@@ -76,14 +76,14 @@ absl::Status GrpcServer::Listen(const std::string& address,
                                 size_t message_bytes_max, Logger logger) {
   grpc::ServerBuilder& builder = loop_->builder();
   builder.SetMaxReceiveMessageSize(static_cast<int>(message_bytes_max));
-  // gRPC compares a message with that bound only when all of it has arrived, and
-  // before a handler can refuse the caller. Above the quota it cancels calls.
-  // Members need far less: each has two streams, read a message at a time.
+  // gRPC buffers a whole message before it checks the size limit, and before a handler can reject
+  // the caller. So also set a memory quota, above which gRPC cancels calls. Members stay far below
+  // the quota: each has two streams, which are read one message at a time.
   builder.SetResourceQuota(
       grpc::ResourceQuota().Resize(kBufferBytes + kMessagesAtOnce * message_bytes_max));
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kCallsMax);
-  // No node compresses its requests. gRPC would inflate a stranger's message to
-  // any size before a handler could refuse the caller.
+  // Disable decompression, because gRPC would inflate an unauthenticated client's message to any
+  // size before a handler could reject the caller. No node compresses its requests.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
 
   credentials_ = MakeServerCredentials(credentials);

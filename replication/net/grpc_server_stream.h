@@ -1,12 +1,12 @@
-// GrpcServerStream: the dialled end of a bidirectional stream, on a GrpcLoop.
+// GrpcServerStream: the server end of a bidirectional stream, on a GrpcLoop.
 //
 //   Await ─▶ OnCall ─▶ OnMessage ... ─▶ OnEnd
-//               └── an error: the caller gets it, and that is all
+//               └── an error is returned to the client; OnEnd is not called
 //
-// Thread-safety: the virtual functions are called on threads of the loop, one
-// call at a time. The others are thread-safe.
-// Lifetime: it keeps itself alive until the call has ended, and others may hold
-// it for longer. Then nothing can be sent any more.
+// Thread-safety: the virtual functions are called on threads of the loop, one at a time. The other
+// functions are thread-safe.
+// Lifetime: the object keeps itself alive until the call has ended. Other owners may keep it
+// longer, but can no longer send.
 #ifndef VIGIL_REPLICATION_NET_GRPC_SERVER_STREAM_H_
 #define VIGIL_REPLICATION_NET_GRPC_SERVER_STREAM_H_
 
@@ -37,7 +37,8 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
 
   virtual ~GrpcServerStream() = default;
 
-  // Takes the next call of the method. REQUIRES: a shared_ptr owns this object.
+  // Registers this object to serve the next call of the method.
+  // REQUIRES: a shared_ptr owns this object.
   void Await() {
     self_ = this->shared_from_this();
     grpc::ServerCompletionQueue* const queue = method_.loop->queue();
@@ -46,19 +47,20 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
   }
 
  protected:
-  // Reads nothing more while `unsent_max` messages or more wait to be sent.
+  // The stream pauses reading while at least `unsent_max` messages are waiting to be sent.
   GrpcServerStream(const GrpcService::Method& method, size_t unsent_max)
       : method_(method),
         unsent_max_(unsent_max),
         writer_(*method.loop),
         call_(std::make_unique<Call>(*method.loop)) {}
 
-  // A call has come. An error refuses it.
+  // Called when a call arrives. Returning an error rejects the call.
   virtual absl::Status OnCall(grpc::ServerContext& context) = 0;
-  // May block, and the peer then waits. An error ends the stream.
+  // Handles a message. Blocking here applies back-pressure to the peer. Returning an error ends the
+  // stream.
   virtual absl::Status OnMessage(In message) = 0;
-  // No further message comes. What waits to be sent still is, unless the stream
-  // is cancelled.
+  // Called after the last incoming message. Queued outgoing messages are still sent, unless the
+  // stream is cancelled.
   virtual void OnEnd(const absl::Status& /*why*/) {}
 
   Writer& writer() { return writer_; }
@@ -97,7 +99,7 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
       return;
     }
     method_.await(method_);
-    // Before OnCall, which may send: Send() waits for this.
+    // Open the writer first, because OnCall may call Send(), which blocks until the writer is open.
     writer_.Open(call_->rpc);
     if (const absl::Status status = OnCall(call_->context); !status.ok()) {
       call_->refused.emplace(method_.loop->unauthenticated_calls(), call_->context);
@@ -120,8 +122,8 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
     writer_.Finish([this, status] { call_->rpc.Finish(ToGrpc(status), &finished_); });
   }
 
-  // The server cannot shut down before the call is freed, whoever still holds
-  // this object.
+  // Frees the call even if this object has other owners, because the server cannot shut down while
+  // the call exists.
   void OnFinished() {
     const auto last = std::move(self_);
     MutexLock lock(mu_);
@@ -137,7 +139,7 @@ class GrpcServerStream : public std::enable_shared_from_this<GrpcServerStream<In
   GrpcEvent finished_{[this](bool) { OnFinished(); }};
   std::shared_ptr<GrpcServerStream> self_;
   Mutex mu_;
-  // Used without the lock by the handlers of its events, which alone free it.
+  // The event handlers use `call_` without the lock, which is safe because only they free it.
   std::unique_ptr<Call> call_;
 };
 

@@ -12,7 +12,7 @@
 namespace vigil::replication {
 namespace {
 
-// One call of a unary method, which deletes itself at its end.
+// Serves one call of a unary method. The object deletes itself when the call ends.
 class ServedUnaryCall {
  public:
   ServedUnaryCall(const GrpcService::Method& method, const UnaryMethod& handler)
@@ -37,8 +37,8 @@ class ServedUnaryCall {
 
   void OnRead(bool ok) {
     if (!ok) return Fail(absl::CancelledError("the call ended before its request"));
-    // Respond() may free this call before answer() returns. StopServer() waits for
-    // both.
+    // Respond() may free this object before answer() returns. Count the call a second time, so that
+    // StopServer() also waits for answer().
     const GrpcLoop::ServerCall answering(*method_.loop);
     const absl::StatusOr<std::string> request = Admit();
     request_.Clear();
@@ -102,7 +102,7 @@ void GrpcService::AddStream(std::string path, std::function<void(const Method&)>
 void GrpcService::Add(std::string path, grpc::internal::RpcMethod::RpcType type,
                       std::function<void(const Method&)> await) {
   added_.push_back({*this, static_cast<int>(added_.size()), std::move(path), std::move(await)});
-  // Without a handler gRPC leaves the calls to the queue.
+  // With a null handler, gRPC delivers the method's calls through the completion queue.
   AddMethod(new grpc::internal::RpcServiceMethod(added_.back().path.c_str(), type, nullptr));
 }
 

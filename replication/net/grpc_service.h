@@ -1,10 +1,10 @@
-// GrpcService: methods whose calls are handled by a GrpcLoop.
+// GrpcService: a set of gRPC methods whose calls are handled by a GrpcLoop.
 //
-// A method is added by its path, so no gRPC code is generated. Generated code would
-// also parse the request of anybody.
+// Methods are registered by path, so no generated gRPC code is needed. Generated code would also
+// parse requests before the caller is authenticated.
 //
 // Thread-safety: add all methods before the server starts.
-// Lifetime: it must live until GrpcLoop::StopServer() has returned.
+// Lifetime: the service must live until GrpcLoop::StopServer() has returned.
 #ifndef VIGIL_REPLICATION_NET_GRPC_SERVICE_H_
 #define VIGIL_REPLICATION_NET_GRPC_SERVICE_H_
 
@@ -30,16 +30,17 @@ struct UnaryReply {
   std::shared_ptr<const void> held = nullptr;
 };
 
-// A method with one request and one reply. grpc_unary.h has the other end.
+// A method with one request and one reply. The client side is in grpc_unary.h.
 struct UnaryMethod {
   using Respond = std::function<void(UnaryReply)>;
 
-  // An error refuses the call. Empty: anybody may call.
+  // Authorizes a call, or returns an error to reject it. If unset, anybody may call.
   std::function<absl::Status(const grpc::ServerContext&)> admit = {};
-  // A request is looked at only if it is admitted and no larger: as objects it can
-  // take thirty times its size.
+  // Larger requests are rejected without being parsed, because a parsed request can take thirty
+  // times its encoded size.
   size_t request_bytes_max = 0;
-  // Calls `respond` once, now or later, on any thread. Until then the context lives.
+  // Handles a request. Must call `respond` exactly once, now or later, on any thread. The context
+  // stays valid until then.
   std::function<void(const grpc::ServerContext&, const std::string& request, Respond respond)>
       answer;
 };
@@ -50,17 +51,17 @@ class GrpcService : public grpc::Service {
     GrpcService& service;
     const int number;
     const std::string path;  // gRPC keeps a pointer to it
-    // Makes an object that asks the server for the next call, and handles it. When
-    // the call comes, that object first calls this again.
+    // Creates an object that waits for the next call and handles it. When the call arrives, the
+    // object first invokes `await` again, for the following call.
     const std::function<void(const Method&)> await;
-    GrpcLoop* loop = nullptr;  // from Serve() on
+    GrpcLoop* loop = nullptr;  // Set by Serve().
   };
 
   void AddUnary(std::string path, UnaryMethod method);
-  // `await` makes a GrpcServerStream, and calls its Await().
+  // Adds a streaming method. `await` must create a GrpcServerStream and call its Await().
   void AddStream(std::string path, std::function<void(const Method&)> await);
 
-  // Begins to take calls. REQUIRES: the server has started.
+  // Starts accepting calls. REQUIRES: the server has started.
   void Serve(GrpcLoop& loop);
 
   using Service::RequestAsyncBidiStreaming;
@@ -70,7 +71,7 @@ class GrpcService : public grpc::Service {
   void Add(std::string path, grpc::internal::RpcMethod::RpcType type,
            std::function<void(const Method&)> await);
 
-  std::deque<Method> added_;  // they do not move
+  std::deque<Method> added_;  // A deque, so that references to its elements stay valid.
 };
 
 }  // namespace vigil::replication

@@ -54,7 +54,7 @@ bool UnaryCaller::cancelled() const {
 }
 
 UnaryResult UnaryCaller::TakeResult() {
-  rpc_ = nullptr;  // before its context, which has its memory
+  rpc_ = nullptr;  // Must be destroyed before the context, which owns its memory.
   switched_kind_ = connection_.SwitchKindAfter(status_);
   if (status_.ok()) return {.reply = FromBuffer(reply_), .sent = true};
   absl::Status error(static_cast<absl::StatusCode>(status_.error_code()), status_.error_message());

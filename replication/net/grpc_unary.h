@@ -1,12 +1,12 @@
-// UnaryCaller: calls methods with one request and one reply, one call after the
-// other, on one connection. All its calls have one deadline, and one Cancel().
+// UnaryCaller: makes a sequence of unary calls (one request, one reply) on one connection. The
+// calls share one deadline and are cancelled together.
 //
-// Requests and replies are bytes, and a method is its path, such as
-// "/vigil.v1.Sentinel/Ask". grpc_service.h has the other end.
+// Requests and replies are raw bytes. A method is identified by its path, such as
+// "/vigil.v1.Sentinel/Ask". The server side is in grpc_service.h.
 //
-// Thread-safety: one call at a time; Cancel() from any thread.
-// Lifetime: the connection must outlive it. It must live until `done` is called,
-// which may destroy both.
+// Thread-safety: make one call at a time. Cancel() may be called from any thread.
+// Lifetime: the connection must outlive the UnaryCaller, and the UnaryCaller must live until `done`
+// is called. `done` may destroy both.
 #ifndef VIGIL_REPLICATION_NET_GRPC_UNARY_H_
 #define VIGIL_REPLICATION_NET_GRPC_UNARY_H_
 
@@ -28,12 +28,12 @@
 
 namespace vigil::replication {
 
-// With the suffix "-bin" gRPC accepts any bytes.
+// The header that carries the session token. The suffix "-bin" makes gRPC allow arbitrary bytes.
 inline constexpr char kPassHeader[] = "vigil-pass-bin";
-// Marks the errors of a method. They have the same codes as those of gRPC itself,
-// after which the outcome is unknown.
+// A trailer that marks an error as returned by the method. gRPC's own errors use the same codes,
+// but leave the outcome of the call unknown.
 inline constexpr char kAnsweredTrailer[] = "vigil-answered-bin";
-// The name of an error's Reason, if it has one.
+// A trailer that carries the name of an error's Reason, if the error has one.
 inline constexpr char kReasonTrailer[] = "vigil-reason-bin";
 
 grpc::ByteBuffer ToBuffer(const std::string& bytes);
@@ -48,12 +48,12 @@ absl::StatusOr<Message> ParseAs(const absl::StatusOr<std::string>& bytes) {
 }
 
 struct UnaryResult {
-  // An error says which side refused (FailureInWords).
+  // The reply, or an error as described by FailureInWords (grpc_credentials.h).
   absl::StatusOr<std::string> reply;
-  // The same error in the peer's own words, if the peer has decided it.
+  // The peer's original error if the peer rejected the request, and otherwise OK.
   absl::Status refusal = {};
-  bool sent = false;       // the method may have got the request
-  bool cancelled = false;  // by the caller
+  bool sent = false;       // True if the request may have reached the method.
+  bool cancelled = false;  // True if the caller cancelled the call.
 };
 
 class UnaryCaller {
@@ -67,11 +67,12 @@ class UnaryCaller {
   // the deadline or Cancel(). REQUIRES: the connection has a channel.
   void Call(const std::string& path, const std::string& request, const std::string& pass,
             std::function<void(UnaryResult)> done);
-  // Also cancels all later calls. Does not block.
+  // Cancels the current call and all later calls. Does not block.
   void Cancel();
   bool cancelled() const;
   MonoTime deadline() const { return deadline_; }
-  // What GrpcConnection::SwitchKindAfter has said of the latest call.
+  // True if the latest call's failure caused a switch between TLS and plaintext (see
+  // GrpcConnection::SwitchKindAfter).
   bool switched_kind() const { return switched_kind_; }
 
  private:
@@ -82,7 +83,7 @@ class UnaryCaller {
   const MonoTime deadline_;
   mutable Mutex mu_;
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
-  // The rest is of the latest call.
+  // The remaining members describe the latest call.
   std::optional<grpc::ClientContext> context_ ABSL_GUARDED_BY(mu_);
   std::unique_ptr<grpc::ClientAsyncResponseReader<grpc::ByteBuffer>> rpc_;
   grpc::ByteBuffer reply_;
@@ -92,7 +93,7 @@ class UnaryCaller {
   GrpcEvent finished_{[this](bool) { std::exchange(done_, nullptr)(TakeResult()); }};
 };
 
-// Sends the pass along with a call (grpc_authentication.h).
+// Attaches a session token to a call (grpc_authentication.h).
 void ShowPass(const std::string& pass, grpc::ClientContext& context);
 
 }  // namespace vigil::replication

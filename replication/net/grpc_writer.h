@@ -2,18 +2,17 @@
 //
 //   Put, Send ─▶ queue ─▶ gRPC, one message after the other
 //
-// A thread that finds no write under way begins one itself, because waking the
-// thread that polls takes longer than writing does. When a write has ended, the
-// thread that polls begins the next one.
+// If no write is in flight, the sending thread starts the write itself, because waking the polling
+// thread takes longer than writing. When a write completes, the polling thread starts the next one.
 //
 // Thread-safety: thread-safe.
-// Lifetime: the stream and the writer must live until Finish() has called back,
-// and the writer until no thread is in Send().
+// Lifetime: the stream and the writer must live until Finish() has called back. The writer must
+// also live until no thread is in Send().
 #ifndef VIGIL_REPLICATION_NET_GRPC_WRITER_H_
 #define VIGIL_REPLICATION_NET_GRPC_WRITER_H_
 
 #include <grpcpp/grpcpp.h>
-// How gRPC reads and writes protobuf's messages. Newer versions have moved it.
+// This header lets gRPC serialize protobuf messages. Newer gRPC versions have moved it.
 #if __has_include(<grpcpp/impl/proto_utils.h>)
 #include <grpcpp/impl/proto_utils.h>
 #else
@@ -35,7 +34,7 @@ class GrpcWriter {
  public:
   explicit GrpcWriter(GrpcLoop& loop) : loop_(loop) {}
 
-  // Messages wait until this is called.
+  // Starts writing to `rpc`. Until this is called, messages stay in the queue.
   void Open(Rpc& rpc) {
     bool begins = false;
     {
@@ -47,13 +46,13 @@ class GrpcWriter {
     if (begins) Write();
   }
 
-  // Adds a message to the queue, and never waits. False: the stream is closed.
+  // Queues a message without blocking. Returns false if the stream is closed.
   bool Put(Out message, grpc::WriteOptions options = {}) {
     return Add(std::move(message), options, /*waits=*/false);
   }
 
-  // The same, but waits until HasRoom(). The thread that polls does not wait,
-  // because it has to make the room.
+  // Like Put(), but blocks until HasRoom(). The polling thread never blocks here, because it is the
+  // thread that drains the queue.
   bool Send(Out message, grpc::WriteOptions options = {}) {
     return Add(std::move(message), options, /*waits=*/!loop_.IsPolling());
   }
@@ -63,7 +62,7 @@ class GrpcWriter {
     return !IsFull();
   }
 
-  // Drops what waits, and refuses more. Idempotent.
+  // Drops the queued messages, and rejects further ones. Idempotent.
   void Close() {
     MutexLock lock(mu_);
     closed_ = true;
@@ -71,8 +70,9 @@ class GrpcWriter {
     changed_.NotifyAll();
   }
 
-  // Refuses more, and calls `then` when all messages are on their way, perhaps
-  // before this returns. REQUIRES: the caller is a thread of the loop.
+  // Rejects further messages, and calls `then` when all queued messages have been written. `then`
+  // may run before Finish() returns.
+  // REQUIRES: the caller is a thread of the loop.
   void Finish(std::function<void()> then) {
     {
       MutexLock lock(mu_);
@@ -82,8 +82,8 @@ class GrpcWriter {
     AwaitRoom(1, std::move(then));
   }
 
-  // Calls `then` when fewer than `unsent_max` messages are not on their way yet.
-  // The rest is as for Finish(). One call at a time.
+  // Calls `then` when fewer than `unsent_max` messages are queued, possibly before returning.
+  // REQUIRES: the caller is a thread of the loop, and no earlier `then` is pending.
   void AwaitRoom(size_t unsent_max, std::function<void()> then) {
     {
       MutexLock lock(mu_);
@@ -102,8 +102,8 @@ class GrpcWriter {
     grpc::WriteOptions options;
   };
 
-  // More than one may wait, because a write counts as under way until the thread
-  // that polls has seen its end.
+  // The queue allows several messages, because a written message stays queued until the polling
+  // thread has seen its completion.
   bool IsFull() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     constexpr size_t kQueuedMax = 4;
     return rpc_ == nullptr || queue_.size() >= kQueuedMax;
@@ -122,9 +122,9 @@ class GrpcWriter {
     return true;
   }
 
-  // Returns true if the caller has to begin a write, once it has released the
-  // lock: the thread that polls needs it when the write ends.
-  // Until that write has ended, its message stays and this object lives.
+  // Returns true if the caller must call Write(). The caller must release the lock first, because
+  // the polling thread needs it when the write completes. Until then the message stays queued and
+  // this object stays alive.
   bool TakeTurn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     if (writing_ || queue_.empty() || rpc_ == nullptr) return false;
     writing_ = true;
@@ -157,12 +157,12 @@ class GrpcWriter {
       if (queue_.size() < then_below_) then.swap(then_);
       changed_.NotifyAll();
     }
-    // Without either, another thread may have freed this object by now.
+    // Unless `begins` or `then` is set, another thread may already have freed this object.
     if (begins) Write();
     if (then) then();
   }
 
-  // The first message stands for the write that is under way, or about to begin.
+  // Drops all queued messages, except for one whose write is in flight or about to start.
   void DropWaiting() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     while (queue_.size() > (writing_ ? 1 : 0)) queue_.pop_back();
   }
@@ -173,7 +173,7 @@ class GrpcWriter {
   CondVar changed_;
   Rpc* rpc_ ABSL_GUARDED_BY(mu_) = nullptr;
   std::deque<Waiting> queue_ ABSL_GUARDED_BY(mu_);
-  bool writing_ ABSL_GUARDED_BY(mu_) = false;  // the first of the queue
+  bool writing_ ABSL_GUARDED_BY(mu_) = false;  // True while queue_.front() is being written.
   bool closed_ ABSL_GUARDED_BY(mu_) = false;
   std::function<void()> then_ ABSL_GUARDED_BY(mu_);  // see AwaitRoom
   size_t then_below_ ABSL_GUARDED_BY(mu_) = 0;

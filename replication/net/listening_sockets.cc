@@ -17,10 +17,10 @@ void SetTcpOptions(int descriptor) {
   const auto set = [descriptor](int level, int option, int value) {
     setsockopt(descriptor, level, option, &value, sizeof(value));
   };
-  set(IPPROTO_IPV6, IPV6_V6ONLY, 0);  // "[::]" is every address, of IPv4 too
+  set(IPPROTO_IPV6, IPV6_V6ONLY, 0);  // Make "[::]" accept IPv4 connections too.
   set(IPPROTO_TCP, TCP_NODELAY, 1);
-  // A peer that has vanished without a word would keep its place among the
-  // connections (connection_table.h). It loses it after 20 seconds.
+  // Disconnect an unresponsive peer after 20 seconds. A peer that vanished without closing its
+  // connection would otherwise occupy a slot in the ConnectionTable forever.
   set(SOL_SOCKET, SO_KEEPALIVE, 1);
   set(IPPROTO_TCP, TCP_KEEPIDLE, 10);
   set(IPPROTO_TCP, TCP_KEEPINTVL, 2);
@@ -47,7 +47,8 @@ ListeningSockets::~ListeningSockets() {
 }
 
 void ListeningSockets::Stop() {
-  // First: a socket that nobody listens on may be replaced by another process.
+  // Unlink before shutting down. Once nobody listens, another process may replace the socket file,
+  // and its file must not be removed.
   if (!path_.empty()) unlink(std::exchange(path_, {}).c_str());
   for (const int descriptor : descriptors_) shutdown(descriptor, SHUT_RDWR);
 }
@@ -66,8 +67,8 @@ absl::Status ListeningSockets::OpenTcp(const std::string& address) {
   const std::string port = address.substr(address.rfind(':') + 1);
   auto sockets =
       ListenOnTcp(IsLocalhost(host) ? nullptr : host.c_str(), port, AF_UNSPEC, SetTcpOptions);
-  if (host == "::" && absl::IsNotFound(sockets.status()))
-    return OpenTcp("0.0.0.0:" + port);  // a system without IPv6
+  // Fall back from "::" to IPv4 if the system has no IPv6.
+  if (host == "::" && absl::IsNotFound(sockets.status())) return OpenTcp("0.0.0.0:" + port);
   if (!sockets.ok()) return sockets.status();
   for (Descriptor& socket : *sockets) descriptors_.push_back(socket.Release());
   port_ = BoundPort(descriptors_[0]);

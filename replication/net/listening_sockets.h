@@ -1,8 +1,8 @@
 // ListeningSockets: the sockets on which a node listens; one for each IP address
 // of its host name, or a Unix socket.
 //
-// Thread-safety: descriptors() may be called beside Stop().
-// Lifetime: the destructor stops and closes them.
+// Thread-safety: descriptors() may be called concurrently with Stop().
+// Lifetime: the destructor stops and closes the sockets.
 #ifndef VIGIL_REPLICATION_NET_LISTENING_SOCKETS_H_
 #define VIGIL_REPLICATION_NET_LISTENING_SOCKETS_H_
 
@@ -15,16 +15,17 @@
 
 namespace vigil::replication {
 
-// The kUnavailable of any address that cannot be used.
+// Returns the kUnavailable error for an address on which the node cannot listen.
 absl::Status CannotListen(const std::string& address, const std::string& why);
 
-// Of a connection, or of a listening socket, whose connections inherit them.
+// Sets the TCP options of a connection or a listening socket. Accepted connections inherit the
+// options of their listening socket.
 void SetTcpOptions(int descriptor);
 
 class ListeningSockets {
  public:
-  // `address` is "host:port" or "unix:/path". kUnavailable says why the node
-  // cannot listen there.
+  // Listens on `address`, which is "host:port" or "unix:/path". On failure returns kUnavailable
+  // with the reason.
   static absl::StatusOr<std::unique_ptr<ListeningSockets>> Open(const std::string& address);
   ~ListeningSockets();
   ListeningSockets(const ListeningSockets&) = delete;
@@ -34,12 +35,14 @@ class ListeningSockets {
   // removes the file of a Unix socket. Idempotent.
   void Stop();
 
-  // What they are bound to (dns/address.h). REQUIRES: not stopped.
+  // Returns the endpoints (dns/address.h) to which the sockets are bound.
+  // REQUIRES: Stop() has not been called.
   std::vector<std::string> endpoints() const;
 
-  // They do not block. Never empty.
+  // Returns the sockets, which are non-blocking. There is at least one.
   const std::vector<int>& descriptors() const { return descriptors_; }
-  // The same for all; the system's choice if the address says 0. 0: Unix socket.
+  // Returns the port that all the sockets share, or 0 for a Unix socket. If the address has port 0,
+  // this is the port that the system chose.
   int port() const { return port_; }
 
  private:
@@ -49,7 +52,7 @@ class ListeningSockets {
 
   std::vector<int> descriptors_;
   int port_ = 0;
-  std::string path_;  // of a Unix socket
+  std::string path_;  // The path of the Unix socket, if any.
 };
 
 }  // namespace vigil::replication

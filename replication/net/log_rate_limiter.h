@@ -17,11 +17,11 @@ namespace vigil::replication {
 class LogRateLimiter {
  public:
   static constexpr absl::Duration kQuiet = absl::Minutes(1);
-  // More different lines than the members can cause. When there are so many,
-  // all are forgotten.
+  // When this many distinct lines are remembered, all are forgotten. The members of a group alone
+  // cannot cause this many.
   static constexpr size_t kLinesMax = 100;
 
-  // Whether to log the line. If so, it counts as logged.
+  // Returns true if `line` should be logged now, and in that case records it as logged.
   bool ShouldLog(const std::string& line, MonoTime now) {
     const auto last = logged_at_.find(line);
     if (last != logged_at_.end() && now - last->second < kQuiet) return false;

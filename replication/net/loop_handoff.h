@@ -1,12 +1,11 @@
-// LoopHandoff: lets one thread at a time work, and another one take over when
-// that one is held up.
+// LoopHandoff: lets one thread (the holder) run an event loop, and lets a watchdog thread replace
+// the holder if it blocks.
 //
-//   holder:   Begin ─ a piece of work ─ End ─ Begin ─ ...
+//   holder:   Begin ─ a task ─ End ─ Begin ─ ...
 //   watchdog: TakeIfStuck ─ a pause ─ TakeIfStuck ─ ...
 //
-// The holder pays two atomic operations for a piece of work, and wakes nobody.
-// (Go's scheduler finds threads that are blocked in a system call in the same
-// way: sysmon in runtime/proc.go.)
+// Each task costs the holder two atomic operations and no wake-ups. Go's scheduler detects threads
+// that are blocked in a system call in the same way (sysmon in runtime/proc.go).
 //
 // Thread-safety: thread-safe. One thread at a time is the watchdog.
 #ifndef VIGIL_REPLICATION_NET_LOOP_HANDOFF_H_
@@ -25,14 +24,15 @@ class LoopHandoff {
   static constexpr absl::Duration kPauseMin = absl::Milliseconds(10);
   static constexpr absl::Duration kPauseMax = absl::Milliseconds(320);
 
-  // The holder begins a piece of work. Returns the number of that piece.
+  // Called by the holder before a task. Returns the task's number, for End().
   uint64_t Begin() { return ++state_; }
 
-  // The work is done. False: another thread has taken over meanwhile.
+  // Called by the holder after a task. Returns false if another thread has become the holder
+  // meanwhile.
   bool End(uint64_t work) { return state_.compare_exchange_strong(work, work + 1); }
 
-  // Takes over if the holder is still busy with the piece of work of which
-  // the last call left the number in `seen`.
+  // Makes the caller the holder and returns true if the same task is running as at the previous
+  // call. `seen` carries the observed state from one call to the next.
   bool TakeIfStuck(uint64_t& seen) {
     const uint64_t now = state_;
     const bool stuck = IsWorking(now) && now == seen;
@@ -42,9 +42,9 @@ class LoopHandoff {
 
   bool HasWorkedSince(uint64_t seen) const { return state_ != seen; }
 
-  // The watchdog's next pause, from what it has seen before and after `pause`.
-  // A look costs an idle node about as much as a piece of work, so it looks once
-  // for several of them. Infinite: until the holder begins the next one.
+  // Returns the watchdog's next pause, given the states that it saw before and after the last
+  // `pause`. On an idle node a check costs about as much as a task, so the watchdog aims for one
+  // check per several tasks. An infinite result means to sleep until the next task begins.
   static absl::Duration NextPause(absl::Duration pause, uint64_t before, uint64_t seen) {
     constexpr uint64_t kPiecesPerLook = 8;
     if (IsWorking(seen)) return kPauseMin;
@@ -56,7 +56,7 @@ class LoopHandoff {
  private:
   static bool IsWorking(uint64_t state) { return state % 2 == 1; }
 
-  std::atomic<uint64_t> state_{0};  // odd: the holder is working
+  std::atomic<uint64_t> state_{0};  // Odd while the holder is running a task.
 };
 
 }  // namespace vigil::replication

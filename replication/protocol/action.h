@@ -1,11 +1,12 @@
-// Events tell the replication core what has happened; actions tell the shell
-// what to do. Both are plain values, so a core's whole life can be recorded and
-// replayed.
+// The inputs and outputs of ReplicationCore. Events report to the core what has happened. Actions
+// are the core's instructions to the shell, which is the code that does the I/O (replicator.h).
+// Both are plain values, so a core's whole run can be recorded and replayed.
 //
-// Actions are executed in order. Persist, SyncLog and CommitStaging are barriers: the
-// actions after them are executed only when they are on disk. If such a write
-// fails, the core already holds a state that the disk does not have, so it is
-// always told StorageFailed.
+// Actions are executed in order. Persist, SyncLog and CommitStaging are barriers: later actions run
+// only after the barrier's write is on disk. If that write fails, the core already has a state that
+// the disk lacks, so the core always receives StorageFailed.
+//
+// "The gate" is the engine's write gate. Writers can append to the log only while the gate is open.
 #ifndef VIGIL_REPLICATION_PROTOCOL_ACTION_H_
 #define VIGIL_REPLICATION_PROTOCOL_ACTION_H_
 
@@ -30,7 +31,8 @@ namespace vigil::replication {
 // A stream to or from another member. The shell numbers inbound streams, the
 // core outbound ones (kOutboundLink).
 using LinkId = uint64_t;
-// Set in the core's numbers, so that they never equal the shell's.
+// This bit is set in the IDs that the core assigns, so that they never collide with the shell's
+// IDs.
 inline constexpr LinkId kOutboundLink = LinkId{1} << 63;
 
 // Identifies the caller who waits for an answer.
@@ -38,13 +40,14 @@ using Token = uint64_t;
 
 // --- Events
 
-// The engine's watermarks. Comes before any other event if they have moved.
+// Reports how far the engine's log has been appended, written and synced. If these indexes have
+// moved, this event is delivered before any other.
 struct LogProgressed {
   uint64_t last = 0;
-  uint64_t held = 0;  // handed to the operating system
+  uint64_t held = 0;  // The last index handed to the operating system.
   uint64_t durable = 0;
-  uint64_t bytes = 0;  // appended by writers, up to `last` or before
-  // The data of this log are on disk only (Engine::loading).
+  uint64_t bytes = 0;  // The bytes appended by writers. Never includes records after `last`.
+  // True while the data are only on disk and not in memory (Engine::loading).
   bool loading = false;
 };
 // The outcome of a CloseGate action: no writer's record follows `last`.
@@ -53,12 +56,12 @@ struct GateClosed {
 };
 struct StorageFailed {};
 struct Ticked {
-  // The node itself was stalled since the last tick. It could not read messages
-  // then, so a silent peer need not be dead.
+  // True if this node itself has stalled since the last tick. It could not read messages during
+  // that time, so a silent peer may still be alive.
   bool stalled = false;
 };
 
-// As Replicator::SetOptions.
+// Delivers the options passed to Replicator::SetOptions.
 struct OptionsChanged {
   Options options;
 };
@@ -85,40 +88,40 @@ struct ReplicationBegun {
   uint64_t last = 0;
 };
 
-// A reader on this node wants data with every acknowledged write. Answered when
-// this node's log has them. If the master changes, the next one is asked, until
-// the deadline.
+// A reader on this node needs to see every acknowledged write. The core answers once this node's
+// log has all of them. If the master changes, the core asks the next master, until the deadline.
 struct ReadAsked {
   Token token;
   MonoTime deadline;
 };
-// The reader has read in `epoch`, and saw records up to `index` at most.
-// Answered when they are committed in that epoch.
+// A reader has read in `epoch`, and may have seen records up to `index`. The core answers once
+// these records are committed in that epoch.
 struct CommitAsked {
   Token token;
   Epoch epoch;
   uint64_t index = 0;
   MonoTime deadline;
 };
-// A reader wants data with at least this record. Answered when the log has it.
+// A reader needs to see a particular record. The core answers once the log contains the record.
 struct RecordAsked {
   Token token;
-  Epoch epoch;  // that wrote it
+  Epoch epoch;  // The epoch in which the record was written.
   uint64_t index = 0;
   MonoTime deadline;
 };
-// A caller asks for a change of members. Answered when it is committed, or at
-// the deadline.
+// A caller requests a membership change. The core answers when the change is committed, or at the
+// deadline.
 struct ChangeAsked {
   Token token;
   ChangeRequest request;
   MonoTime deadline;
 };
-// A caller asks for a comparison of all copies.
+// A caller requests a consistency check, which compares the data of all nodes.
 struct CheckAsked {
   Token token;
 };
-// The engine has ended a DigestRequest, or has applied a verdict.
+// DigestTaken: the engine has finished a DigestRequest.
+// VerdictApplied: the engine has applied a record with the result of a consistency check.
 struct DigestTaken {
   engine::TakenDigest taken;
 };
@@ -133,14 +136,12 @@ struct ReadGivenUp {
 struct MessageReceived {
   LinkId link = 0;
   Message message;
-  // With a Hello only: this node's log holds every record from this index on.
-  // It should be the index after the common position. UINT64_MAX: none is
-  // known.
+  // Only for a Hello: this node's log has every record from this index on. The shell probes the
+  // index after the last record that both nodes share. UINT64_MAX if that record is not available.
   uint64_t log_holds_from = UINT64_MAX;
-  // With a Hello only: the log holds the records that follow the replica's
-  // staged log.
+  // Only for a Hello: true if this node's log has the records needed to resume Hello::staged.
   bool log_follows_staged = false;
-  // With Records only: the configurations among them.
+  // Only for Records: the configurations contained in the records.
   std::vector<ConfigurationLog::Entry> configurations = {};
 };
 // The outcome of an AppendConfiguration action.
@@ -151,15 +152,14 @@ struct LinkClosed {
   LinkId link = 0;
   std::string why;
 };
-// The outcome of a BeginRewind action: the keys that the tail touched, in
-// pieces.
+// The outcome of a BeginRewind action: the keys that the records to be undone have changed, in
+// batches.
 struct TailRead {
   LinkId link = 0;
   std::vector<std::string> keys;
 };
-// An Apply, KeepDropped, Begin... or Stage... action of this link failed.
-// Nothing of it was applied, and the later actions of its step were not
-// executed.
+// An Apply, KeepDropped, Begin... or Stage... action for this link has failed. The action had no
+// effect, and the remaining actions of the same step were skipped.
 struct ApplyFailed {
   LinkId link = 0;
   std::string why;
@@ -176,14 +176,14 @@ using Event = std::variant<LogProgressed, GateClosed, StorageFailed, Ticked, Opt
 struct Persist {
   MemberState state;
 };
-struct CloseGate {};  // answered by GateClosed before any other event
-struct OpenGate {     // appends these records first
+struct CloseGate {};  // Stops writes. The next event is GateClosed.
+struct OpenGate {     // Appends the records below, then admits writes.
   std::string epoch_record;
-  std::string configuration_record;  // empty: none
+  std::string configuration_record;  // Empty if no configuration needs to be recorded.
 };
-struct ReopenGate {};  // in the same epoch
-// Has the replicas sent the whole log now, and sync it. Answered by
-// ReplicationBegun before any other event.
+struct ReopenGate {};  // Admits writes again, in the same epoch.
+// Sends the whole log to the replicas now, and asks them to sync it. The next event is
+// ReplicationBegun.
 struct ReplicateDurably {};
 
 // Appends a configuration while the gate is open for writers. Answered by
@@ -192,7 +192,7 @@ struct AppendConfiguration {
   std::string record;
 };
 
-// Has all nodes take a digest. Answered by DigestTaken.
+// Makes all nodes compute a digest of their data. This node's result arrives as DigestTaken.
 struct TakeDigest {
   engine::DigestRequest request;
 };
@@ -209,20 +209,21 @@ struct CloseLink {
   LinkId link = 0;
   std::string why;
 };
-// Answers a Hello and, after a Welcome, feeds the link until it is closed. For
-// a full sync the feeder sets `from` to the index where its snapshot began.
+// Answers a Hello. If the answer is a Welcome, streams data on the link until the link is closed.
+// For a full sync, the Feeder sets Welcome::from to the index at which its snapshot began.
 struct Feed {
-  // When the sender holds a record, for Records::held. A replica tells nothing.
+  // Selects which index the sender reports in Records::held. A relaying replica reports none.
   enum class Holding { kUntold, kPersisted, kSynced };
 
   LinkId link = 0;
   std::variant<Welcome, Refused> answer;
   StagedSync staged;   // where a resumed full sync continues
-  uint64_t nonce = 0;  // the Hello's
+  uint64_t nonce = 0;  // Copied from Hello::nonce.
   Holding holding = Holding::kUntold;
   size_t window_bytes = SendWindow::kBytesMax;
 };
-// Keys that the replica on this link asks for. Its feeder answers.
+// Passes the keys that a rewinding replica has requested to the link's Feeder, which sends their
+// entries.
 struct FeedKeys {
   LinkId link = 0;
   RewindKeys keys;
@@ -231,25 +232,25 @@ struct SendAck {
   LinkId link = 0;
   ReplicaAck ack;
 };
-// The feeders send the number of this ReadIndex round (read_index.h), at once
-// if it is not 0. Rounds belong to one epoch; 0 begins a new one.
+// Sends the number of a new ReadIndex round (read_index.h) to the replicas immediately. Rounds are
+// numbered per epoch. Round 0 only resets the number for a new epoch.
 struct AskRound {
   uint64_t round = 0;
 };
-// The replica's reads up to the number `read` must see the log up to `index`.
+// Sends a read index to a replica: its reads numbered up to `read` must see the log up to `index`.
 struct TellRead {
   LinkId link = 0;
   uint64_t read = 0;
   uint64_t index = 0;
 };
-// Asks for the log to be synced up to `index` soon. LogProgressed tells when it
-// is.
+// Asks for the log to be synced up to `index` soon. LogProgressed reports the completion.
 struct RequestSync {
   uint64_t index = 0;
 };
 // Syncs the whole log.
 struct SyncLog {};
-// Unlike an acknowledgement, it is never left out.
+// Sends a message to the master. Unlike an acknowledgement, it is never superseded by a later
+// message.
 struct SendToMaster {
   LinkId link = 0;
   Message message;  // RewindKeys or DigestReport
@@ -267,7 +268,7 @@ struct KeepDropped {
   uint64_t after = 0;
   History history;
 };
-// Answered by TailRead.
+// Starts undoing the records after the index `common`. The outcome is a TailRead event.
 struct BeginRewind {
   LinkId link = 0;
   uint64_t common = 0;
@@ -275,34 +276,34 @@ struct BeginRewind {
 struct BeginStaging {
   LinkId link = 0;
   uint64_t begin_index = 0;
-  uint64_t keys_estimate = 0;  // entries to come; 0: unknown
+  uint64_t keys_estimate = 0;  // The expected number of entries, or 0 if unknown.
   uint64_t hash_seed = 0;      // Welcome::hash_seed
-  bool repairs = false;        // the present data are damaged
+  bool repairs = false;        // True if the full sync replaces corrupt data.
 };
 struct StageEntries {
   LinkId link = 0;
   std::string records;
-  uint64_t floor = 0;  // as in Entries
+  uint64_t floor = 0;  // See Entries::floor.
 };
 struct StageLog {
   LinkId link = 0;
   std::string records;
 };
-// Switches to the staged data set. The same write persists the state and the
-// list of dropped records: a barrier, too.
+// Switches to the staged data set. The same atomic write persists `state` and the list of dropped
+// records.
 struct CommitStaging {
   LinkId link = 0;
   MemberState state;
 };
 struct DropStaging {};
-// A record of the current epoch is committed, so dropped records can no longer
-// come back, and the application can be told. Records that `history` contains
-// did come back, through another member, and are not reported.
+// Reports the dropped records to the application. The core issues this action once the current
+// epoch has committed a record, because dropped records can then no longer come back. Records that
+// `history` contains did come back through another member, and are not reported.
 struct SettleDropped {
   History history;
 };
 
-// Answers carry the member's view at the moment when they are executed.
+// The shell adds the member's current MemberView to each of the next three answers.
 struct AnswerFence {
   Token token;
   bool promised = false;
@@ -319,22 +320,22 @@ struct AnswerReplicaOf {
 
 enum class ReadOutcome {
   kConfirmed,
-  kLate,      // not confirmed by the deadline, to within a tick
-  kNoMaster,  // likewise, and there was no master to ask
-  kIsolated,  // this node is master, and too few members are in reach
+  kLate,      // The read was still waiting at its deadline.
+  kNoMaster,  // The deadline passed while there was no master to ask.
+  kIsolated,  // This node is master, but cannot reach a quorum.
   kChanged,   // CommitAsked: the epoch or the stream ended; read again
   kLost,      // RecordAsked: the group does not have the record
-  kBusy,      // too many questions wait; this one was refused
+  kBusy,      // The request was rejected because too many requests are queued.
 };
 struct AnswerRead {
   Token token;
   ReadOutcome outcome = ReadOutcome::kConfirmed;
-  Epoch epoch;     // ReadAsked: the epoch that confirmed it
-  MonoTime asked;  // ReadAsked: when it was asked
+  Epoch epoch;     // For ReadAsked: the epoch of the master that gave the read index.
+  MonoTime asked;  // For ReadAsked: when the core received the request.
 };
 
-// kDeadlineExceeded: the outcome is unknown. Any other error: nothing was
-// changed.
+// Answers ChangeAsked. After kDeadlineExceeded the outcome is unknown. After any other error
+// nothing was changed.
 struct AnswerChange {
   Token token;
   absl::Status status;
@@ -345,11 +346,11 @@ struct AnswerCheck {
   absl::StatusOr<CheckReport> report;
 };
 
-// Something worth a line in the log.
+// Writes a message to the logger.
 struct Report {
   bool warning = false;
-  bool about_role = false;  // says why the role or the master changed
-  bool step = false;        // of a change that another line sums up: for debugging
+  bool about_role = false;  // True if the message explains a change of role or master.
+  bool step = false;        // True for an intermediate step, which is logged at debug level.
   std::string line;
 };
 

@@ -29,7 +29,7 @@ absl::Status NotFound(const std::string& name) {
   return absl::NotFoundError(absl::StrCat("there is no member and no read replica '", name, "'"));
 }
 
-// The replica of this name that is not a member.
+// Returns the replica called `name` that is not yet a member.
 absl::StatusOr<Member> Newcomer(const std::string& name, const Configuration& from,
                                 const Members& replicas) {
   const Member* found = nullptr;
@@ -48,7 +48,8 @@ absl::StatusOr<Member> Newcomer(const std::string& name, const Configuration& fr
                    "' that is not a member follows the master: it has to join the group first"));
 }
 
-// `newcomer`, if any, gets a vote and is no longer a read replica.
+// Returns the joint change from `from` to `members`. `newcomer`, if set, becomes a voter and stops
+// being a read replica.
 absl::StatusOr<ConfigurationChange> Joint(const Configuration& from, Members members,
                                           std::optional<Member> newcomer) {
   if (members.size() > kMembersMax) {
@@ -80,8 +81,8 @@ absl::StatusOr<ConfigurationChange> AddMember(const std::string& name, const Con
   return Joint(from, std::move(members), *std::move(newcomer));
 }
 
-// Read replicas have no vote, so they change in one step. `newcomer` takes the
-// place of the read replica `name`, if there is one.
+// Returns the change that adds `newcomer` as a read replica, in place of the read replica `name` if
+// there is one. No joint configuration is needed, because read replicas have no vote.
 absl::StatusOr<ConfigurationChange> WithReader(const Configuration& from, const std::string& name,
                                                Member newcomer) {
   if (Names(from.readers, newcomer.id)) {
@@ -92,7 +93,7 @@ absl::StatusOr<ConfigurationChange> WithReader(const Configuration& from, const 
   ++change.target.version;
   Members& readers = change.target.readers;
   Erase(readers, name);
-  Erase(readers, newcomer.name);  // a node that lost its identity
+  Erase(readers, newcomer.name);  // Drop the old entry of a node that lost its identity.
   if (static_cast<int>(readers.size()) >= kReadersMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("the group has ", kReadersMax, " read replicas, which is the limit"));
@@ -124,7 +125,8 @@ absl::StatusOr<ConfigurationChange> Remove(const std::string& name, const Config
 absl::StatusOr<ConfigurationChange> ReplaceReader(const std::string& name, const std::string& by,
                                                   const Configuration& from,
                                                   const Members& replicas) {
-  // The old one may still run, under the same name.
+  // Prefer nodes that are not read replicas yet, because the replaced node may still be running
+  // under the same name.
   Members others = replicas;
   std::erase_if(others, [&](const Member& m) { return Names(from.readers, m.id); });
   absl::StatusOr<Member> newcomer = Newcomer(by, from, HasName(others, by) ? others : replicas);
@@ -152,7 +154,8 @@ absl::StatusOr<ConfigurationChange> Replace(const std::string& name, const std::
   return Joint(from, std::move(members), *std::move(newcomer));
 }
 
-// The identities stay, and so do all quorums: one record is enough.
+// Changes a node's address. No joint configuration is needed, because the identities and therefore
+// the quorums stay the same.
 absl::StatusOr<ConfigurationChange> Move(const std::string& name, const std::string& address,
                                          const Configuration& from) {
   ConfigurationChange change{.target = from, .newcomer = {}};
@@ -173,7 +176,7 @@ absl::StatusOr<ConfigurationChange> Move(const std::string& name, const std::str
   return NotFound(name);
 }
 
-// The members stay, and so does the version.
+// Changes the eviction settings of the policy. The version stays the same, because the members do.
 ConfigurationChange Retain(const ChangeRequest& request, Configuration next) {
   Policy& policy = *next.policy;
   policy.max_memory = request.max_memory.value_or(policy.max_memory);
@@ -181,7 +184,7 @@ ConfigurationChange Retain(const ChangeRequest& request, Configuration next) {
   return {.target = std::move(next), .newcomer = {}};
 }
 
-// As MustBeInformed, for the nodes that were opened with `list`.
+// Like MustBeInformed, but considers only the nodes that were opened with the member list `list`.
 const Member* MustBeInformedOf(const Configuration& list, const Configuration& joint,
                                const std::vector<Follower>& informed) {
   const Member* absent = nullptr;
@@ -193,7 +196,9 @@ const Member* MustBeInformedOf(const Configuration& list, const Configuration& j
     if (node == informed.end()) {
       absent = &member;
     } else if (node->address == listed->address) {
-      // That election needs the word of all.
+      // If one listed node was opened with a different member list, no member needs to be awaited.
+      // Restarted nodes can hold an election based on `list` only if all of them were opened with
+      // it.
       if (!SameMembers(list, {.members = node->opened.listed})) return nullptr;
       ++vouching;
     }

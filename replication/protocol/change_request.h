@@ -1,5 +1,5 @@
-// ChangeRequest: a request to add, remove, replace or move a member or a read
-// replica, and the pure decision which configuration it leads to.
+// ChangeRequest: a request to add, remove, replace or move a member or a read replica. The pure
+// function Decide computes the resulting configuration.
 #ifndef VIGIL_REPLICATION_PROTOCOL_CHANGE_REQUEST_H_
 #define VIGIL_REPLICATION_PROTOCOL_CHANGE_REQUEST_H_
 
@@ -18,10 +18,10 @@ struct ChangeRequest {
     kAddMember,      // adds `name`, which follows the master, as a voter
     kAddReader,      // adds `name`, which follows the master, as a read replica
     kRemove,         // removes `name`, a member or a read replica
-    kReplace,        // `newcomer` takes the place of `name`, and may have its name
+    kReplace,        // replaces `name` with `newcomer`; the two names may be equal
     kMove,           // `name`, a member or a read replica, gets `address`
-    kRetain,         // the policy gets `max_memory` and `spared`, where they are set
-    kFinishUpgrade,  // ends the rollback windows; not for Decide
+    kRetain,         // changes the group's eviction settings to `max_memory` and `spared`, if set
+    kFinishUpgrade,  // raises the group's protocol now; Decide does not accept this kind
   };
   Kind kind = Kind::kAddMember;
   std::string name;
@@ -31,21 +31,23 @@ struct ChangeRequest {
   std::optional<Retention> spared = {};
 };
 
-// A node that follows a master, member or not, as it introduced itself.
+// A node that follows a master, as described by its Hello. It need not be a member.
 struct Follower : Member {
   OpenedWith opened = {};
-  uint32_t protocol = kProtocol;  // the newest that it knows
-  MonoTime rollback_until = {};   // see Options
+  uint32_t protocol = kProtocol;  // The newest protocol that the node supports.
+  MonoTime rollback_until = {};   // See Options::rollback_until.
 };
 
 struct ConfigurationChange {
-  Configuration target;  // joint if the voters change
-  // The node that must have caught up before the change begins; zero: none.
+  Configuration target;  // A joint configuration if the voters change.
+  // The joining node, which must catch up before the change begins. Zero if there is none.
   NodeId newcomer;
 };
 
-// `replicas` are the nodes that follow the master now. REQUIRES: `from` is a
-// master's, and not joint.
+// Returns the change that applies `request` to `from`. `replicas` are the nodes that follow the
+// master now.
+// REQUIRES: `from` is the master's configuration, and is not joint.
+// Errors:
 //   kInvalidArgument     too many members, or none would be left
 //   kAlreadyExists       the node has this role already; the address is taken
 //   kNotFound            no member or read replica has this name
@@ -53,19 +55,20 @@ struct ConfigurationChange {
 absl::StatusOr<ConfigurationChange> Decide(const ChangeRequest& request, const Configuration& from,
                                            const std::vector<Member>& replicas);
 
-// A member that has to learn of the change `joint` before it is complete; nullptr: it is
-// enough that the nodes `informed` know of it.
+// Returns a member that must still receive the configuration `joint` before the change may
+// complete, or nullptr if it is enough that the nodes in `informed` have received it.
 //
-// Nodes without a directory that restart with a list of members vouch for that list, and
-// elect any one of it that has data. If that one has missed the change, the group's writes
-// are lost. So either nobody misses it, or those restarts must also take the majority
-// of the new members, after which nothing is promised.
+// Nodes without a directory trust the member list in their options after a restart, and elect any
+// listed member that still has data. If that member missed the change, the group's later writes are
+// lost. So the change is safe in only two cases. Either no listed member misses it, or such an
+// election would need so many restarts that the new members lose their majority. In the second case
+// durability is not promised anyway.
 const Member* MustBeInformed(const Configuration& joint, const std::vector<Follower>& informed);
 
-// The configuration to append when `joint` is committed.
+// Returns the configuration to append once `joint` is committed.
 Configuration FinalOf(const Configuration& joint);
 
-// "add member 'd'"
+// Describes the request, for example "add member 'd'".
 std::string ToString(const ChangeRequest& request);
 
 }  // namespace vigil::replication

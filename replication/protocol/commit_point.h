@@ -10,28 +10,32 @@
 
 namespace vigil::replication {
 
-// All indexes are in the master's log. Acknowledgements of older epochs do not
-// count. Invariant: durable <= index; held_by falls from left to right.
+// All indexes refer to the master's log. A node "holds" a record once it has handed the record to
+// the operating system. Acknowledgements from older epochs do not count.
+// Invariants: durable <= index, and held_by is in descending order.
 struct CommitPoint {
-  Epoch epoch;           // that this node is master of; {}: none
-  uint64_t index = 0;    // held by C members; 0: no record of this epoch is
-  uint64_t durable = 0;  // synced by C members; 0: likewise
-  int replicas = 0;      // members other than the master
-  // held_by[n - 1]: the index that n of these replicas hold.
+  Epoch epoch;         // The epoch in which this node is master, or {} if it is not master.
+  uint64_t index = 0;  // The last index that a quorum holds, or 0 if that is before this epoch.
+  // The last index that a quorum has synced, or 0 if that is before this epoch.
+  uint64_t durable = 0;
+  int replicas = 0;  // The number of members other than the master.
+  // held_by[n - 1] is the highest index that at least n voting replicas hold.
   std::array<uint64_t, kMembersMax - 1> held_by{};
 
   friend bool operator==(const CommitPoint&, const CommitPoint&) = default;
 };
 
-// How far a replica has come in the log of its master.
+// A replica's progress in its master's log.
 struct FollowedLog {
-  Epoch epoch;  // of that master; {}: this node has no stream, or is in a resync
+  Epoch epoch;  // The master's epoch, or {} if this node has no stream or is resyncing.
   uint64_t last = 0;
   uint64_t commit = 0;
-  // What this node and the master hold is committed (protocol.md, "Acknowledgement").
+  // True if this node and the master together form a quorum, so that any record that both hold is
+  // committed (protocol.md, "Acknowledgement").
   bool completes_quorum = false;
 
-  // False: not known from this alone.
+  // True if the log certainly has `record`. False is inconclusive, because only the current epoch
+  // is considered.
   bool Has(const Position& record) const {
     return epoch && epoch == record.epoch && record.index <= last;
   }
@@ -40,10 +44,10 @@ struct FollowedLog {
   }
 };
 
-// How far an epoch had come when this node ceased to be its master.
+// The replication progress of an epoch at the time when this node stopped being its master.
 struct EndedEpoch {
   CommitPoint group;
-  uint64_t durable = 0;  // synced by this node
+  uint64_t durable = 0;  // The last index that this node had synced.
 };
 
 }  // namespace vigil::replication

@@ -12,7 +12,7 @@ namespace {
 
 using Members = std::vector<Member>;
 
-// In the text, for the member of a private store.
+// The encoding of an empty address. The single member of a private store has no address.
 constexpr char kNoAddress[] = "-";
 
 int CommitQuorum(const Members& members) { return static_cast<int>(members.size()) / 2 + 1; }
@@ -210,7 +210,8 @@ absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes) {
       return absl::DataLossError("configuration: unknown line");
     }
   }
-  // A node that joins a group does not know its members yet.
+  // Reject a configuration without members, unless it has version 0. A joining node stores such a
+  // configuration until it learns the members.
   if (configuration.members.empty() && (configuration.version > 0 || bytes.empty())) {
     return absl::DataLossError("configuration: no members");
   }

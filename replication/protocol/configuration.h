@@ -31,32 +31,33 @@
 
 namespace vigil::replication {
 
-// A larger group has slower quorums, and gains nothing against faults that
-// really happen.
+// The maximum number of voters. A larger group would have slower quorums, and no better protection
+// against realistic faults.
 inline constexpr int kMembersMax = 7;
-// Each read replica costs its master a stream.
+// The maximum number of read replicas, each of which costs its master a stream.
 inline constexpr int kReadersMax = 32;
 
 struct Member {
   std::string name;
   std::string address;
-  NodeId id;  // zero until recorded
+  NodeId id;  // Zero until the configuration is recorded in the log.
   friend bool operator==(const Member&, const Member&) = default;
 };
 
 struct Configuration {
-  uint64_t version = 0;         // 0: from the options, not yet recorded
-  std::vector<Member> members;  // the voters; during a change: the new ones
-  // During a change: the old voters, who still vote. Else empty.
+  uint64_t version = 0;         // 0 if taken from the options and not yet recorded in the log.
+  std::vector<Member> members;  // The voters. During a change, the new voters.
+  // During a change, the old voters, who still vote. Otherwise empty.
   std::vector<Member> before = {};
   std::vector<Member> readers = {};  // read replicas: they never vote
-  // The epoch of the last forced recovery; {}: there was none.
+  // The last epoch in which the voters were replaced without a majority (a recovery), or {}.
   Epoch recovery = {};
-  // The newest protocol that the group may use: all nodes know it.
+  // The newest protocol that the group may use. All nodes support it.
   uint32_t protocol = kProtocol;
-  // nullopt: it is not recorded yet. The next promotion records it.
+  // Unset if no policy has been recorded yet. The next promotion then records one.
   std::optional<Policy> policy = {};
-  bool taken_over = false;  // `recovery` was a takeover
+  // True if in that recovery a single member continued alone (a takeover).
+  bool taken_over = false;
 
   bool Is(Mode mode) const { return policy && policy->mode == mode; }
   bool joint() const { return !before.empty(); }
@@ -67,42 +68,43 @@ struct Configuration {
   // Finds a voter. If an old and a new voter have the same name, finds the new
   // one.
   const Member* Find(std::string_view name) const;
-  const Member* Find(NodeId id) const;  // nullptr for zero
+  const Member* Find(NodeId id) const;  // Returns nullptr if `id` is zero.
   bool IsReader(NodeId id) const;
   // Whether the node is a voter or a read replica.
   bool Names(NodeId id) const { return Find(id) != nullptr || IsReader(id); }
-  // All voters, each once.
+  // Returns the old and the new voters, without duplicates.
   std::vector<Member> voters() const;
   // All voters and the read replicas.
   std::vector<Member> everybody() const;
 
   using Test = absl::FunctionRef<bool(const Member&)>;
-  // Whether the members that pass the test are a quorum; during a change, of
-  // both lists. An empty configuration has no quorum.
+  // True if the members for which `has` is true form a quorum. During a change they must form a
+  // quorum of both the old and the new voters. An empty configuration has no quorum.
   bool IsCommitQuorum(Test has) const;
   bool IsFenceQuorum(Test has) const;
-  // Whether all voters pass the test.
+  // True if `has` is true for all voters.
   bool IsAll(Test has) const;
-  // The greatest value that a commit quorum has reached; during a change, a
-  // quorum of each list.
+  // Returns the greatest value that a commit quorum has reached. During a change, quorums of both
+  // the old and the new voters must have reached it.
   uint64_t Agreed(absl::FunctionRef<uint64_t(const Member&)> value) const;
 
   friend bool operator==(const Configuration&, const Configuration&) = default;
 };
 
-// What follows `from` when `node` takes over: it is the only voter.
+// Returns the configuration that follows `from` after a takeover by `node`, which becomes the only
+// voter.
 Configuration TakenOver(Configuration from, const Member& node, const Epoch& recovery);
 
-// Whether both have the same names at the same addresses, in any order and with
-// any identities.
+// True if `a` and `b` have the same member names at the same addresses. Order and identities are
+// ignored.
 bool SameMembers(const Configuration& a, const Configuration& b);
 
-// "a at 127.0.0.1:7001, b at 127.0.0.1:7002"
+// Lists the members, for example "a at 127.0.0.1:7001, b at 127.0.0.1:7002".
 std::string ToString(const Configuration& configuration);
 
-// The value of a kConfiguration record.
+// Encodes `configuration` as the value of a kConfiguration record.
 std::string EncodeConfiguration(const Configuration& configuration);
-// kDataLoss: the bytes are not a configuration.
+// Returns kDataLoss if `bytes` is not a valid configuration.
 absl::StatusOr<Configuration> DecodeConfiguration(std::string_view bytes);
 
 }  // namespace vigil::replication

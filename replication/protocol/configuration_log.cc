@@ -9,8 +9,9 @@
 namespace vigil::replication {
 namespace {
 
-// A change begins only when the one before it is committed, so a truncation
-// takes back two entries at most. The others are kept only for information.
+// Compact() keeps at least this many entries. Undoing uncommitted records reverts at most two,
+// because a membership change begins only after the previous one is committed. The older entries
+// are kept only for information.
 constexpr size_t kEntriesKept = 8;
 
 }  // namespace
@@ -38,7 +39,7 @@ void ConfigurationLog::TrimTo(uint64_t last) {
 
 void ConfigurationLog::Continue(const ConfigurationLog& other, uint64_t common) {
   TrimTo(common);
-  // The configuration of the options counts only until one is recorded.
+  // A configuration taken from the options (version 0) is superseded by any recorded configuration.
   if (newest().version == 0) entries_.clear();
   const bool all = entries_.empty();
   for (const Entry& entry : other.entries_) {

@@ -1,12 +1,12 @@
-// ConfigurationLog: the configurations that a log has recorded, and where. The
-// last one that is in the log is in force:
+// ConfigurationLog: the configurations recorded in a log, with their indexes. The last
+// configuration in the log is in force:
 //
 //   index     1 ...... 2 .................. 57 ........ 63 ...... last
 //             epoch    {a b c}              joint       {a b c d}
 //
-// An entry is on disk before its record is in the log, so that a log is never
-// without its configuration. An entry above the log's end is not in force, so a
-// truncation takes configurations back by itself.
+// An entry is persisted before its record is appended, so the configuration of a log is always
+// known. An entry beyond the end of the log is not in force, so truncating the log automatically
+// reverts configurations.
 //
 // Value type, thread-compatible.
 #ifndef VIGIL_REPLICATION_PROTOCOL_CONFIGURATION_LOG_H_
@@ -30,24 +30,24 @@ class ConfigurationLog {
   };
 
   ConfigurationLog() = default;
-  // In force before any record. Implicit: a configuration is a log with one
-  // entry.
+  // Creates a log with the single entry `initial`, which is in force before any record. The
+  // conversion is intentionally implicit.
   ConfigurationLog(Configuration initial)  // NOLINT
       : entries_{{0, std::move(initial)}} {}
-  // Keeps only entries whose indexes rise, so that bytes from outside cannot
-  // break the invariant.
+  // Skips entries whose indexes are not increasing, so that untrusted input cannot break the
+  // invariant.
   explicit ConfigurationLog(std::vector<Entry> entries);
 
-  // Replaces all entries at `index` and above it.
+  // Appends an entry, after removing all entries at `index` and above.
   void Append(uint64_t index, Configuration configuration);
   // Drops the entries above `last`, the end of the log.
   void TrimTo(uint64_t last);
-  // Drops old entries, but none that is in force at `durable` or later: a crash may end the log there.
+  // Drops old entries. Keeps every entry that is in force at the index `durable` or later, because
+  // a crash may truncate the log back to there.
   void Compact(uint64_t durable);
   // Replaces the entries above `common` by those of `other`.
   void Continue(const ConfigurationLog& other, uint64_t common);
-  // Appends those of `entries` that it does not have. Returns whether there
-  // were any.
+  // Appends each of `entries` that is not present yet. Returns true if any was appended.
   bool AppendMissing(const std::vector<Entry>& entries);
 
   // The configuration in force in a log that ends at `last`.
@@ -60,11 +60,11 @@ class ConfigurationLog {
   friend bool operator==(const ConfigurationLog&, const ConfigurationLog&) = default;
 
  private:
-  std::vector<Entry> entries_;  // indexes rise
+  std::vector<Entry> entries_;  // Sorted by index.
 };
 
-// The configurations among `records`, which are encoded. Damaged records give
-// none: the code that applies them reports the error.
+// Returns the configurations among the encoded `records`. Corrupt records are ignored here, and
+// reported by the code that applies them.
 std::vector<ConfigurationLog::Entry> ConfigurationsIn(std::string_view records);
 
 }  // namespace vigil::replication

@@ -1,9 +1,9 @@
 // LogFacts: what a reader of this node's log must know besides the log
 // itself.
 //
-// While `generation` stays the same, the log is only appended to. So a reader
-// asks before and after a read: if it finds the same generation, and not
-// `replacing`, it has read the log that it meant to.
+// While `generation` stays the same, the log is only appended to. A reader therefore fetches
+// LogFacts before and after reading. If the generation is unchanged and `replacing` is false, the
+// log was not replaced during the read.
 #ifndef VIGIL_REPLICATION_PROTOCOL_LOG_FACTS_H_
 #define VIGIL_REPLICATION_PROTOCOL_LOG_FACTS_H_
 
@@ -15,14 +15,12 @@ namespace vigil::replication {
 
 struct LogFacts {
   uint64_t generation = 0;
-  // A full sync or a rewind is under way, and replaces this log at some moment.
-  // `commit` is then an index of the master's log, and says nothing about this
-  // one.
+  // True during a full sync or a rewind, which may replace this log at any moment. `commit` then
+  // refers to the master's log, and says nothing about this node's log.
   bool replacing = false;
-  // Names the epoch of every record before it can be read.
+  // Gives the epoch of each record. An epoch is listed before its first record can be read.
   History history;
-  // A commit quorum holds the log up to here, so no failover takes these
-  // records back.
+  // The commit index. No failover can lose the records up to this index.
   uint64_t commit = 0;
 };
 

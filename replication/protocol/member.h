@@ -1,5 +1,5 @@
-// Member: the port through which a sentinel reaches the member in its own
-// process, and through which a service hands it what other sentinels ask.
+// MemberPort: the interface through which a sentinel controls the member in its own process.
+// Requests from remote sentinels reach the member through the same interface.
 #ifndef VIGIL_REPLICATION_PROTOCOL_MEMBER_H_
 #define VIGIL_REPLICATION_PROTOCOL_MEMBER_H_
 
@@ -9,10 +9,9 @@
 
 namespace vigil::replication {
 
-// Thread-safe. No method blocks. Each answer comes once, on a thread that runs
-// the member, after everything that it says is on disk. No answer may come if
-// the member stops, is overloaded, or its disk fails: callers need a deadline
-// of their own.
+// Thread-safe. No method blocks. Each `answer` is called at most once, on a thread that runs the
+// member, after the state that it reports is on disk. It may never be called if the member stops,
+// is overloaded, or has a disk failure, so callers need their own deadline.
 class MemberPort {
  public:
   virtual ~MemberPort() = default;
@@ -22,7 +21,7 @@ class MemberPort {
   virtual void Promote(const PromoteRequest& request, std::function<void(PromoteReply)> answer) = 0;
   virtual void ReplicaOf(const ReplicaOfRequest& request,
                          std::function<void(ReplicaOfReply)> answer) = 0;
-  // Keeps its order with the requests above, and is never dropped.
+  // A Drain request is processed in order with the other requests, and is never dropped.
   virtual void Drain(const DrainRequest& request) = 0;
 };
 

@@ -1,13 +1,12 @@
-// What the leader of a failover asks of a member, and what the member answers.
-// Plain values.
+// The requests that the leader of a failover sends to a member, and the member's replies. All are
+// plain values.
 //
 // The sequence of a failover (protocol.md, "Fencing and promotion"):
-//   view       which members are up and formed, and where (the answer to a
-//              ping); no promise yet
-//   Fence(e)   the member promises e, stops everything below e, and answers
+//   view       the leader learns each member's state and position from its ping reply
+//   Fence(e)   the member promises to reject epochs below e, stops working in them, and replies
 //              with its position
-//   Promote    to a single member in each epoch
-//   ReplicaOf  to the others
+//   Promote    sent to a single member per epoch, which becomes master
+//   ReplicaOf  sent to the other members, which then follow the new master
 #ifndef VIGIL_REPLICATION_PROTOCOL_MEMBER_MESSAGES_H_
 #define VIGIL_REPLICATION_PROTOCOL_MEMBER_MESSAGES_H_
 
@@ -23,7 +22,7 @@ namespace vigil::replication {
 
 enum class Role { kReplica, kMaster };
 
-// How far a master is with a DrainRequest (core/drain.h).
+// A master's progress in handling a DrainRequest (core/drain.h).
 enum class DrainState { kNone, kCatchingUp, kPaused, kDrained };
 
 // The current state of a member. Also the answer to a ping.
@@ -31,59 +30,61 @@ struct MemberView {
   std::string name;
   std::string address;
   NodeId id;
-  Lineage lineage;  // zero: it has no data set yet
+  Lineage lineage;  // Zero if the member has no data set yet.
   Role role = Role::kReplica;
-  Epoch epoch;          // as master: its own. As replica: of its master, or {}
-  std::string master;   // name of the master it is or follows; empty: none
-  bool linked = false;  // replica: the stream from the master is up
-  Epoch promise;        // the highest epoch it has accepted
-  Position position;    // of its last record
-  uint64_t commit = 0;  // as far as it knows
-  bool formed = false;  // it has its identity, promise and lineage, and lost
-                        // nothing that it acknowledged
-  // Not in the middle of a full sync or a rewind, and not loading its old data
-  // after one.
+  Epoch epoch;          // The epoch of this master or of the master that it follows, or {}.
+  std::string master;   // The master's name, possibly this member's own. Empty if unknown.
+  bool linked = false;  // True on a replica whose stream from the master is up.
+  Epoch promise;        // The highest epoch that the member has accepted.
+  Position position;    // The position of the member's last record.
+  uint64_t commit = 0;  // The commit index, as far as the member knows.
+  // True if the member has its identity, promise and lineage, and has lost nothing that it
+  // acknowledged. Only formed members count towards quorums.
+  bool formed = false;
+  // False during a full sync or a rewind, and while the member reloads its old data after an
+  // aborted sync.
   bool exact = false;
-  // Its disk works, and nothing in it hangs. A master that resigns (core/stall_detector.h) is
-  // not healthy either.
+  // False if the member's disk has failed or the member hangs. Also false on a master that asks to
+  // be replaced (core/stall_detector.h).
   bool healthy = true;
-  bool old_copy = false;  // see MemberState::old_copy
+  bool old_copy = false;  // True if the member's data directory is an outdated copy.
   uint64_t nonce = 0;     // random, one per start of the process
-  int priority = 100;     // lower is preferred; 0: never takes writes
+  int priority = 100;     // Lower is preferred as master. With 0 the member never takes writes.
   Configuration configuration;
-  // The highest epoch of its history, with or without a record.
+  // The highest epoch in the member's history, even if the log has no record of that epoch.
   Epoch history_epoch;
-  bool application_healthy = true;       // Node::SetHealth
-  bool interim = false;                  // a master: see PromoteRequest::interim
-  DrainState drain = DrainState::kNone;  // only its own sentinel learns it
-  bool memory_only = false;              // it has no directory
-  // It is unformed, and knows of other members beyond the end of its log. (New
-  // identities of the same members do not count.)
+  bool application_healthy = true;       // Set by Node::SetHealth.
+  bool interim = false;                  // Only on a master. See PromoteRequest::interim.
+  DrainState drain = DrainState::kNone;  // Visible only to the local sentinel.
+  bool memory_only = false;              // True if the member has no data directory.
+  // True if the member is not formed, and knows of a membership change beyond the end of its log. A
+  // change that only gives existing members new identities does not count.
   bool lacks_configuration = false;
-  // Master: see PromoteRequest.
+  // Only on a master. See PromoteRequest::possible_loss.
   std::string possible_loss = {};
   std::vector<Member> listed = {};  // see Options::listed
-  Epoch leap = {};                  // History::last_leap
-  // The furthest end of the log that a master has told it of; one further if records are queued
-  // on the way (QueueingDelay in core/replica_core.h).
+  Epoch leap = {};  // The last epoch that began with PromoteRequest::leap set, or {}.
+  // The highest log end that a master has announced to this member. The index is one higher if more
+  // records seem to be queued in the network (QueueingDelay in core/replica_core.h).
   Position announced = {};
-  // Master: PromoteRequest::preferred, until DrainRequest::Kind::kStay.
+  // Only on a master: PromoteRequest::preferred, until DrainRequest::Kind::kStay clears it.
   std::string preferred = {};
 
-  // Only its own sentinel learns these.
-  bool witnessed = false;  // a master: see PromoteRequest
-  bool expelled = false;   // see MemberState
-  // It is going to repair its data. To the others its application is unhealthy until then.
+  // The remaining fields are visible only to the local sentinel.
+  bool witnessed = false;  // Only on a master. See PromoteRequest::witnessed.
+  bool expelled = false;   // True if the group was recovered without this member.
+  // True if the member's data are corrupt and awaiting repair. Meanwhile other nodes see
+  // `application_healthy` as false.
   bool damaged = false;
-  // A replica: it is linked, and has all that its master had when they connected.
+  // True on a connected replica that has every record that its master had when they connected.
   bool caught_up = false;
-  // A replica: as in the ReplicaOfRequest that it obeys.
+  // Only on a replica: copied from the ReplicaOfRequest that it currently follows.
   bool observer = false;
   std::string master_address = {};
   std::string relay = {};
 };
 
-// What a node with MemberView::old_copy says of itself.
+// Returns the advice for the operator of a node that has MemberView::old_copy set.
 inline const char* OldCopyAdvice(bool expelled) {
   return expelled
              ? "the group was recovered without this node, which may have writes that the group "
@@ -94,63 +95,63 @@ inline const char* OldCopyAdvice(bool expelled) {
 
 struct FenceRequest {
   Epoch epoch;
-  // The member has lost its identity, and the promotion will record its new one.
-  // It becomes unformed: it may have been synced by an outdated master.
+  // True if the member has lost its identity, and the promotion will record its new identity. The
+  // member then stops being formed, because it may have synced from an outdated master.
   bool wiped = false;
 };
 
 struct FenceReply {
-  bool promised = false;  // false: view.promise is above the request's epoch
+  bool promised = false;  // False if refused, for example because view.promise is higher.
   MemberView view;        // taken after the promise and after writing stopped
 };
 
 struct PromoteRequest {
   Epoch epoch;
-  Position position;   // the one in the member's fence reply
-  uint64_t nonce = 0;  // likewise
-  // The all-members rule (protocol.md): every member has promised, but too few are
-  // formed. Allows a member that is not formed; it creates the lineage if
-  // nobody has one.
+  Position position;   // Must match the position in the member's FenceReply.
+  uint64_t nonce = 0;  // Must match the nonce in the member's FenceReply.
+  // True if every member has promised but too few are formed (protocol.md, "Without a quorum"). An
+  // unformed member may then be promoted. It creates a lineage if none exists.
   bool all_members = false;
-  // The members with their identities. Recorded in the log if no configuration
-  // is yet.
+  // The members with their identities. Recorded in the log if the log has no configuration yet.
   Configuration configuration;
-  // The member should not be master, but no better one has its position. It
-  // takes no writes, replicates its log, and hands over.
+  // True if the member is unsuitable as master, but no suitable member has as recent a log. An
+  // interim master takes no writes. It replicates its log, and then hands over.
   bool interim = false;
   // Recorded with the epoch record, and in force at once: the members with new
   // identities, or the survivors of a forced recovery.
   std::optional<Configuration> next_configuration = {};
-  // Which acknowledged writes may be missing, and why. Empty: none that a quorum
-  // held.
+  // Describes which acknowledged writes may be missing, and why. Empty if no committed write can be
+  // missing.
   std::string possible_loss = {};
-  // The participants cannot know whether they still are the members. The real ones
-  // may go on elsewhere (protocol.md, "A leap").
+  // True for an unclean election whose participants cannot know whether they are still the members.
+  // The actual members may be running elsewhere (protocol.md, "A leap").
   bool leap = false;
-  // The name of a member with a better priority, which lost only because it lacks records. The
-  // master takes writes, and hands over when that member has caught up. Empty: none.
+  // The name of a member with a better priority, which was passed over only because it lacks
+  // records. The new master takes writes, and hands over once that member has caught up. Empty if
+  // there is no such member.
   std::string preferred = {};
-  // Witnesses have replaced the vote of the other member, which is down. So the master does
-  // not wait for a commit before it takes writes. Never sent: its own sentinel leads.
+  // True if witnesses have stood in for the vote of the other member of a pair, which is down. The
+  // master then takes writes without waiting for a commit. This field is never sent over the
+  // network, because the local sentinel leads such a failover.
   bool witnessed = false;
 };
 
 struct PromoteReply {
   bool promoted = false;
-  std::string refusal;  // why not, in words
+  std::string refusal;  // The reason if `promoted` is false.
   MemberView view;
 };
 
-// From a master's own sentinel, mostly before a handover. It has no answer: the view
-// shows the progress. Only the master of `epoch` obeys.
+// A request from a master's local sentinel, usually to prepare a handover. There is no reply, but
+// MemberView shows the progress. The request is ignored unless the member is master of `epoch`.
 struct DrainRequest {
   enum class Kind {
     kBegin,       // pause the writes, until `successor` has the whole log
     kCancel,      // take writes again
     kEndInterim,  // no successor was found: become an ordinary master
     kStay,        // forget PromoteRequest::preferred
-    kWatched,     // a witness watches the group: see Options::await_witness
-    kTakeOver,    // record TakenOver(), without a quorum
+    kWatched,     // a witness watches the group, so joining nodes may become voters
+    kTakeOver,    // become the only member, without a quorum (see TakenOver)
   };
   Kind kind = Kind::kBegin;
   Epoch epoch;
@@ -164,18 +165,22 @@ struct ReplicaOfRequest {
   std::string master_address;
   NodeId master_id;
 
-  // Never sent: only its own sentinel says these.
-  // That master's group was recovered without this member, which retires instead of following.
+  // The remaining fields are set only by the local sentinel, and are never sent over the network.
+  //
+  // True if the master's group was recovered without this member. The member then keeps its data
+  // and does not follow.
   bool expelled = false;
-  // Its identity is in doubt. So it follows under another one, and acknowledges nothing.
+  // True if the member's identity is in doubt. The member then follows under a temporary identity,
+  // and its acknowledgements do not count.
   bool observer = false;
-  // The master is out of reach, so the observer gets the log from the replica at this address.
+  // If set, the master is unreachable, and the observer gets the log from the replica at this
+  // address.
   std::string relay = {};
   friend bool operator==(const ReplicaOfRequest&, const ReplicaOfRequest&) = default;
 };
 
 struct ReplicaOfReply {
-  bool accepted = false;  // false: view.promise is above the request's epoch
+  bool accepted = false;  // False if refused, for example because view.promise is higher.
   MemberView view;
 };
 

@@ -14,12 +14,13 @@ namespace {
 
 constexpr std::string_view kFormat = "vigil-member 1\n";
 
-// Reads one "word value..." line into `state`. False: it is unknown or
-// malformed.
+// Parses one "word value..." line into `state` or `history`. Returns false if the line is unknown
+// or malformed.
 bool ReadLine(const std::vector<std::string>& words, MemberState& state,
               std::vector<History::Entry>& history) {
   const std::string& word = words[0];
-  // "takeover" is the stored word for a leap.
+  // Both keywords add an epoch to the history. "takeover" also sets History::Entry::leap, which
+  // marks an epoch whose electors could not know whether they were still the members.
   if ((word == "epoch" || word == "takeover") && words.size() == 3) {
     const auto epoch = ParseEpoch(words[1]);
     const auto first = ParseNumber(words[2]);
@@ -65,8 +66,7 @@ bool ReadLine(const std::vector<std::string>& words, MemberState& state,
   return true;
 }
 
-// Reads the texts after "configuration <index>" and "appending <after>", in
-// their order.
+// Parses the sections that begin with "configuration <index>" or "appending <after>".
 absl::Status ReadConfigurations(std::string_view text, MemberState& state) {
   std::vector<ConfigurationLog::Entry> entries;
   while (!text.empty()) {
@@ -116,7 +116,7 @@ std::string EncodeMemberState(const MemberState& state) {
     absl::StrAppend(&text, entry.leap ? "takeover " : "epoch ", ToString(entry.epoch), " ",
                     entry.first_index, "\n");
   }
-  // Last, because each configuration is a text of several lines.
+  // The configurations come last, because each of them spans several lines.
   for (const auto& [index, configuration] : state.configurations.entries()) {
     absl::StrAppend(&text, "configuration ", index, "\n", EncodeConfiguration(configuration));
   }

@@ -1,6 +1,6 @@
-// MemberState: what a member keeps on disk besides its data: its identity, its
-// promise, and the epochs of its log. It answers nobody before a change is on
-// disk.
+// MemberState: what a member persists besides its data: its identity, its promise (the highest
+// epoch that it has accepted), and the epochs of its log. The member writes each change to disk
+// before it replies to anybody.
 #ifndef VIGIL_REPLICATION_PROTOCOL_MEMBER_STATE_H_
 #define VIGIL_REPLICATION_PROTOCOL_MEMBER_STATE_H_
 
@@ -24,55 +24,56 @@ struct MemberState {
   Epoch promise;
   History history;
   ConfigurationLog configurations;
-  // A configuration that this master is about to append after index `after`.
-  // Its own index is known only when it is in the log. On disk only during the
-  // append, or after a crash in it.
+  // A configuration that this master is about to append, somewhere after the index `after`. The
+  // exact index is known only once the record is in the log. This is set only during the append, or
+  // after a crash that interrupted the append.
   struct Appending {
     uint64_t after = 0;
     Configuration configuration;
     friend bool operator==(const Appending&, const Appending&) = default;
   };
   std::optional<Appending> appending;
-  // The member lost nothing that it acknowledged. False before it has a
+  // True if the member has lost nothing that it acknowledged. False before the member has a
   // lineage, and after the machine went down with unsynced data.
   bool formed = false;
-  // A master has found that the member lacks records which it has acknowledged,
-  // although it took itself for formed. It may have forgotten promises and votes
-  // as well, so its identity counts for nothing from then on (protocol.md). It follows
-  // as an observer, and gets a new identity at its next start.
+  // True if the data directory is an outdated copy: a master found that the member lacks
+  // acknowledged records although `formed` was true. The member may also have forgotten promises
+  // and votes, so it no longer counts towards quorums (protocol.md, "Identities in doubt"). It
+  // follows as an observer, and gets a new identity at its next start.
   bool old_copy = false;
-  // Its group was recovered without it. It is an old copy, but does not follow: its data may
-  // be the only ones with writes of a quorum.
+  // True if the group was recovered without this member. `old_copy` is then set too, but the member
+  // does not follow, because it may have the only copy of some committed writes.
   bool expelled = false;
-  // It has copied keys from another node's memory, and no check has confirmed them since. It would
-  // have that node's damage, so it does not count as a second opinion.
+  // True if the member has copied keys from another node's memory, and no consistency check has
+  // confirmed them since. The member would share any corruption of that node, so it does not count
+  // as an independent copy.
   bool unverified = false;
-  // The boot of the machine during which unsynced data may have been written;
-  // "-" if everything is synced (after a clean close, or because every write
-  // is).
+  // The machine's boot ID at the time when unsynced data may have been written. It is "-" if
+  // everything is synced, either after a clean close or because every write is synced.
   std::string boot = "-";
-  // The newest protocol of the build that opened this state last, and when such a build first did.
+  // The newest protocol supported by the build that last opened this state, and the time at which a
+  // build with that protocol first opened it.
   uint32_t build_protocol = 0;
   WallTime build_since = {};
 
   friend bool operator==(const MemberState&, const MemberState&) = default;
 };
 
-// The lowest bits of a lineage are a tag, like the version bits of a UUID. The founder of a group
-// can use it to tell all later nodes where the first data came from. A lineage that was made
-// without a tag is odd.
+// The lowest bits of a lineage (Redis' replication ID) are a tag, like the version bits of a UUID.
+// The founder of a group can use it to tell all later nodes where the first data came from. A
+// lineage that was made without a tag is odd.
 inline constexpr uint64_t kLineageTagMask = 7;
 inline Lineage TaggedLineage(NodeId founder, uint64_t tag) {
   return {(founder.value & ~kLineageTagMask) | (tag & kLineageTagMask)};
 }
-// The lineage of a node that has detached keeps the tag and the highest 16 bits, so that the two
-// groups can tell that they have a common past.
+// Returns the new lineage of a node that detaches from its group. It keeps the tag and the highest
+// 16 bits, so that the two groups can recognize their common origin.
 inline Lineage DetachedLineage(Lineage before, NodeId node) {
   return {before.value ^ (node.value >> 16 & ~kLineageTagMask)};
 }
 
 std::string EncodeMemberState(const MemberState& state);
-// kDataLoss: the bytes are not a member state.
+// Returns kDataLoss if `bytes` is not a valid member state.
 absl::StatusOr<MemberState> DecodeMemberState(std::string_view bytes);
 
 }  // namespace vigil::replication

@@ -1,14 +1,14 @@
-// What travels on the stream between a replica and its master. Plain values.
+// The messages on the stream between a replica and its master. All are plain values.
 //
 //   replica                              master
 //     Hello ───────────────────────────▶   decides (handshake.h)
 //     ◀─────────────────────────── Welcome | Refused
-//     ◀──────────── Entries* EntriesEnd    full sync only; the log comes in between
-//     RewindKeys ──────────────────────▶   rewind only: piece by piece, the next one
-//     ◀──────────── Entries* EntriesEnd    when the last one is answered
-//     ◀──────────────────────── Records*   empty ones are the heartbeat
-//     ReplicaAck* ─────────────────────▶   and the other heartbeat
-//     DigestReport ────────────────────▶   when a record has asked for it
+//     ◀──────────── Entries* EntriesEnd    full sync only; interleaved with Records
+//     RewindKeys ──────────────────────▶   rewind only: one batch of keys at a time,
+//     ◀──────────── Entries* EntriesEnd    each answered before the next is sent
+//     ◀──────────────────────── Records*   the log; an empty message is a heartbeat
+//     ReplicaAck* ─────────────────────▶   also serves as the replica's heartbeat
+//     DigestReport ────────────────────▶   when a log record has requested a digest
 #ifndef VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
 #define VIGIL_REPLICATION_PROTOCOL_MESSAGE_H_
 
@@ -27,57 +27,59 @@
 
 namespace vigil::replication {
 
-// How far a full sync had come when its stream broke.
+// The progress of a full sync whose stream broke.
 struct StagedSync {
-  Epoch epoch;                     // of the master: only it can resume its snapshot
-  uint64_t last = 0;               // the end of the staged log
-  engine::SnapshotResume at;       // in the snapshot
-  bool snapshot_complete = false;  // only log records are missing
+  Epoch epoch;                // The master's epoch. Only the same master can resume the snapshot.
+  uint64_t last = 0;          // the end of the staged log
+  engine::SnapshotResume at;  // Where to resume the snapshot.
+  bool snapshot_complete = false;  // True if only log records are missing.
 };
 
 struct Hello {
   uint32_t protocol = kProtocol;
   std::string group;
   std::string name;
-  std::string address;  // where the other members reach it
+  std::string address;  // The address at which other members reach the replica.
   NodeId id;
   Lineage lineage;
-  Epoch epoch;  // of the master that the replica wants to follow
+  Epoch epoch;  // The epoch of the master that the replica wants to follow.
   Position position;
   History history;
   uint64_t nonce = 0;  // random, one per start of the replica's process
   bool formed = false;
   bool no_rewind = false;            // asks for a full sync instead of a rewind
-  bool chained = false;              // it asks another replica instead of the master
-  std::optional<StagedSync> staged;  // a full sync that it can resume
+  bool chained = false;              // True if sent to another replica instead of the master.
+  std::optional<StagedSync> staged;  // An interrupted full sync that the replica can resume.
   OpenedWith opened = {};
-  bool damaged = false;     // it asks for a full sync, whatever its log has
-  bool unverified = false;  // see MemberState
-  int64_t rollback_ms = 0;  // what is left until its Options::rollback_until
+  bool damaged = false;  // The replica's data are corrupt, so it always needs a full sync.
+  // The replica has resynced data that no consistency check has covered yet.
+  bool unverified = false;
+  int64_t rollback_ms = 0;  // The time remaining until the replica's Options::rollback_until.
 };
 
 struct ReplicaAck {
   Epoch epoch;
   uint64_t held = 0;
   uint64_t durable = 0;
-  bool formed = false;  // false: a sign of life, not an acknowledgement
-  // The latest ReadIndex round that it has received on this stream, while its
-  // promise was `epoch`.
+  bool formed = false;  // If false, the message is only a heartbeat and acknowledges nothing.
+  // The latest ReadIndex round that the replica has received on this stream. Echoing it shows that
+  // the replica had accepted no epoch above `epoch` by then.
   uint64_t round = 0;
-  // Its reads up to this number wait to be told which index they must see.
+  // Requests a read index for the replica's reads numbered up to this value.
   uint64_t read = 0;
-  uint64_t seen = 0;  // Records messages that it has read on this stream
+  uint64_t seen = 0;  // The number of Records messages that the replica has read on this stream.
 
   friend bool operator==(const ReplicaAck&, const ReplicaAck&) = default;
 };
 
-// A node's answer to a DigestRequest. A replica passes on those of its chained replicas.
+// A node's answer to a DigestRequest. A replica also forwards the reports of the replicas chained
+// to it.
 struct DigestReport {
-  Epoch epoch;  // of the request's record
+  Epoch epoch;  // The epoch of the record that requested the digest.
   uint64_t round = 0;
   NodeId id;
-  std::string digest;       // encoded
-  bool unverified = false;  // see MemberState
+  std::string digest;       // An encoded engine::Digest.
+  bool unverified = false;  // As in Hello.
 };
 
 struct Welcome {
@@ -86,33 +88,32 @@ struct Welcome {
   History history;
   ConfigurationLog configurations;
   bool full = false;
-  bool resumed = false;                   // full sync: continues Hello::staged
-  bool rewind = false;                    // the group lacks the records above `from`
-  uint64_t from = 0;                      // index before the first record that will come
-  uint64_t target = 0;                    // the master's last index when it had read the Hello
-  uint64_t nonce = 0;                     // the Hello's
-  uint64_t keys = 0;                      // full sync: approximate number of entries; 0: unknown
+  bool resumed = false;  // full sync: continues Hello::staged
+  bool rewind = false;   // the group lacks the records above `from`
+  uint64_t from = 0;     // index before the first record that will come
+  uint64_t target = 0;   // the master's last index when it had read the Hello
+  uint64_t nonce = 0;    // Copied from Hello::nonce.
+  uint64_t keys = 0;     // Full sync: the approximate number of entries, or 0 if unknown.
   engine::SnapshotCursor snapshot_begin;  // full sync: the first cursor
-  uint64_t hash_seed = 0;                 // full sync: of the hash that orders the entries
-  bool takes_digests = false;             // only a replica of version 0.4 reads it
+  uint64_t hash_seed = 0;      // Full sync: the seed of the hash that orders the entries.
+  bool takes_digests = false;  // Read only by version 0.4 replicas (see handshake.cc).
 };
 
 struct Refused {
-  Epoch promise;  // the refusing member's
+  Epoch promise;  // The highest epoch that the refusing member has accepted.
   std::string why;
-  bool old_copy = false;  // see MemberState::old_copy
+  bool old_copy = false;  // True if the replica's data directory is an outdated copy.
 };
 
 struct Entries {
   std::string records;
-  // Full sync only: how far the snapshot is, and an index that the log had
-  // reached when these entries and all later ones were read.
+  // Only for a full sync. `at` is the snapshot's cursor. `floor` is an index that the log had
+  // already reached when these entries and all later ones were read.
   engine::SnapshotCursor at;
   uint64_t floor = 0;
 };
 
-// The master's last index when the snapshot, or the look-up of a piece of keys,
-// ended.
+// Ends a snapshot, or the answer to a RewindKeys. `last` is the master's last index at that time.
 struct EntriesEnd {
   uint64_t last = 0;
 };
@@ -120,7 +121,7 @@ struct EntriesEnd {
 // Keys whose present entries the replica needs, each as an encoded kDelete.
 struct RewindKeys {
   std::string records;
-  bool more = false;  // another piece follows when this one is answered
+  bool more = false;  // True if another batch follows once this batch is answered.
 };
 
 struct Records {
@@ -131,25 +132,25 @@ struct Records {
   uint64_t commit = 0;
   uint64_t end = 0;    // the master's last index
   uint64_t sync = 0;   // a writer waits until the replica has synced this index
-  uint64_t round = 0;  // to be echoed (read_index.h)
+  uint64_t round = 0;  // The ReadIndex round that the replica must echo (read_index.h).
   // The replica's reads up to the number `read` must see the log up to
   // `read_index`.
   uint64_t read = 0;
   uint64_t read_index = 0;
-  int64_t sent_ns = 0;  // by the sender's monotonic clock; 0: not known
-  uint64_t held = 0;    // the master holds its log up to here; 0: not told
-  // For the layer above, which gets it after the records. It may be lost.
+  int64_t sent_ns = 0;  // The send time on the sender's monotonic clock, or 0 if unknown.
+  uint64_t held = 0;    // The last index that the master has persisted, or 0 if not reported.
+  // Opaque bytes for the layer above, delivered after the records. Delivery is not guaranteed.
   std::string attachment = {};
-  // Nobody waits for the acknowledgement, so that of a later message will do. This message
-  // does not count for ReplicaAck::seen.
+  // True if nobody is waiting for an acknowledgement, so the replica may defer it until a later
+  // message. This message is then not counted in ReplicaAck::seen.
   bool ack_later = false;
 };
 
-// A replica whose last records were this late expects more behind them. If there are none, the
-// sender says so with a heartbeat.
+// If records arrive with this much queueing delay, the replica assumes that more records are queued
+// behind them. If none are, the sender corrects the assumption with a heartbeat.
 inline constexpr absl::Duration kLateRecords = absl::Milliseconds(50);
 
-// From the transport: a part of a large message has arrived.
+// Generated locally by the transport when one part of a large message has arrived.
 struct Arriving {};
 
 using Message = std::variant<Hello, ReplicaAck, RewindKeys, Welcome, Refused, Entries, EntriesEnd,

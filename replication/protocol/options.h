@@ -1,4 +1,4 @@
-// Options of the replication core and its shell. vigil/options.h explains them.
+// The options of ReplicationCore and Replicator. vigil/options.h explains them for users.
 #ifndef VIGIL_REPLICATION_PROTOCOL_OPTIONS_H_
 #define VIGIL_REPLICATION_PROTOCOL_OPTIONS_H_
 
@@ -16,69 +16,73 @@
 
 namespace vigil::replication {
 
-// Those options of a node that matter to a change of members.
+// The subset of a node's options that affects membership changes.
 struct OpenedWith {
   std::vector<Member> listed = {};  // see Options::listed
   bool memory_only = false;
-  bool autopilot = false;  // it wants a vote, and may have moved
-  Policy policy = {};      // that it asks for
+  bool autopilot = false;  // True if the node wants a vote and may change its address.
+  Policy policy = {};      // The policy that the node requests.
   std::string zone = {};
 };
 
 struct Options {
   std::string address;  // where the other members reach this one
   int priority = 100;
-  // The address of a replica to follow instead of the master, as long as the
-  // configuration names this node as a read replica. Empty: none.
+  // If not empty, the address of a replica to follow instead of the master. It applies only while
+  // this node is a read replica.
   std::string replicate_from;
-  // Every record is synced before it counts as held or is acknowledged, so this
-  // member is formed after a power loss, too.
+  // True if every record is synced before it is acknowledged or counted towards a quorum. The
+  // member then loses nothing that it acknowledged, even in a power failure.
   bool all_synced = false;
   bool memory_only = false;  // this member has no directory
-  // The members that this node was opened with, without identities. Empty: it
-  // was opened with `join`.
+  // The members that this node was opened with, without identities. Empty if the node was opened
+  // with `join`.
   std::vector<Member> listed;
   std::optional<AutopilotOptions> autopilot = {};
   std::string zone = {};  // nodes in one zone may fail together
-  // With the autopilot: nodes that join a single member are read replicas until a witness
-  // watches the group, as Redis does not fail over without sentinels. Then read replicas count
-  // for min_replicas_to_write, and are removed after remove_after, too.
+  // Only with the autopilot. If true, nodes that join a single member stay read replicas until a
+  // witness watches the group, just as Redis does not fail over without sentinels. With this
+  // option, read replicas also count for min_replicas_to_write, and are removed when they have been
+  // down for remove_after.
   bool await_witness = false;
-  Policy policy = {};  // that this node asks for
-  // `policy.spared` only seeds a new group. This node asks for no change of a recorded value.
+  Policy policy = {};  // The policy that this node requests.
+  // If true, `policy.spared` (which keys are exempt from eviction) is only the initial value for a
+  // new group, and this node never asks to change the recorded value.
   bool inherits_spared = false;
   // The interval of heartbeats on a quiet stream, in both directions. If the two
   // ends differ, the slower one answers the heartbeats of the other.
   absl::Duration heartbeat = absl::Milliseconds(100);
-  // Deadlines, redials and the end of a sync wait for a tick, so ticks do not
-  // slow down with the heartbeat beyond this.
+  // The maximum interval between ticks, however long `heartbeat` is. Deadlines, redials and the end
+  // of a sync are handled at ticks.
   absl::Duration tick_max = absl::Milliseconds(100);
   // A stream on which nothing arrives for this long is closed. A replica that
   // is catching up doubles its timeout each time, up to 16 times this.
   absl::Duration link_timeout = absl::Seconds(1);
-  // A dialled master may take this long for its first message, if it is longer
-  // than link_timeout. The two nodes may have to authenticate each other first
-  // (authentication.h), and a busy machine that had to start again each time
-  // would never finish.
+  // How long to wait for the first message from a dialled master. link_timeout applies if it is
+  // longer. The nodes may have to authenticate first (authentication.h), and with a short timeout a
+  // busy machine would never finish doing so.
   absl::Duration dial_timeout = absl::Seconds(3);
-  // A master that reaches fewer than C members for this long is isolated.
+  // A master that cannot reach a quorum for this long is isolated.
   absl::Duration isolation_timeout = absl::Milliseconds(500);
-  // A master with fewer good replicas refuses writes; 0: never.
+  // A master refuses writes if fewer replicas than this have responded within min_replicas_max_lag.
+  // 0 disables the check.
   int min_replicas_to_write = 0;
   absl::Duration min_replicas_max_lag = absl::Seconds(10);
   absl::Duration check_period = absl::Minutes(10);
   bool auto_repair = true;
-  // First and longest pause of a replica before it dials its master again.
+  // The initial and the maximum back-off before a replica dials its master again.
   absl::Duration redial_min = absl::Milliseconds(20);
   absl::Duration redial_max = absl::Milliseconds(500);
   // Approximate size of one message of the stream: large enough that the cost
   // of a message does not matter, small enough that a heartbeat does not wait
   // for it.
   size_t message_bytes = 256 << 10;
-  // What a stream may carry in a round trip. gRPC's buffers for it take a replica three times as much.
+  // The maximum number of bytes in flight on a stream. gRPC's buffers on the replica take three
+  // times as much memory.
   size_t send_window_bytes = SendWindow::kBytesMax;
-  uint32_t protocol = OwnProtocol();  // the newest that this node knows
-  // Until then this node keeps its group at the previous protocol.
+  uint32_t protocol = OwnProtocol();  // The newest protocol that this node supports.
+  // Until this time the node keeps its group at the previous protocol, so that an upgrade can be
+  // rolled back.
   MonoTime rollback_until = {};
 
   OpenedWith opened_with() const {
@@ -90,12 +94,12 @@ struct Options {
   absl::Duration tick() const { return std::min(heartbeat / 2, tick_max); }
 };
 
-// The stream of a read replica may be silent for this many heartbeats. isolation_timeout does not
-// apply to it, and link_timeout is ten heartbeats or more.
+// The heartbeat interval of a read replica's stream, as a multiple of Options::heartbeat. A longer
+// interval is safe because isolation_timeout ignores read replicas, and link_timeout is at least
+// ten heartbeats.
 inline constexpr int kReaderHeartbeats = 2;
 
-// The heartbeat of a node that draws conclusions from a silence of `timeout`: by
-// then five are missing.
+// Returns a heartbeat interval such that five heartbeats fit into `timeout`, within fixed bounds.
 inline absl::Duration HeartbeatFor(absl::Duration timeout) {
   return std::clamp(timeout / 5, absl::Milliseconds(5), absl::Seconds(1));
 }

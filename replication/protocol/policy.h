@@ -1,6 +1,6 @@
-// Policy: what a group promises about its data. It is a part of the configuration, so it is in
-// the log, and every master keeps the same promises. A node's options only seed a new group, or
-// ask for a change.
+// Policy: the guarantees that a group gives about its data. The policy is part of the configuration
+// and therefore in the log, so every master gives the same guarantees. A node's options only
+// initialize a new group, or request a change.
 //
 //             all voters ask              all voters ask, and
 //             for the other mode          hold the last record
@@ -11,7 +11,8 @@
 //   changing    no               yes                        no
 //   available   no               yes                        if it asks for this mode
 //
-// So no voter takes over while another voter would not give way. Kafka, too, keeps
+// The intermediate mode ensures that no voter starts a takeover (continues alone, without a
+// majority) while another voter would refuse to yield to it. Kafka likewise stores
 // unclean.leader.election.enable with the cluster.
 //
 // Pure.
@@ -24,7 +25,7 @@
 
 namespace vigil::replication {
 
-// The numbers are on disk and on the wire.
+// The numeric values are stored on disk and sent over the network.
 enum class Mode { kStrict = 0, kChanging = 1, kAvailable = 2 };
 
 // A setting that decides which keys a master evicts. A greater value keeps more keys.
@@ -34,39 +35,43 @@ struct Retention {
   friend bool operator==(const Retention&, const Retention&) = default;
 };
 
-// What a write may name, and how large it may be. vigil/options.h explains them.
+// Limits on the database number, key size and value size of a write. See vigil/options.h.
 struct GroupLimits {
   uint64_t databases = 0;
   uint64_t max_key_bytes = 0;
   uint64_t max_value_bytes = 0;
   friend bool operator==(const GroupLimits&, const GroupLimits&) = default;
 
-  // The nearest that an engine can obey. For what comes from a disk or a peer.
+  // Returns the nearest limits that the engine supports. Use it for values read from disk or from a
+  // peer.
   GroupLimits Clamped() const;
 };
 
 struct Policy {
   Mode mode = Mode::kStrict;
   Retention max_memory = {};
-  Retention spared = {};  // which keys the eviction policy never takes
-  // By the wall clock of the first master. It only tells which of two groups is older.
+  Retention spared = {};  // Selects the keys that are exempt from eviction.
+  // When the group was founded, by its first master's wall clock. Used only to decide which of two
+  // groups is older.
   uint64_t founded_ms = 0;
   // nullopt only in records from before version 0.4, which a log may still hold.
   std::optional<GroupLimits> limits = {};
   friend bool operator==(const Policy&, const Policy&) = default;
 };
 
-// The policy that a master should record next; `recorded` if no change is due. `others` has what
-// each other voter asks for; nullopt: it is not connected. `all_hold`: each voter has `recorded`.
+// Returns the policy that the master should record next, or `recorded` if no change is due. `own`
+// is the policy that the master requests. `others` has each other voter's request, or nullopt for a
+// disconnected voter. `all_hold` is true if every voter has `recorded` in its log.
 //
-// A master records a retention that keeps more keys at once. One that keeps fewer needs all
-// voters, and must not be the very value that a change at run time has replaced: then they were
-// only restarted with their old options.
+// A Retention that keeps more keys is recorded immediately. A Retention that keeps fewer keys needs
+// the agreement of all voters. It must also differ from the value that a run-time change replaced,
+// because otherwise the voters have merely restarted with their old options.
 //
-// Each limit changes when all voters ask for the same value. But `databases` never falls here:
-// writes go on, so nobody can tell that the last databases are empty.
+// Each limit changes when all voters request the same value. However, `databases` never decreases
+// here: writes continue, so the highest databases cannot be known to be empty.
 //
-// `inherits_spared`: the master has not chosen an eviction policy, so the recorded `spared` stays.
+// If `inherits_spared` is true, the master has not chosen an eviction policy, and the recorded
+// `spared` is kept.
 Policy NextPolicy(Policy recorded, const Policy& own,
                   const std::vector<std::optional<Policy>>& others, bool all_hold,
                   bool inherits_spared = false);

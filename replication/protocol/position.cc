@@ -58,8 +58,7 @@ Epoch History::last_epoch() const { return entries_.empty() ? Epoch{} : entries_
 
 namespace {
 
-// The last index that `history`'s entry number `i` covers in a log up to
-// `last`.
+// Returns the last index of the `i`th epoch of `history`, in a log that ends at `last`.
 uint64_t LastIndexIn(const History& history, size_t i, uint64_t last) {
   const auto& entries = history.entries();
   return i + 1 < entries.size() ? entries[i + 1].first_index - 1 : last;
@@ -72,7 +71,7 @@ uint64_t CommonIndex(const History& a, uint64_t a_last, const History& b, uint64
   History theirs = b;
   mine.TrimTo(a_last);
   theirs.TrimTo(b_last);
-  // From the newest epoch back: the first that both have is the last shared.
+  // Search backwards for the newest epoch that both histories contain.
   for (size_t i = mine.entries().size(); i-- > 0;) {
     for (size_t j = theirs.entries().size(); j-- > 0;) {
       if (mine.entries()[i].epoch == theirs.entries()[j].epoch) {

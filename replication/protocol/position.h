@@ -1,8 +1,8 @@
-// Who, when and where in the log: NodeId, Lineage, Epoch, Position, History.
+// The basic identifiers of replication: NodeId, Lineage, Epoch, Position and History.
 //
-// An epoch begins with each promotion. It is the pair (number, leader) and is
-// compared whole everywhere: with an even number of members two leaders of one
-// number can each find a fence quorum, and only the pair keeps them apart.
+// Each promotion begins an epoch. An epoch is the pair (number, leader), and comparisons always use
+// both parts. With an even number of members, two leaders with the same number can each find a
+// fence quorum, and only the leader's ID distinguishes their epochs.
 //
 //   history   (1,a) from 1      (3,b) from 120        (4,a) from 121
 //   index     1 ............ 119  120                 121 ....... last
@@ -19,8 +19,8 @@
 
 namespace vigil {
 
-// A node's random identity, made at its first start and kept with its data.
-// Names and addresses are attributes of it. Zero: none.
+// A node's random identity, created at its first start and stored with its data. The name and the
+// address are only attributes of a node. Zero means no node.
 struct NodeId {
   uint64_t value = 0;
   friend constexpr auto operator<=>(const NodeId&, const NodeId&) = default;
@@ -34,7 +34,8 @@ struct Lineage {
   explicit operator bool() const { return value != 0; }
 };
 
-// `leader` is the sentinel that won the election of `number`.
+// The period of one master, like a term in Raft. `leader` is the sentinel that won the election for
+// `number`.
 struct Epoch {
   uint64_t number = 0;
   NodeId leader;
@@ -64,8 +65,8 @@ struct LogEnd {
 
 std::string ToString(NodeId id);           // 16 hex digits
 std::string ToString(Lineage lineage);     // 16 hex digits
-std::string ToString(const Epoch& epoch);  // "3.00f1..." number and leader
-std::string ToString(const Position& at);  // "3/120"
+std::string ToString(const Epoch& epoch);  // number and leader, such as "3.00f1..."
+std::string ToString(const Position& at);  // epoch number and index, such as "3/120"
 
 // Which epoch wrote which part of a log. Value type, thread-compatible.
 class History {
@@ -73,21 +74,23 @@ class History {
   struct Entry {
     Epoch epoch;
     uint64_t first_index = 0;
-    bool leap = false;  // see PromoteRequest::leap
+    // True if the epoch's electors could not know whether they were still the members
+    // (PromoteRequest::leap).
+    bool leap = false;
     friend bool operator==(const Entry&, const Entry&) = default;
   };
 
   History() = default;
-  // Keeps what is in order (epochs and indexes both rise) and drops the rest,
-  // so that bytes from outside cannot make a history that breaks its invariant.
+  // Skips entries whose epoch or index is not increasing, so that untrusted input cannot break the
+  // ordering invariant.
   explicit History(std::vector<Entry> entries);
 
-  // REQUIRES: epoch and first_index above those of the last entry, except that
-  // a last entry with the same first_index (an epoch without a record) is
+  // Appends an epoch. If the last entry has the same `first_index`, its epoch has no record and is
   // replaced.
+  // REQUIRES: `epoch` and `first_index` are greater than those of the last remaining entry.
   void Append(const Epoch& epoch, uint64_t first_index, bool leap = false);
 
-  // Drops epochs without a record in a log that ends at `last_index`.
+  // Drops the epochs that begin after `last_index`.
   void TrimTo(uint64_t last_index);
 
   // The epoch that wrote `index`; {} when index is before the first entry.
@@ -95,7 +98,7 @@ class History {
   Position PositionAt(uint64_t index) const { return {EpochAt(index), index}; }
   // The highest epoch, with or without a record; {} when empty.
   Epoch last_epoch() const;
-  // The highest that began with a takeover; {}: none did.
+  // Returns the highest epoch that has `leap` set, or {} if there is none.
   Epoch last_leap() const;
 
   const std::vector<Entry>& entries() const { return entries_; }
@@ -106,8 +109,8 @@ class History {
   std::vector<Entry> entries_;
 };
 
-// The last index up to which two logs are the same: in the last epoch that both
-// histories share, the smaller of their last indexes in it. 0: nothing shared.
+// Returns the last index up to which two logs are identical, or 0 if they share nothing. This is
+// the smaller of their last indexes in the last epoch that both histories contain.
 uint64_t CommonIndex(const History& a, uint64_t a_last, const History& b, uint64_t b_last);
 
 }  // namespace vigil

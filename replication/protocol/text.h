@@ -1,6 +1,6 @@
-// Text: the format in which small states are stored. Each line is a word and
-// its values, readable in a debugger and in a hex dump. The storage checks the
-// integrity.
+// Parsing of the text format in which small pieces of state are stored. Each line has a keyword
+// followed by values, so it is readable in a debugger or a hex dump. The format has no checksum,
+// because the storage layer checks integrity.
 #ifndef VIGIL_REPLICATION_PROTOCOL_TEXT_H_
 #define VIGIL_REPLICATION_PROTOCOL_TEXT_H_
 
@@ -14,12 +14,12 @@
 
 namespace vigil::replication {
 
-// The words of each line. Skips lines without words.
+// Splits `text` into lines, and each line into words. Skips blank lines.
 std::vector<std::vector<std::string>> SplitLines(std::string_view text);
 
 std::optional<uint64_t> ParseNumber(std::string_view word);
 std::optional<uint64_t> ParseHex(std::string_view word);
-// From "number.leader", as ToString writes it.
+// Parses "number.leader", as written by ToString(Epoch).
 std::optional<Epoch> ParseEpoch(std::string_view word);
 
 }  // namespace vigil::replication

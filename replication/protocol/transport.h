@@ -1,4 +1,4 @@
-// Transport: the port through which members exchange streams of messages.
+// Transport: the interface through which members exchange streams of messages.
 //
 // A link is one stream, ordered and reliable while it lives. Each end sends one
 // message at a time and receives on one thread. There is back-pressure in both
@@ -21,11 +21,11 @@ class Link {
  public:
   virtual ~Link() = default;
 
-  // Blocks until the message is on its way or the link is dead (false).
+  // Blocks until the message is queued for sending. Returns false if the link is closed.
   virtual bool Send(Message message) = 0;
 
-  // Whether the next Send will not wait for the peer. That holds for a message
-  // of up to a mebibyte, and only if no other thread sends first.
+  // True if the next Send will not block, provided that the message is at most 1 MiB and no other
+  // thread sends first.
   virtual bool HasRoom() = 0;
 
   // Makes Send return false, now and later. Does not block. Idempotent.
@@ -37,23 +37,23 @@ class LinkHandler {
  public:
   virtual ~LinkHandler() = default;
   virtual void OnMessage(LinkId link, Message message) = 0;  // may block
-  // The last call for this link, exactly once.
+  // Called exactly once per link, after all other calls for that link.
   virtual void OnClosed(LinkId link, std::string why) = 0;
 };
 
 // Accepts the streams that replicas open.
 class LinkAcceptor : public LinkHandler {
  public:
-  // Returns the number of the link. Calls of the handler for it may begin after
-  // that.
+  // Registers a new link and returns its ID. OnMessage and OnClosed may be called for the link
+  // afterwards.
   virtual LinkId OnAccepted(std::shared_ptr<Link> link) = 0;
 };
 
 class Transport {
  public:
   virtual ~Transport() = default;
-  // Never fails at once: if the peer cannot be reached, the link is closed.
-  // `handler` must outlive the link.
+  // Opens a link to `address`. Always returns a link. If the peer is unreachable, `handler` later
+  // receives OnClosed. `handler` must outlive the link.
   virtual std::unique_ptr<Link> Dial(const std::string& address, LinkId link,
                                      LinkHandler& handler) = 0;
 };

@@ -51,8 +51,9 @@ std::string ToString(const CheckReport& report) {
 namespace replication {
 namespace {
 
-// A lone member is a quorum, but one copy does not outvote another. Where the members cannot
-// tell, their read replicas may.
+// Returns the digest shared by a quorum of members or, failing that, by more than half of all nodes
+// including read replicas. At least two nodes must agree: a lone member is a quorum, but one copy
+// must not outvote another.
 std::optional<uint64_t> MajorityOf(const Configuration& group,
                                    const std::map<NodeId, uint64_t>& sums) {
   const std::vector<Member> all = group.everybody();
@@ -105,7 +106,8 @@ CheckReport Judge(const Configuration& group, uint64_t index, const Digests& dig
 
 std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(const Digests& digests) {
   std::map<uint64_t, engine::Digest::Bucket> buckets;
-  std::map<std::pair<uint64_t, uint64_t>, size_t> holders;  // by prefix and sum
+  // The number of nodes that reported each (prefix, sum).
+  std::map<std::pair<uint64_t, uint64_t>, size_t> holders;
   for (const auto& [id, digest] : digests) {
     for (const engine::Digest::Bucket& bucket : digest.buckets) {
       ++holders[{bucket.prefix, bucket.sum}];

@@ -1,5 +1,6 @@
-// The verdict of a consistency check: which copies differ, and whether a majority agrees against
-// them. The master records it in the log, as a CheckReport. Pure.
+// Computes the result of a consistency check: which nodes' data differ, and whether a majority
+// agrees on another digest. The master records the result in the log as a CheckReport. All
+// functions are pure.
 #ifndef VIGIL_REPLICATION_PROTOCOL_VERDICT_H_
 #define VIGIL_REPLICATION_PROTOCOL_VERDICT_H_
 
@@ -18,16 +19,20 @@ namespace vigil::replication {
 // The answers to one DigestRequest.
 using Digests = std::map<NodeId, engine::Digest>;
 
-// `digests` are of all keys at `index`. A node without one keeps what `previous` says of it.
-// `unverified` (MemberState) count towards a majority only if nobody is left to contradict them.
+// Compares `digests`, each of which covers all keys at `index`. A node without a digest keeps its
+// result from `previous`. The nodes in `unverified` have copied their data from another node since
+// they were last checked. They count towards a majority only if all members have reported and all
+// digests are equal.
 CheckReport Judge(const Configuration& group, uint64_t index, const Digests& digests,
                   const std::set<NodeId>& unverified, const CheckReport& previous);
 
-// The buckets that are not the same in all `digests`, by prefix. Each is that with the most keys.
+// Returns the buckets that are not identical in all `digests`, keyed by prefix. Of the nodes'
+// versions of a bucket, the one with the most keys is returned.
 std::map<uint64_t, engine::Digest::Bucket> DifferingBuckets(const Digests& digests);
 
 std::string EncodeVerdict(const CheckReport& report);
-// Any bytes are some report. A verdict with unknown fields has no majority, so it starts no repair.
+// Decodes a report, and never fails. If `bytes` has unknown fields, the report has no majority, so
+// it cannot trigger a repair.
 CheckReport DecodeVerdict(std::string_view bytes);
 
 }  // namespace vigil::replication

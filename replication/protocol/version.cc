@@ -4,7 +4,7 @@
 
 namespace vigil::replication {
 
-// Weak, so that the test of rolling upgrades can link an older build.
+// A weak symbol, so that the rolling-upgrade test can override it to simulate an older build.
 [[gnu::weak]] uint32_t OwnProtocol() { return kProtocol; }
 
 std::string ProtocolRefusal(uint32_t theirs) {

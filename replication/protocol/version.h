@@ -1,6 +1,6 @@
-// The version of everything that nodes send each other: the stream, the records
-// in it, the sentinels' questions and forwarded writes. proto/README.md says when
-// it changes.
+// The protocol version. It covers everything that nodes send each other: the replication stream,
+// its records, the sentinels' requests and forwarded writes. proto/README.md says when the version
+// changes.
 #ifndef VIGIL_REPLICATION_PROTOCOL_VERSION_H_
 #define VIGIL_REPLICATION_PROTOCOL_VERSION_H_
 
@@ -17,14 +17,15 @@ inline constexpr uint32_t kOldestProtocol = 7;
 // The protocol that this build announces: kProtocol.
 uint32_t OwnProtocol();
 
-// Why this node or client does not talk to a peer of that protocol; empty: it does. The
-// previous and the next one are welcome, or there could be no rolling upgrades.
+// Returns the reason why this build cannot talk to a peer with protocol `theirs`, or "" if it can.
+// The previous and the next protocol are accepted, to allow rolling upgrades.
 std::string ProtocolRefusal(uint32_t theirs);
 
-// Why the node `name` could not read the log of its group; empty: it can.
+// Returns an error message if the protocol of the node `name` is too old for its group's log, and
+// otherwise "".
 std::string TooOld(const std::string& name, uint32_t of_node, uint32_t of_group);
 
-// Why this version cannot take part in a group of that protocol; empty: it can.
+// Returns an error message if the group's protocol is too old for this build, and otherwise "".
 std::string UnfinishedUpgrade(uint32_t of_group);
 
 }  // namespace vigil::replication

@@ -15,10 +15,11 @@ namespace {
 using internal::AppendVarint;
 using internal::TakeVarint;
 
-// Protobuf's tag of a field that has a size.
+// Returns the protobuf tag of a length-delimited field.
 constexpr uint64_t TagOf(uint64_t field) { return field << 3 | 2; }
 
-// The tags of a kind of message that has records, and of that field in it.
+// The two protobuf tags that lead to the records: the tag of the message kind within FromMaster,
+// and the tag of that message's `records` field.
 struct RecordsTags {
   uint64_t kind, records;
   friend bool operator==(const RecordsTags&, const RecordsTags&) = default;
@@ -28,14 +29,15 @@ constexpr RecordsTags kOfRecords{TagOf(v1::FromMaster::kRecordsFieldNumber),
 constexpr RecordsTags kOfEntries{TagOf(v1::FromMaster::kEntriesFieldNumber),
                                  TagOf(v1::Entries::kRecordsFieldNumber)};
 
-// Null: it is of a kind without records.
+// Returns the `records` field of `message`, or null if this kind of message has none.
 std::string* RecordsIn(v1::FromMaster& message) {
   if (message.has_records()) return message.mutable_records()->mutable_records();
   if (message.has_entries()) return message.mutable_entries()->mutable_records();
   return nullptr;
 }
 
-// What comes before the records. `other_bytes`: of the fields after them.
+// Encodes the tags and sizes that precede the records. `other_bytes` is the size of the fields
+// after the records.
 std::string HeadOf(RecordsTags tags, size_t record_bytes, size_t other_bytes) {
   std::string field, head;
   AppendVarint(tags.records, field);
@@ -45,7 +47,7 @@ std::string HeadOf(RecordsTags tags, size_t record_bytes, size_t other_bytes) {
   return head + field;
 }
 
-// Sends the bytes of all pieces, as those of one message.
+// Sends the concatenation of `pieces` as the parts of one message.
 bool SendPieces(std::initializer_list<std::string_view> pieces, SendPart send) {
   size_t left = 0;
   for (const std::string_view piece : pieces) left += piece.size();
@@ -106,7 +108,8 @@ absl::StatusOr<std::optional<v1::FromMaster>> PartCollector::Add(v1::FromMaster&
   return whole;
 }
 
-// Does nothing unless the records come first, which protobuf does not demand.
+// Consumes the tags and sizes that precede the records. Does nothing unless the records are the
+// first field, which protobuf does not guarantee.
 void PartCollector::TakeHead(std::string_view& bytes) {
   std::string_view rest = bytes;
   RecordsTags tags{};

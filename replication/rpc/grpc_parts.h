@@ -1,12 +1,12 @@
-// Cuts large messages of a master into parts, and joins them again.
+// Splits a master's large messages into parts, and reassembles them on the replica.
 //
-// gRPC delivers a message only when all of it has arrived. On a slow network, a
-// value of many megabytes takes longer than the replica waits for a sign of
-// life. In parts, each part is one.
+// gRPC delivers a message only when all of it has arrived. On a slow network, a value of many
+// megabytes would take longer than the replica waits for a heartbeat. When the message is split,
+// each part counts as a heartbeat.
 //
-// Copying such a message takes that long, too, on a busy machine. So neither end ever copies more
-// than a part at a time. The parts are protobuf's encoding of the message, with the records as
-// its first field:
+// On a busy machine, merely copying such a message can also exceed the timeout. So neither end
+// copies more than one part at a time. Together the parts are the protobuf encoding of the message,
+// with the records as its first field:
 //
 //   | tags and sizes | records, straight from the log ... | the other fields |
 #ifndef VIGIL_REPLICATION_RPC_GRPC_PARTS_H_
@@ -25,13 +25,13 @@
 namespace vigil::replication {
 
 inline constexpr size_t kPartBytes = 256 << 10;
-// A message up to this size is sent whole. Most are.
+// Messages up to this size, which are the large majority, are not split.
 inline constexpr size_t kWholeBytesMax = 4 * kPartBytes;
 
 using SendPart = absl::FunctionRef<bool(v1::FromMaster)>;
 
-// Calls send() with the message, or with each part in order. Returns false as
-// soon as send() does, and for a message that no master sends.
+// Calls send() with the whole message, or with each part in order. Returns false as soon as send()
+// fails, or if masters do not send this kind of message.
 bool SendInParts(Message message, SendPart send);
 
 // Joins the parts that are read from one stream.
@@ -40,16 +40,16 @@ class PartCollector {
   // `bytes_max` is the size of the largest valid message.
   explicit PartCollector(size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // Returns the message that `read` is, or of which it is the last part;
-  // nullopt if more parts follow. kInvalidArgument: the parts make no message,
-  // or one that is too large.
+  // Consumes the next message or part from the stream. Returns the complete message, or nullopt if
+  // more parts follow. Returns kInvalidArgument if the parts are malformed or their total is too
+  // large.
   absl::StatusOr<std::optional<v1::FromMaster>> Add(v1::FromMaster&& read);
 
  private:
   void TakeHead(std::string_view& bytes);
 
   const size_t bytes_max_;
-  size_t taken_ = 0;  // bytes of the parts so far
+  size_t taken_ = 0;  // The total size of the current message's parts so far.
   std::string records_;
   size_t records_left_ = 0;
   std::string others_;  // the encoding of the message without records_

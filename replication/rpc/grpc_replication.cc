@@ -63,7 +63,7 @@ class ClientLink final : public Link,
   const LinkId id_;
   LinkHandler& handler_;
   PartCollector parts_;
-  // Last: its handler uses the rest.
+  // Declared last, because the stream's callbacks use the other members.
   GrpcClientStream<v1::FromReplica, v1::FromMaster> stream_;
 };
 
@@ -74,13 +74,13 @@ class GrpcTransport final : public Transport {
 
   std::unique_ptr<Link> Dial(const std::string& address, LinkId link,
                              LinkHandler& handler) override {
-    // Large frames cost less for bulk data. The window is only the first one:
-    // gRPC enlarges it as it likes (send_window.h).
+    // Large HTTP/2 frames are cheaper for bulk data. kWindowBytes is only the initial flow-control
+    // window, which gRPC may enlarge (see send_window.h).
     grpc::ChannelArguments arguments;
     arguments.SetInt(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kFrameBytes);
     arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kWindowBytes);
-    // Only a master's stream may be compressed. It has no larger messages,
-    // because those are sent in parts (grpc_parts.h).
+    // The stream from a master is the only one that may be compressed. Its messages never exceed
+    // kWholeBytesMax, because larger ones are sent in parts (grpc_parts.h).
     GrpcConnection connection(loop_.resolver(), address, credentials_.now(), kWholeBytesMax,
                               std::move(arguments),
                               /*decompress=*/true);
@@ -96,14 +96,14 @@ class GrpcTransport final : public Transport {
 
 // --- The master's end
 
-// A shorter message is a heartbeat, or a write that a caller waits for: not
-// compressed.
+// Shorter messages are not compressed. They are heartbeats, or writes that a caller is waiting for.
 constexpr size_t kCompressedBytesMin = 1 << 10;
 
-// More than a master has under way to a replica that reads.
+// The master stops reading from a replica when this many messages are queued for it. A replica that
+// keeps reading never reaches the limit.
 constexpr size_t kUnsentMax = 64;
 
-// May outlive its stream: Send() returns false after the call has ended.
+// The master's link to one replica. It may outlive its gRPC call, and Send() then returns false.
 class ServerLink final : public Link, public GrpcServerStream<v1::FromReplica, v1::FromMaster> {
  public:
   ServerLink(const GrpcService::Method& method, LinkAcceptor& acceptor,
@@ -117,7 +117,6 @@ class ServerLink final : public Link, public GrpcServerStream<v1::FromReplica, v
     if (is_revoked()) Cancel();
     return SendInParts(std::move(message), [this](v1::FromMaster part) {
       grpc::WriteOptions options;
-      // Changes nothing if the stream is not compressed.
       if (part.ByteSizeLong() < kCompressedBytesMin) options.set_no_compression();
       return writer().Send(std::move(part), options);
     });

@@ -15,16 +15,15 @@ class Authenticator;
 class GrpcLoop;
 class GrpcService;
 
-// The replica's end: dials a master with the credentials that are current then.
-// `loop` and `credentials` must outlive it. `message_bytes_max` bounds a message
-// of the peer. If one side refuses the other's credentials, the link delivers a
-// Refused that says so.
+// Returns the replica's end, which dials a master with the credentials current at that time. `loop`
+// and `credentials` must outlive the transport. `message_bytes_max` limits the size of received
+// messages. If either side rejects the other's credentials, the link delivers a Refused message
+// with the reason.
 std::unique_ptr<Transport> MakeGrpcTransport(GrpcLoop& loop, const Credentials& credentials,
                                              size_t message_bytes_max);
 
-// The master's end: accepts replicas. `acceptor` and `authenticator` must
-// outlive it.
-// `compress`: compresses messages that are large enough to be worth it.
+// Returns the master's end, which accepts replicas. `acceptor` and `authenticator` must outlive the
+// service. If `compress` is true, all but small messages are compressed.
 std::unique_ptr<GrpcService> MakeLinkService(LinkAcceptor& acceptor, Authenticator& authenticator,
                                              bool compress = false);
 

@@ -7,9 +7,10 @@
 //   AS(field, member)       where the names differ
 //   ONE_OF(field, variant, Type)   a field of a oneof, and its alternative
 //
-// F and AS take up to two more arguments: a function that makes the member of
-// the field, and one that makes of the member what is written. An optional member
-// is an absent field. A member that is not in the table is not sent.
+// F and AS take up to two more arguments. The first is a function that converts the protobuf field
+// to the C++ member when reading. The second converts the member to the field when writing. An
+// empty std::optional corresponds to an absent field. Members that are not in the table are not
+// sent.
 //
 // Unlike reflection, a table compiles to calls of the generated accessors.
 #ifndef VIGIL_REPLICATION_RPC_PROTO_FIELDS_H_
@@ -28,8 +29,9 @@
 #include "engine/base/shared_bytes.h"
 #include "replication/protocol/position.h"
 
-// A file of tables abbreviates the last three as F, AS and ONE_OF. A table stands
-// in the namespace of its value, or in vigil::replication.
+// Files that define tables abbreviate VIGIL_PROTO_FIELD, VIGIL_PROTO_FIELD_AS and
+// VIGIL_PROTO_ONE_OF as F, AS and ONE_OF. A table must be in the namespace of its C++ type, or in
+// vigil::replication.
 #define VIGIL_PROTO_FIELDS(Proto, ...) \
   void VisitProto(const Proto&, auto& value, auto&& visit) { __VA_ARGS__; }
 #define VIGIL_PROTO_FIELD(name, ...) VIGIL_PROTO_FIELD_AS(name, name __VA_OPT__(, ) __VA_ARGS__)
@@ -46,7 +48,8 @@
 
 namespace vigil::replication {
 
-// No field has all four. Only those that are called are compiled.
+// Bundles the accessors of a protobuf field. No field has all four accessors, but they are generic
+// lambdas, so only those that are called get compiled.
 template <typename Get, typename Has, typename Set, typename Edit>
 auto AccessorsOf(Get get, Has has, Set set, Edit edit) {
   struct Accessors {
@@ -64,8 +67,8 @@ template <typename T>
 concept IsId =
     std::same_as<std::remove_const_t<T>, NodeId> || std::same_as<std::remove_const_t<T>, Lineage>;
 
-// Both fill an empty `to`. The proto is a message or a repeated field. Unless
-// `from` is const, they may move its strings.
+// WriteProto and ReadProto fill `to`, which must be empty. `Proto` is a message or a repeated
+// field. Unless `from` is const, its strings may be moved.
 template <typename Value, typename Proto>
 void WriteProto(Value& from, Proto& to);
 template <typename Proto, typename Value>

@@ -40,7 +40,7 @@ VIGIL_PROTO_FIELDS(v1::EntriesEnd, F(last))
 VIGIL_PROTO_FIELDS(v1::Records, F(epoch), F(first), F(last), F(records), F(commit), F(end), F(sync),
                    F(round), F(read), F(read_index), F(sent_ns), F(held), F(attachment),
                    F(ack_later))
-// Without `part`: PartCollector joins parts before they are read.
+// The field `part` is omitted, because PartCollector reassembles parts before this conversion.
 VIGIL_PROTO_FIELDS(v1::FromMaster, ONE_OF(welcome, value, Welcome), ONE_OF(refused, value, Refused),
                    ONE_OF(entries, value, Entries), ONE_OF(entries_end, value, EntriesEnd),
                    ONE_OF(records, value, Records))
@@ -53,7 +53,7 @@ namespace {
 
 template <typename Proto>
 absl::StatusOr<Message> ReadStreamMessage(Proto& from) {
-  Message message = Arriving{};  // which no peer can send
+  Message message = Arriving{};  // A placeholder: no peer can send Arriving.
   ReadProto(from, message);
   if (std::holds_alternative<Arriving>(message))
     return absl::InvalidArgumentError("a message of an unknown kind");
@@ -85,7 +85,7 @@ absl::StatusOr<Message> FromProto(v1::FromMaster&& from) {
 }
 
 std::string ReadWord(const std::string& from) {
-  constexpr size_t kBytesMax = 255;  // as for names and addresses in options
+  constexpr size_t kBytesMax = 255;  // The same limit as for names and addresses in options.
   std::string word;
   for (char c : from) {
     if (word.size() == kBytesMax) break;
@@ -109,7 +109,8 @@ GroupLimits ReadLimits(const v1::Policy::Limits& from) {
   return limits.Clamped();
 }
 
-// A mode of a later version promises nothing, and allows nothing.
+// An unknown mode from a newer version is read as kChanging, the most cautious mode. It allows
+// neither quorum writes nor a member continuing alone without a majority.
 Mode ReadMode(uint32_t from) {
   return from > WriteMode(Mode::kAvailable) ? Mode::kChanging : static_cast<Mode>(from);
 }

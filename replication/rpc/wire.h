@@ -1,6 +1,5 @@
-// Converts between plain values and the protobuf messages of
-// proto/replication.proto. Checks the form of what comes from outside.
-// The cores check its meaning, and trust nobody.
+// Converts between plain values and the protobuf messages of proto/replication.proto. Only the
+// format of incoming messages is checked here. The state machines in core/ validate their meaning.
 #ifndef VIGIL_REPLICATION_RPC_WIRE_H_
 #define VIGIL_REPLICATION_RPC_WIRE_H_
 
@@ -16,21 +15,21 @@
 
 namespace vigil::replication {
 
-// False: a message of this kind is not sent in this direction.
+// Returns false if this kind of message is never sent in this direction.
 // REQUIRES: `to` is empty.
 bool ToProto(const Message& from, v1::FromReplica* to);
-bool ToProto(Message from, v1::FromMaster* to);  // moves the bytes
-// kInvalidArgument: the message has no known kind. kDataLoss: its checksum
-// shows that it is damaged. Moves the bytes.
+bool ToProto(Message from, v1::FromMaster* to);  // Moves the payload instead of copying it.
+// Returns kInvalidArgument if the kind of message is unknown, and kDataLoss if its checksum does
+// not match. Moves the payload out of `from`.
 absl::StatusOr<Message> FromProto(v1::FromReplica&& from);
 absl::StatusOr<Message> FromProto(v1::FromMaster&& from);
 
-// --- What other services send, too
+// --- Types that other services also send
 
-// Names and addresses are single words. Removes everything else from one that
-// comes from outside, so that it can be stored and printed as a word.
+// Sanitizes a received name or address, so that it can be stored and printed as a single word.
+// Removes spaces and non-printable characters, and limits the length.
 std::string ReadWord(const std::string& from);
-// For a text that goes into logs and events.
+// Like ReadWord, but keeps spaces. Used for text that goes into logs and events.
 std::string ReadSentence(std::string_view from);
 Role ReadRole(v1::Role from);
 v1::Role WriteRole(Role from);

@@ -1,16 +1,15 @@
-// AckSender: sends what a replica tells its master: the Hello, and then
-// acknowledgements. If the master reads slowly, only the latest acknowledgement
-// is sent and older ones are left out, so the replicator never waits. The keys
-// of a rewind and digests are never left out; the master asks for one at a time.
+// AckSender: sends a replica's messages to its master: first the Hello, and then mostly
+// acknowledgements. If the master reads slowly, a new acknowledgement replaces an unsent one, so
+// the replicator never blocks. RewindKeys and DigestReport messages are never dropped. They cannot
+// pile up, because only one is outstanding at a time.
 //
-// An acknowledgement for which the link has room is sent on the caller's thread,
-// because waking another thread takes longer than the way to the master. The
-// rest is sent by a thread that may block, and exists only while it has work.
+// If the link has room, an acknowledgement is sent on the caller's thread, because waking another
+// thread takes longer than reaching the master. All other messages are sent by a worker thread,
+// which may block and exists only while it has work.
 //
-// A ReplicaAck that acknowledges nothing, as during a full sync, is only a
-// keepalive. The thread repeats it by itself, because the disk may hold up the
-// replicator's thread for longer than the master waits. So may a large record:
-// see KeepAlive().
+// A ReplicaAck that acknowledges nothing, as during a full sync, is only a keepalive. The worker
+// repeats it automatically, because the disk may block the replicator's thread for longer than the
+// master's timeout. Applying a large record can take that long too (see KeepAlive()).
 #ifndef VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
 #define VIGIL_REPLICATION_STREAM_ACK_SENDER_H_
 
@@ -32,7 +31,7 @@ class AckSender {
  public:
   AckSender(std::unique_ptr<Link> link, Hello hello, absl::Duration keepalive_period)
       : keepalive_period_(keepalive_period), link_(std::move(link)), requests_{std::move(hello)} {
-    // Without a thread the stream times out, and is dialled again.
+    // If the thread cannot be started, the stream times out and the replica dials again.
     worker_.Wake();
   }
 
@@ -43,7 +42,8 @@ class AckSender {
     MutexLock lock(mu_);
     last_ = ack;
     repeats_until_ = {};
-    // Never overtake a message that is waiting.
+    // Send on this thread only if that neither blocks nor overtakes a queued message. Keepalives
+    // always go through the worker, which repeats them.
     if (ack.formed && !sending_ && requests_.empty() && link_->HasRoom()) {
       ack_.reset();
       if (!link_->Send(ack)) Close();
@@ -97,12 +97,14 @@ class AckSender {
   const absl::Duration keepalive_period_;
   const std::unique_ptr<Link> link_;
   Mutex mu_;
-  std::vector<Message> requests_ ABSL_GUARDED_BY(mu_);  // all but acknowledgements
-  std::optional<ReplicaAck> ack_ ABSL_GUARDED_BY(mu_);  // unsent, or a keepalive
+  // Unsent messages other than acknowledgements.
+  std::vector<Message> requests_ ABSL_GUARDED_BY(mu_);
+  // An unsent acknowledgement, or a keepalive to repeat.
+  std::optional<ReplicaAck> ack_ ABSL_GUARDED_BY(mu_);
   std::optional<ReplicaAck> last_ ABSL_GUARDED_BY(mu_);
   MonoTime repeats_until_ ABSL_GUARDED_BY(mu_);
-  bool sending_ ABSL_GUARDED_BY(mu_) = false;  // the thread is
-  // Last: it uses the rest.
+  bool sending_ ABSL_GUARDED_BY(mu_) = false;  // True while the worker is sending.
+  // Declared last, because the worker uses the other members.
   Worker worker_{"vigil-ack", [this] { return Run(); }};
 };
 

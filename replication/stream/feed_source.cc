@@ -8,9 +8,8 @@
 namespace vigil::replication {
 namespace {
 
-// How many messages of the log may be sent between two pieces of the snapshot, so
-// that both make progress. One would not do: writers may be faster, and the
-// unsent log would keep growing.
+// The maximum number of log messages between two chunks of the snapshot, so that both make
+// progress. With only one, writers could outpace the stream, and the unsent log would keep growing.
 constexpr int kLogMessagesMax = 16;
 
 }  // namespace
@@ -46,12 +45,12 @@ FeedSource::Progress FeedSource::Answer(Send send) {
 
 // --- A full sync, and a rewind
 
-// Begins or resumes the snapshot, and completes `welcome` with where it begins.
+// Starts or resumes the snapshot, and stores its starting point in `welcome`.
 void FeedSource::BeginSnapshot(Welcome& welcome) {
   auto snapshot =
       engine_.NewSnapshotIterator(welcome.resumed ? std::optional(feed_.staged.at) : std::nullopt);
-  // Configurations that were recorded after the Welcome was decided come only
-  // with the log, so the log must begin no later than that.
+  // Start the log no later than `target`. Configurations recorded after that index are not in the
+  // Welcome, and reach the replica only through the log.
   if (!welcome.resumed) welcome.from = std::min(snapshot->begin_index(), welcome.target);
   welcome.snapshot_begin = snapshot->begin();
   welcome.hash_seed = snapshot->hash_seed();
@@ -68,7 +67,8 @@ FeedSource::Progress FeedSource::SendSnapshot(const Wanted& wanted, Send send) {
     return send(EntriesEnd{engine_.visible_index()}) ? kBehind : kEnded;
   }
   std::string records = snapshot_->Next(message_bytes_);
-  if (engine_.loading()) return kEnded;  // the keys are gone
+  // End the stream if this node has unloaded its keys, because the snapshot would be incomplete.
+  if (engine_.loading()) return kEnded;
   if (!records.empty() && !send(Entries{std::move(records), snapshot_->at(), snapshot_->floor()}))
     return kEnded;
   Progress log = kBehind;
@@ -103,7 +103,8 @@ FeedSource::Progress FeedSource::SendRecent(const Wanted& wanted, Send send) {
 FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice, uint64_t last,
                                            const Wanted& wanted, Send send) {
   Records records = Heartbeat(wanted.read);
-  // Not what was written since the slice was read: a replica that keeps up lacks nothing.
+  // Do not announce records written since the slice was read. A replica that keeps up would
+  // otherwise appear to lag.
   records.end =
       std::max<uint64_t>({last, slice.records.empty() ? 0 : slice.last, marks_.master_last});
   const bool awaited =
@@ -121,7 +122,7 @@ FeedSource::Progress FeedSource::SendSlice(engine::LogSlice slice, uint64_t last
   return next_ > last ? kLevel : kBehind;
 }
 
-// A message with the current marks and without records.
+// Returns a message with the current watermarks and no records.
 Records FeedSource::Heartbeat(const ReadMark& read) const {
   return {.epoch = epoch_,
           .commit = marks_.commit,

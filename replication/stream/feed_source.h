@@ -1,14 +1,14 @@
-// FeedSource: what a master sends to one replica next. It has no thread, clock
-// or link: Feeder gives it those, and so does the simulation.
+// FeedSource: produces the next messages that a master sends to one replica. It has no thread,
+// clock or link of its own. Feeder or the simulation supplies them.
 //
 //   kAnswer ─┬─ continue ─────────────────────────────────▶ kLog
 //            ├─ full sync ─▶ kSnapshot ── EntriesEnd ─────▶
 //            ├─ rewind ────▶ kRewind ──── the last keys ──▶
 //            └─ refusal ───▶ kRefused
 //
-// During a full sync it sends the log, too. So little is missing at the end,
-// however much was written meanwhile, and the replica can soon forget which
-// keys were deleted.
+// During a full sync, the log is sent along with the snapshot. Few records are then missing when
+// the snapshot ends, however much was written meanwhile. The replica can also discard its
+// tombstones for deleted keys early.
 //
 // Thread-compatible. The references given to the constructor must outlive it.
 #ifndef VIGIL_REPLICATION_STREAM_FEED_SOURCE_H_
@@ -27,18 +27,17 @@
 
 namespace vigil::replication {
 
-// What every message of a master says besides the records. Thread-safe.
+// The watermarks that every Records message carries in addition to the records. Thread-safe.
 struct FeedMarks {
   std::atomic<uint64_t> commit{0};
   // A writer waits until the replicas have synced the log up to here.
   std::atomic<uint64_t> sync{0};
-  std::atomic<uint64_t> round{0};  // a read waits for its echo
-  // On a replica: the end of its master's log, as last heard. Else 0.
+  std::atomic<uint64_t> round{0};  // The latest ReadIndex round, which replicas must echo.
+  // On a relaying replica, the last known end of its master's log. Otherwise 0.
   std::atomic<uint64_t> master_last{0};
 };
 
-// The same for one replica: its reads up to the number `read` must see the log
-// up to `index`.
+// The read index for one replica: its reads numbered up to `read` must see the log up to `index`.
 struct ReadMark {
   uint64_t read = 0;
   uint64_t index = 0;
@@ -48,32 +47,33 @@ class FeedSource {
  public:
   // Returns false if the stream has ended.
   using Send = absl::FunctionRef<bool(Message)>;
-  // New records, and marks that somebody waits for, are always worth a message.
+  // Selects what triggers a message. New records, a new sync request and a new read index always
+  // do.
   struct Wanted {
     ReadMark read;
-    bool commit = false;     // so is a new commit index
-    bool heartbeat = false;  // a message even if nothing is new
-    bool round = true;       // false: a new round is not, as the replica has no vote
+    bool commit = false;     // Send a message if the commit index has advanced.
+    bool heartbeat = false;  // Send a message even if nothing is new.
+    bool round = true;       // Send a message for a new ReadIndex round. False for non-voters.
   };
   enum Progress {
-    kLevel,   // all is sent that was due before the call
-    kBehind,  // SendNext() has more
-    kEnded,   // by Send, or because the log no longer holds the next record
+    kLevel,   // Everything that was due before the call has been sent.
+    kBehind,  // SendNext() has more to send.
+    kEnded,   // Sending failed, or the data to send are no longer available.
   };
 
-  // `message_bytes`: as in Options.
+  // `message_bytes` is the approximate size of one message.
   FeedSource(Feed feed, size_t message_bytes, engine::Engine& engine, const FeedMarks& marks)
       : feed_(std::move(feed)), message_bytes_(message_bytes), engine_(engine), marks_(marks) {}
 
   // Sends the next few messages, if there are any. May wait for the disk, and
   // for locked keys.
   Progress SendNext(const Wanted& wanted, Send send);
-  // Sends one message at most, of no more than `message_bytes` of the log in
-  // memory, and waits for nothing. REQUIRES: follows_log().
+  // Sends at most one message, with up to `message_bytes` from the in-memory log. Never blocks.
+  // REQUIRES: follows_log().
   Progress SendRecent(const Wanted& wanted, Send send);
   bool follows_log() const { return phase_ == Phase::kLog; }
-  // Looks up keys for a replica that rewinds. False: the stream must end,
-  // perhaps because the replica does not rewind.
+  // Sends the entries for the keys that a rewinding replica has requested. Returns false if the
+  // stream must be closed, for example because no rewind is in progress.
   bool AnswerKeys(const RewindKeys& keys, Send send);
 
  private:
@@ -83,7 +83,7 @@ class FeedSource {
   void BeginSnapshot(Welcome& welcome);
   Progress SendSnapshot(const Wanted& wanted, Send send);
   Progress SendLog(const Wanted& wanted, Send send);
-  // `last`: the end of the log before `slice` was read.
+  // `last` is where the log ended before `slice` was read.
   Progress SendSlice(engine::LogSlice slice, uint64_t last, const Wanted& wanted, Send send);
   Records Heartbeat(const ReadMark& read) const;
   uint64_t held() const;
@@ -93,10 +93,10 @@ class FeedSource {
   engine::Engine& engine_;
   const FeedMarks& marks_;
   Phase phase_ = Phase::kAnswer;
-  std::unique_ptr<engine::SnapshotIterator> snapshot_;  // in kSnapshot
+  std::unique_ptr<engine::SnapshotIterator> snapshot_;  // Set only in Phase::kSnapshot.
   Epoch epoch_;
-  uint64_t next_ = 0;  // the first record that is not sent
-  Records reported_;   // the marks of the last message of the log
+  uint64_t next_ = 0;  // The index of the next record to send.
+  Records reported_;   // The watermarks that were last sent with the log.
 };
 
 }  // namespace vigil::replication

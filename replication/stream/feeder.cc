@@ -10,14 +10,16 @@
 namespace vigil::replication {
 namespace {
 
-// A caller gets a message of its own while the replica has fewer unread messages
-// than this. After that, reads that need an echo share the next message.
+// A waiting caller triggers its own message only while the replica has fewer unread messages than
+// this. Beyond that, ReadIndex rounds share the next message.
 constexpr uint64_t kUnseenMax = 4;
 
-// With `message_bytes` of the log, it fits into the room that a link promises.
+// The largest opaque payload that SendWith() attaches to a message. Together with `message_bytes`
+// of records, it stays within the size that Link::HasRoom() guarantees.
 constexpr size_t kAttachmentBytesMax = 256 << 10;
 
-// A message that was not sent for lack of memory would be a gap, so the stream ends.
+// Runs `step`, and returns kEnded if memory runs out. The stream must then end, because the unsent
+// message would leave a gap.
 template <typename Step>
 FeedSource::Progress OrEnded(Step step) {
   FeedSource::Progress progress = FeedSource::kEnded;
@@ -43,7 +45,8 @@ Feeder::Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes, engi
 void Feeder::FlushNow() {
   awaited_ = true;
   SendIfDue();
-  // To a distant replica, Pace() sends it before the acknowledgement has come.
+  // If the message was deferred, wake the replicator's thread. Its Pace() then sends the message
+  // without waiting for a distant replica's acknowledgement.
   if (awaited_) engine_.WakeFollower();
 }
 
@@ -79,8 +82,9 @@ void Feeder::Acknowledged(const ReplicaAck& ack) {
       clock_.Mono() - sent_at_ >= kLateRecords / 2)
     beats_ = true;
   {
-    // A replica repeats itself when it has heard nothing for its own heartbeat,
-    // which may be shorter than this node's. Or the replicator's thread is held up.
+    // Answer a repeated acknowledgement with a heartbeat. The replica repeats it after hearing
+    // nothing for its own heartbeat interval. That interval may be shorter than this node's, or
+    // this node's replicator thread may be blocked.
     MutexLock lock(mu_);
     if (std::exchange(last_ack_, ack) == ack) beats_ = true;
   }
@@ -129,9 +133,8 @@ bool Feeder::IsDue() const {
   return !closed_ && (paced_ || beats_ || (awaited_ && !in_flight));
 }
 
-// A thread that finds the turn taken returns. The holder checks again after it
-// has released the turn, as this loop does, so nothing that is due is left
-// behind.
+// If another thread holds `turn_`, this function just returns. No message is missed, because every
+// holder checks again after unlocking.
 void Feeder::SendIfDue() {
   FeedSource::Progress progress = FeedSource::kLevel;
   while (progress == FeedSource::kLevel && IsDue()) {
@@ -147,7 +150,7 @@ void Feeder::SendIfDue() {
   if (progress == FeedSource::kEnded) Close();
 }
 
-// The step of the feeder's own thread.
+// Runs on the feeder's own thread, and sends until the replica has caught up. May block.
 MonoTime Feeder::CatchUp() try {
   const auto send = std::bind_front(&Feeder::Send, this);
   std::optional<RewindKeys> keys;
@@ -161,7 +164,9 @@ MonoTime Feeder::CatchUp() try {
     FeedSource::Progress progress = FeedSource::kBehind;
     while (progress == FeedSource::kBehind && !closed_) {
       FeedSource::Wanted wanted = TakeWanted();
-      wanted.commit = true;  // an earlier message may have taken that wish
+      // Always send a new commit index, because an earlier message may have consumed Pace()'s
+      // request for it.
+      wanted.commit = true;
       wanted.heartbeat |= window_.step_is_complete();
       progress = source_.SendNext(wanted, send);
     }
@@ -174,10 +179,11 @@ MonoTime Feeder::CatchUp() try {
   return Worker::kIdle;
 }
 
-// Call it before reading the log and the marks, which may lack what a later
-// caller wants.
+// Returns and clears the reasons to send. Call this before reading the log and the FeedMarks, so
+// that a request made after the read is not cleared unserved.
 FeedSource::Wanted Feeder::TakeWanted() {
-  // Most callers wait for a quorum, which needs this node's own disk, too.
+  // If a caller is waiting, also write the local log now. Most callers wait for a quorum, which
+  // includes this node.
   if (awaited_.exchange(false) && engine_.persisted_index() < engine_.last_index())
     engine_.PersistNow();
   const bool asks_for_ack = unasked_since_.load() != MonoTime::InfiniteFuture();

@@ -1,4 +1,4 @@
-// Feeder: feeds one replica (feed_source.h), on any thread that has a reason to.
+// Feeder: sends the messages of a FeedSource to one replica, on whichever thread needs them sent.
 //
 //   a writer waits for replicas ──▶ FlushNow ─────┐
 //   the replica itself waits ─────▶ SendWith ─────┤
@@ -14,14 +14,15 @@
 // sends them. A single writer thus sends at once, while 64 writers share
 // messages. Records that nobody waits for, and heartbeats, are sent by Pace().
 //
-// The replica does not acknowledge a message of SendWith() unless somebody waits for that. A
-// later message asks for it: the next pace, or after kPaceMax another SendWith().
+// The replica defers acknowledging a SendWith() message unless somebody is waiting for the
+// acknowledgement. A later message requests it: either the next Pace(), or a SendWith() once
+// kPaceMax has passed.
 //
-// These threads never wait for the replica or for the disk. They leave that to
-// the feeder's own thread, which exists only while the replica is not level.
-// Nothing is queued for a slow replica, at either end (send_window.h): it costs the
-// master only the log that it keeps anyway. If the log no longer holds the replica's
-// next record, the link is closed; the replica dials again and gets a full sync.
+// The calling threads never wait for the replica or the disk. Blocking work is left to the feeder's
+// own thread, which exists only while the replica is behind. No backlog is queued for a slow
+// replica at either end (send_window.h), so it costs the master only the log that is kept anyway.
+// If the log no longer has the replica's next record, the link is closed. The replica then dials
+// again and gets a full sync.
 //
 // Thread-safety: thread-safe. Only the destructor blocks.
 // Invariant: records that are read after Close() are never sent. The core
@@ -49,44 +50,45 @@
 
 namespace vigil::replication {
 
-// How long a record waits for others to share its message, unless somebody
-// waits for the record.
+// The batching interval. A record that nobody is waiting for is delayed this long, so that it can
+// share a message with later records.
 inline constexpr absl::Duration kPace = absl::Milliseconds(1);
 
-// While a replica keeps writing: how long its acknowledgement may be put off, and how far the
-// pace may slow down (LinkTable::SendLogTo). Also the pace of a replica without a vote.
+// While a replica keeps forwarding writes, this limits how long its acknowledgement is deferred,
+// and how long the batching interval becomes (LinkTable::SendLogTo). It is also the batching
+// interval for non-voting replicas.
 inline constexpr absl::Duration kPaceMax = absl::Milliseconds(10);
 
 class Feeder {
  public:
-  // Sends the answer in `feed`. `engine`, `clock` and `marks` must outlive it.
+  // Starts by sending `feed.answer`. `engine`, `clock` and `marks` must outlive the feeder.
   Feeder(std::shared_ptr<Link> link, Feed feed, size_t message_bytes, engine::Engine& engine,
          const Clock& clock, const FeedMarks& marks);
   ~Feeder() { Close(); }
 
-  // A caller waits for the replica to get what is now in the log, or in the
-  // marks.
+  // Sends the current log and FeedMarks as soon as possible, because a caller is waiting.
   void FlushNow();
-  // Sends what is now in the log, with `attachment` in the same message. False: that cannot be
-  // done at once; then it acts as FlushNow(). `acknowledge`: a caller waits for that.
+  // Sends the current log with `attachment` in the same message. If that is not possible
+  // immediately, acts like FlushNow() and returns false. `acknowledge` is true if a caller is
+  // waiting for the replica's acknowledgement.
   bool SendWith(std::string attachment, bool acknowledge);
   void Acknowledged(const ReplicaAck& ack);
-  // Without a vote its echo counts for nothing, so a ReadIndex round is no reason for a message.
+  // Sets whether the replica is a voter. A non-voter gets no extra message for a ReadIndex round,
+  // because its echo does not count.
   void set_votes(bool votes) { votes_ = votes; }
   bool votes() const { return votes_; }
-  // An answer for the replica's reads (message.h).
+  // Sends a read index to the replica (message.h).
   void TellRead(const ReadMark& read);
-  // Keys to look up for a replica that rewinds, one piece at a time. If a piece
-  // comes while another waits, or if the replica does not rewind, the link is
-  // closed.
+  // Queues a batch of keys to look up for a rewinding replica. Closes the link if another batch is
+  // still queued, or if no rewind is in progress.
   void Put(RewindKeys keys);
-  // Sends whatever is new, or a heartbeat if the stream has been silent for
-  // `heartbeat`. False: the last message was sent less than `pace` ago, so this
-  // has done nothing, and must be called again.
+  // Sends whatever is new, or a heartbeat if nothing has been sent for `heartbeat`. If the last
+  // message was sent less than `pace` ago, does nothing and returns false. The caller must then try
+  // again later.
   bool Pace(absl::Duration heartbeat, absl::Duration pace = kPace);
 
   void Close();
-  // After Close(): whether the destructor would return at once.
+  // True if the destructor would not block. Call this after Close().
   bool done();
 
  private:
@@ -95,7 +97,7 @@ class Feeder {
   MonoTime CatchUp();
   FeedSource::Wanted TakeWanted();
   ReadMark read_mark();
-  // Whether Send() would not wait.
+  // True if Send() would not block.
   bool HasRoom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
   bool Send(Message message) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_);
 
@@ -105,7 +107,8 @@ class Feeder {
   std::atomic<bool> closed_{false};
   std::atomic<bool> votes_{true};
 
-  // Why a message is due: a caller waits, Pace() says so, or it is a heartbeat.
+  // The reasons why a message is due: a caller is waiting, Pace() was called, or a heartbeat is
+  // needed.
   std::atomic<bool> awaited_{false};
   std::atomic<bool> paced_{false};
   std::atomic<bool> beats_{false};
@@ -113,16 +116,16 @@ class Feeder {
   // Records messages are numbered from 1, except those with ack_later.
   struct {
     std::atomic<uint64_t> sent{0};
-    std::atomic<uint64_t> with_records{0};  // the last one that had any
-    std::atomic<uint64_t> seen{0};          // by the replica
+    std::atomic<uint64_t> with_records{0};  // The last message that contained records.
+    std::atomic<uint64_t> seen{0};          // The last message that the replica has read.
   } messages_;
   Signal seen_or_closed_;
-  std::atomic<MonoTime> sent_at_;  // a message of any kind
-  // When the first records were sent whose acknowledgement has not been asked for.
+  std::atomic<MonoTime> sent_at_;  // When the last message of any kind was sent.
+  // The send time of the oldest records for which no acknowledgement has been requested yet.
   std::atomic<MonoTime> unasked_since_{MonoTime::InfiniteFuture()};
 
-  // Held by the thread that sends. A thread that finds it taken leaves its work
-  // to the holder.
+  // Held by the thread that is sending. A thread that fails to get this lock leaves its work to the
+  // holder.
   Mutex turn_;
   SendWindow window_ ABSL_GUARDED_BY(turn_);
   FeedSource source_ ABSL_GUARDED_BY(turn_);
@@ -132,7 +135,8 @@ class Feeder {
   std::optional<RewindKeys> keys_ ABSL_GUARDED_BY(mu_);
   ReplicaAck last_ack_ ABSL_GUARDED_BY(mu_);
 
-  // Last: it uses the rest. If the system refuses the thread, Pace() asks again.
+  // Declared last, because the worker uses the other members. If its thread cannot be started,
+  // Pace() tries again.
   Worker worker_{"vigil-feed", [this] { return CatchUp(); }};
 };
 

@@ -26,15 +26,15 @@ void LinkTable::Execute(Feed action) {
   MutexLock lock(mu_);
   const auto it = inbound_.find(action.link);
   if (it == inbound_.end() || it->second.feeder) return;
-  // A replica that is refused closes the stream itself. If this end did, the
-  // cancellation could overtake the refusal.
+  // After a Welcome, cancel the deadline for closing the stream. After a refusal, restart it, so
+  // that the replica can close the stream itself. Closing it now could discard the Refused message.
   it->second.welcome_by = std::holds_alternative<Welcome>(action.answer)
                               ? MonoTime::InfiniteFuture()
                               : clock_.Mono() + options_.first_message_timeout();
   it->second.nonce = action.nonce;
   it->second.feeder = std::make_shared<Feeder>(it->second.link, std::move(action),
                                                options_.message_bytes, engine_, clock_, marks_);
-  engine_.progress().Notify();  // the replicator's thread must set the pace now
+  engine_.progress().Notify();  // Wake the replicator's thread, which must now call Pace().
 }
 
 LinkTable::FeederList LinkTable::Feeders(bool quick) {
@@ -129,7 +129,9 @@ bool LinkTable::SendLogTo(uint64_t nonce, std::string attachment, bool acknowled
     }
   }
   if (newest) return newest->SendWith(std::move(attachment), acknowledge);
-  SendLogNow();  // it may follow through another replica
+  // The replica is not connected to this node, so send to all replicas. One of them may relay to
+  // it.
+  SendLogNow();
   return false;
 }
 

@@ -1,8 +1,8 @@
 // LinkTable: the streams of one member: a Feeder to every replica, an AckSender
 // to the master.
 //
-// A closed stream is destroyed only when that takes no time, so the replicator
-// never waits for a peer.
+// A closed stream is destroyed only once its destructor would not block, so the replicator never
+// waits for a peer.
 //
 // Thread-safety: Accept(), Acknowledged(), SendLogNow(), SendToQuorumNow(), SendLogTo(),
 // feeds() and Pace() may be called from any thread, the rest by the thread that
@@ -31,8 +31,8 @@ namespace vigil::replication {
 
 class LinkTable final : public Links {
  public:
-  // `handler` receives the messages of dialled streams. `marks` is what feeders
-  // tell the replicas.
+  // `handler` receives the messages of dialled streams. `marks` holds the watermarks that the
+  // feeders send to the replicas.
   LinkTable(const Options& options, engine::Engine& engine, Transport& transport,
             LinkHandler& handler, const Clock& clock, const FeedMarks& marks)
       : options_(options),
@@ -58,27 +58,28 @@ class LinkTable final : public Links {
   // Registers a stream that a replica opened, and returns its number.
   LinkId Accept(std::shared_ptr<Link> link);
   void Acknowledged(LinkId link, const ReplicaAck& ack);
-  // Whether any replica is fed.
+  // True if this node is streaming to any replica.
   bool feeds() { return !Feeders().empty(); }
-  // Feeder::Pace for each of them. Those without a vote are paced together, every kPaceMax, unless
-  // they have waited for an answer just now: then they may wait for its commit next.
-  // Returns when to call it again for those that it has left out; InfiniteFuture: none.
-  // A heartbeat may go `early`, and so needs no wake-up of its own.
+  // Calls Feeder::Pace for the replicas. Non-voters are served together, only every kPaceMax. The
+  // exception is a non-voter that has just waited for a reply, because it may wait for the commit
+  // next. Returns when to call again for the skipped replicas, or InfiniteFuture if none was
+  // skipped. A heartbeat may be sent up to `early` ahead of time, which saves a wake-up.
   MonoTime Pace(absl::Duration heartbeat, absl::Duration early = {});
-  // A caller waits for a quorum. On a few cores, each replica that gets a
-  // record at once delays the others. So only the quickest ones get it at once,
-  // and the rest within a millisecond, like records that nobody waits for.
+  // Sends the log immediately to the fastest replicas that complete a quorum. The other replicas
+  // get it with the next Pace(), because on a machine with few cores each immediate send delays the
+  // others.
   void SendToQuorumNow();
-  // As Replicator::SendLogTo. While a replica comes back for more, the pace is two of its round
-  // trips. So that replica needs no paced message, and the others get fewer than it does.
+  // Implements Replicator::SendLogTo. While a replica keeps forwarding writes, the batching
+  // interval grows to two of its round trips. That replica then needs no messages from Pace(), and
+  // the other replicas get fewer messages than it does.
   bool SendLogTo(uint64_t nonce, std::string attachment, bool acknowledge, absl::Duration back_in);
-  // The transport has reported that `link` is closed: it no longer calls the
-  // handler for it.
+  // Call this when the transport has reported `link` as closed, and will make no more handler calls
+  // for it.
   void OnClosed(LinkId link);
-  // AckSender::KeepAlive(), if `link` is one to a master.
+  // Calls AckSender::KeepAlive() if `link` leads to a master.
   void KeepAlive(LinkId link, absl::Duration patience);
-  // Frees the streams that have ended. Closes accepted ones that are not welcome
-  // after as long as a replica would wait for its answer.
+  // Frees the streams that have ended. Also closes accepted streams that have not been sent a
+  // Welcome within Options::first_message_timeout().
   void Reap();
   void CloseAll();
 
@@ -88,13 +89,14 @@ class LinkTable final : public Links {
     MonoTime welcome_by;
     // Shared with the threads that are sending on it.
     std::shared_ptr<Feeder> feeder;
-    uint64_t nonce = 0;               // of the replica that is fed
-    MonoTime waits_until{INT64_MIN};  // see Pace()
+    uint64_t nonce = 0;               // The replica's Hello::nonce.
+    MonoTime waits_until{INT64_MIN};  // Until then, Pace() treats a non-voter like a voter.
   };
   using FeederList = absl::InlinedVector<std::shared_ptr<Feeder>, kMembersMax>;
 
   std::shared_ptr<Feeder> FeederOf(LinkId link);
-  // `quick`: only those of SetQuick(), or the voters if it has named none.
+  // Returns all feeders. If `quick` is true, returns only the feeders selected by SetQuick(), or
+  // those of all voters if none is selected.
   FeederList Feeders(bool quick = false);
 
   const Options options_;
@@ -104,9 +106,9 @@ class LinkTable final : public Links {
   const Clock& clock_;
   const FeedMarks& marks_;
 
-  // Also those that are closed, until the transport has reported it. They must not
-  // be destroyed before: the destructor waits for a running handler call, which
-  // may wait for room in the inbox.
+  // The dialled streams. A closed stream stays here until the transport reports its end. Destroying
+  // it earlier could deadlock: the destructor waits for a running handler call, which may be
+  // waiting for room in the inbox.
   std::map<LinkId, std::unique_ptr<AckSender>> outbound_;
   std::vector<std::unique_ptr<AckSender>> ending_senders_;
   std::vector<std::shared_ptr<Feeder>> ending_feeders_;

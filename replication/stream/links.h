@@ -1,5 +1,5 @@
-// Links: the port through which the core's actions reach a member's streams.
-// LinkTable implements it with threads, the simulation in virtual time.
+// Links: the interface through which the core's actions reach a member's streams. LinkTable
+// implements it with threads, and the simulation implements it in virtual time.
 //
 // No method waits for a peer. A call for a link that has closed does nothing.
 #ifndef VIGIL_REPLICATION_STREAM_LINKS_H_
@@ -21,19 +21,20 @@ class Links {
   virtual void Execute(SendToMaster action) = 0;
 
   // --- The streams that replicas opened.
-  // Answers the Hello and, after a Welcome, feeds the stream.
+  // Answers the Hello and, if the answer is a Welcome, starts streaming to the replica.
   virtual void Execute(Feed action) = 0;
-  // Keys that a rewinding replica asks for.
+  // Sends the entries for the keys that a rewinding replica has requested.
   virtual void Execute(FeedKeys action) = 0;
-  // An answer for the replica's reads.
+  // Sends a read index to the replica.
   virtual void Execute(TellRead action) = 0;
-  // A caller waits for the replicas to get the log, or the FeedMarks.
+  // Sends the log and the FeedMarks to all replicas without the usual batching delay.
   virtual void SendLogNow() = 0;
-  // The same, but the caller waits only for the replicas that vote.
+  // Like SendLogNow(), but only for voting replicas.
   virtual void SendToVotersNow() = 0;
-  // The streams of a master's replicas that have no vote.
+  // Sets which of a master's streams lead to non-voting replicas.
   virtual void SetNonVoters(const std::vector<LinkId>& links) = 0;
-  // The streams of the replicas that complete a quorum first. Empty: unknown.
+  // Sets the streams of the fastest replicas that complete a quorum. `quick` is empty if they are
+  // unknown.
   virtual void SetQuick(const std::vector<LinkId>& quick) = 0;
 
   virtual void Close(LinkId link) = 0;
