@@ -16,7 +16,7 @@ bool IsLoopback(const std::string& address) {
 
 }  // namespace
 
-// Also if every member that this newcomer knows is gone.
+// True if this node is joining, and knows no members or can reach none of them.
 bool Discovery::KnowsNobody() const {
   return topology_.seeking() ||
          (topology_.joins() &&
@@ -44,14 +44,16 @@ std::optional<replication::ReplicaOfRequest> Discovery::ThroughUpstream() const 
 
 std::set<std::string> Discovery::Seeds() const {
   if (IsChained()) return {options_.upstream};
-  // After a takeover there may be another side, which knows none of these members.
+  // Keep probing the seed addresses after a member has continued alone, until the group has three
+  // members again. The nodes left behind may run as a group that knows none of these members.
   const replication::Configuration& members = topology_.configuration();
   const bool is_remnant = topology_.allows_takeovers() && members.recovery && members.size() < 3;
   const bool searches =
       options_.members_move && (topology_.StandingMaster() == nullptr || is_remnant);
   if (!searches && !KnowsNobody() && topology_.StandingMaster() != nullptr) return {};
   std::set<std::string> seeds(options_.join.begin(), options_.join.end());
-  // The pings say all that those would. A large group that has lost its master needs no more load.
+  // Skip seeds that are members: the regular pings cover them, and a large group that has lost its
+  // master needs no more load.
   if (!searches && !KnowsNobody()) {
     for (const Instance& peer : topology_.instances()) {
       if (topology_.IsNamed(peer)) seeds.erase(peer.address);
@@ -66,15 +68,15 @@ std::set<std::string> Discovery::Seeds() const {
 Instance* Discovery::FindMissing(const std::string& name, NodeId id) const {
   Instance* const instance = topology_.Find(name);
   if (!options_.members_move || instance == nullptr || instance->own) return nullptr;
-  // Before the members are recorded, a name is all that there is.
+  // Before the members are recorded, they can be identified only by name.
   if (topology_.configuration().version == 0) return instance->sdown ? instance : nullptr;
   if (!topology_.IsRecorded(id)) return nullptr;
   const bool is_another = instance->view && !topology_.IsRecorded(instance->view->id);
   return instance->sdown || is_another ? instance : nullptr;
 }
 
-// By the first ping that is sent after the seed has answered. But a seed on this machine's
-// loopback begins a tunnel, which may be there to encrypt.
+// Routes a peer through the seed at which it answered, if the next ping to its announced address
+// fails. A loopback seed is used at once, because it is a tunnel that may provide encryption.
 void Discovery::ChooseRoutes(MonoTime now) {
   std::erase_if(found_, [&](const auto& each) {
     const auto& [name, found] = each;
@@ -104,13 +106,15 @@ void Discovery::SendProbes(const Ping& ping, MonoTime now) {
   };
   for (const std::string& seed : Seeds()) probe(seed, options_.members_move);
   for (const Instance& peer : topology_.instances()) {
-    // One who refuses there may be another member, which has moved.
+    // Probe the announced address of a peer that is down, if its pings go to a seed address instead
+    // or are rejected. The node that rejects them may be another member, which has moved there.
     const bool is_taken = options_.members_move && !peer.refusal.empty();
     if (peer.sdown && (!peer.route.empty() || is_taken)) probe(peer.address, false);
   }
   if (!options_.members_move) return;
   for (const auto& [name, address] : std::exchange(claimed_, {})) probe(address, false);
-  // A member may have moved on from where it was found, and the master has recorded that.
+  // A member may have moved again since it was found, so also try the address that the master
+  // recorded.
   for (const replication::Member& member : topology_.configuration().everybody()) {
     const Instance* const missing = FindMissing(member.name, member.id);
     if (missing != nullptr && missing->address != member.address) probe(member.address, false);
@@ -139,12 +143,14 @@ void Discovery::OnAnswer(const std::string& probe, const replication::MemberView
   } else if (Instance* peer = topology_.Find(view.name); peer && peer->sdown) {
     peer->route.clear();
   }
-  // The seed may be the only relay in reach, so it does not wait for its turn.
+  // If the node that answered has a stream from the master, ping it now instead of in its
+  // round-robin turn. It may be the only node through which this node can replicate.
   if (Instance* const relay = topology_.Find(view.name);
       relay != nullptr && !topology_.Watches(*relay) && view.linked &&
       !(relay->reachable() && relay->view->linked))
     relay->ping.due = now;
-  // A node that has been away for long may know none of the present members.
+  // Adopt the member list of a member that this node does not know. If this node was away for long,
+  // all the members that it knew may have been replaced.
   const bool is_news = options_.members_move && !topology_.IsRecorded(view.id) &&
                        view.configuration.Find(view.id) != nullptr;
   if (KnowsNobody() || is_news) topology_.Adopt(view);

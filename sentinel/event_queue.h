@@ -1,7 +1,7 @@
 // EventQueue: the events that wait for the monitor's thread, or for a witness.
 //
-// Its length is bounded: the core has few open questions, the monitor limits
-// those of the peers, and several nudges count as one.
+// Its length is bounded: the core has few requests in flight, the monitor limits the requests from
+// peers, and several calls of Nudge() count as one.
 //
 // Thread-safety: thread-safe.
 // Lifetime: callbacks share it, so it may outlive the monitor.
@@ -40,15 +40,15 @@ class EventQueue {
     return events_.empty();
   }
 
-  // Makes Take return TimePassed, so that the thread steps the core now.
+  // Makes Take() return TimePassed, so that the waiting thread runs the sentinel now.
   void Nudge() {
     MutexLock lock(mu_);
     nudged_ = true;
     changed_.NotifyOne();
   }
 
-  // Returns the next event. If there is none: TimePassed, after a nudge or at
-  // `deadline`. If the queue is closed: nullopt.
+  // Waits for the next event and returns it. Returns TimePassed after a Nudge() or at `deadline`,
+  // and nullopt if the queue is closed.
   std::optional<Event> Take(MonoTime deadline) {
     MutexLock lock(mu_);
     while (events_.empty() && !nudged_ && !closed_) {

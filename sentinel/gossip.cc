@@ -19,7 +19,7 @@ void Gossip::SendPings(const Opinion& opinion, const std::optional<HandoverReque
   GiveTurns(now);
   for (Instance& peer : topology_.instances()) {
     if (peer.own) continue;
-    // What this node has to tell does not wait for a turn.
+    // If this node has something to report, it pings in every period instead of round-robin.
     const bool watched = topology_.Watches(peer) || !claimed_by.empty() ||
                          ((handover || awaited) && topology_.IsNamed(peer));
     const bool owes_answer =
@@ -50,13 +50,14 @@ void Gossip::SendPings(const Opinion& opinion, const std::optional<HandoverReque
                         now);
 }
 
-// The opinion of a node without a vote counts for nobody. It only asks the master.
+// A member sends its new opinion to the others at once. Nobody counts the opinion of a node without
+// a vote, so such a node only probes the master.
 void Gossip::OnNewOpinion(MonoTime now) {
   if (!topology_.only_follows()) return topology_.PingNow(now);
   if (Instance* master = topology_.Find(last_sent_.master)) Refresh(*master);
 }
 
-// To the one whose last ping is the oldest.
+// Schedules a ping to the read replica (or member) that was pinged least recently.
 void Gossip::GiveTurn(bool to_reader) {
   Instance* next = nullptr;
   for (Instance& peer : topology_.instances()) {
@@ -71,7 +72,8 @@ void Gossip::GiveTurns(MonoTime now) {
     member_turn_ = now;
     GiveTurn(/*to_reader=*/false);
   }
-  // Among read replicas it only keeps the status current, and may need a new connection.
+  // Read replicas ping each other less often. Such a ping only keeps the status current, and may
+  // need a new connection.
   if (now >= reader_turn_ + (topology_.only_follows() ? 4 : 1) * options_.turn_period()) {
     reader_turn_ = now;
     GiveTurn(/*to_reader=*/true);
@@ -85,11 +87,11 @@ void Gossip::Refresh(Instance& peer) const {
 void Gossip::OnPing(const Question& question, MonoTime now) {
   discovery_.OnPing(question);
   const auto& ping = std::get<Ping>(question.body);
-  // A rival that has given way may be one that this node no longer monitors.
+  // Ignore a node that comes from an unclean election which this node rejects (a rival), unless it
+  // has yielded and waits to rejoin. Its ping may then be the only way to learn of it.
   if (topology_.IsRival(question.leap) && !ping.awaited) return;
-  // Ignore an introduction from a group that does not name this node. It may be
-  // the group that a backup was made of, still running next to the group that
-  // was restored from it.
+  // Adopt the caller's member list only if it concerns this node. Otherwise a group that was
+  // restored from a backup might follow the original group, if that is still running.
   if (ping.introduction && topology_.IsMeantBy(*ping.introduction))
     topology_.Adopt(*ping.introduction);
   topology_.AdoptFounders(ping.founders);
@@ -104,7 +106,8 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
     if (IsMember(topology_.configuration(), peer->name, question.id))
       LearnOpinion(*peer, ping.epoch, ping.opinion, now);
     peer->ping.opinion_outdated = peer->ping.sent;
-    if (!question.to.empty()) peer->ping.received_at = now;  // not a probe
+    // Count only pings that address this node by name, and not probes of a seed address.
+    if (!question.to.empty()) peer->ping.received_at = now;
     if (peer->sdown) peer->ping.returning_until = now + options_.down_after;
     PingBack(*peer, now);
   }
@@ -113,13 +116,13 @@ void Gossip::OnPing(const Question& question, MonoTime now) {
 void Gossip::PingBack(Instance& peer, MonoTime now) {
   PingLog& log = peer.ping;
   if (topology_.IsReader(peer) && !topology_.only_follows()) {
-    // So members soon learn of its restart or its new labels, and their turns are left for
-    // the read replicas that have fallen silent.
+    // Ping the read replica back, so that members soon learn of its restart or its new labels. The
+    // round-robin pings are then left for read replicas that have stopped pinging.
     log.due = std::min(log.due, log.sent_at + options_.turn_period());
   } else if ((peer.sdown || !peer.detector.heard()) && now >= log.ping_back_at &&
              (fed_ || !topology_.IsReader(peer))) {
-    // The peer is back, or new: ping it now instead of at the next period.
-    // Once a period: if answers come too late, each ping would cause the next.
+    // The peer is back, or new, so ping it now instead of at the next period. Do so at most once a
+    // period: if answers come too late, each ping would cause the next.
     log.due = now;
     log.ping_back_at = now + options_.ping_period();
   }
@@ -132,9 +135,9 @@ void Gossip::LearnOpinion(Instance& instance, uint64_t epoch, const Opinion& opi
   instance.opinion_at = now;
   topology_.Learn(opinion);
   election_.Saw(std::max(epoch, opinion.epoch.number));
-  // The peer sees the master down now: ping the master at once. Only once, and
-  // not if the master itself says that it is none: each answer would cause the
-  // next ping, for as long as there is no other master.
+  // The peer has just begun to see the master down, so ping the master at once. Do so only once,
+  // and not if the peer is the former master itself. Otherwise each answer would cause the next
+  // ping, until there is a new master.
   Instance* master = topology_.Find(topology_.newest_master());
   if (news && opinion.master_down && master != nullptr && !master->sdown && master != &instance) {
     master->ping.due = std::min(master->ping.due, now);
@@ -148,7 +151,7 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
   if (peer == nullptr) return;
   PingLog& log = peer->ping;
   log.settled = std::max(log.settled, answered.round);
-  if (pong.view.name != peer->name) return;  // another node has its address
+  if (pong.view.name != peer->name) return;  // Another node now has the peer's address.
   peer->detector.Answered(now);
   log.returning_until = now;
   peer->refusal.clear();
@@ -164,7 +167,8 @@ void Gossip::OnPong(const Answered& answered, MonoTime now) {
     peer->profile = pong.profile;
     peer->doubts = pong.doubts;
   }
-  // The epochs of another lineage mean nothing here.
+  // Accept a failover report only from a member of this group, because the epoch numbers of
+  // different groups cannot be compared.
   if (pong.failover && topology_.Counts(*peer) && topology_.IsOurs(pong.view))
     LearnFailover(*pong.failover, now);
 }
@@ -180,7 +184,7 @@ std::optional<PastFailover> Gossip::FailoverAfter(uint64_t known, MonoTime now) 
   return PastFailover{last_failover_.report, last_failover_.age + (now - last_failover_at_)};
 }
 
-// Says that the peer holds data of another lineage; empty if it does not.
+// Returns a remark for a message if the peer has another lineage (replication ID), or else "".
 std::string Gossip::OtherLineage(const Instance& peer) const {
   const Lineage own = topology_.own().view->lineage;
   if (!peer.view || !own || !peer.view->lineage || peer.view->lineage == own) return {};
@@ -188,7 +192,6 @@ std::string Gossip::OtherLineage(const Instance& peer) const {
                       ", here ", vigil::ToString(own), ")");
 }
 
-// Why the peer rejects this node, or this node the peer; empty: neither does.
 std::string Gossip::RefusalOf(const Instance& peer) const {
   if (!peer.refusal.empty() || !peer.view || topology_.Counts(peer)) return peer.refusal;
   if (peer.rival) {
@@ -260,7 +263,9 @@ void Gossip::OnPingFailed(const AskFailed& failed, MonoTime now) {
 // is then unknown whether the peer still rejects this node.
 void Gossip::LearnRefusal(Instance& instance, const AskFailed& failed) {
   if (failed.failure != Failure::kUnwelcome) return instance.refusal.clear();
-  instance.route.clear();  // another node may answer there by now
+  // Go back to the peer's announced address. If it was dialled at a seed address, another node may
+  // answer there by now.
+  instance.route.clear();
   if (instance.refusal == failed.why) return;
   instance.refusal = failed.why;
   instance.refusal_reason = failed.reason;

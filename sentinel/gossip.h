@@ -3,17 +3,18 @@
 // of the last failover. This class sends and answers them, and enters what they
 // say into the Topology.
 //
-// Members ping each other in every period. But no election waits for a read replica or a
-// newcomer, and the stream of such a node shows that its master lives. So all other pings take
-// turns, as in SWIM (Das et al., 2002), and the load grows linearly with the group:
+// Members ping each other in every period. But no election waits for a read replica or a joining
+// node, and such a node's replication stream already shows that its master is alive. So all other
+// pings go round-robin, in *turns*, as in SWIM (Das et al., 2002). The load then grows linearly
+// with the group:
 //
 //   from \ to        a member                             a read replica
 //   a member         each, in every ping_period           one in every turn_period
-//   any other node   one in every turn_period; while it   one in every fourth
-//                    is not fed, in every ping_period     turn_period
+//   any other node   one in every turn_period; without a  one in every fourth
+//                    good stream, in every ping_period    turn_period
 //
-// A peer that fails its turn is pinged again until it answers or is down, but one ping at a
-// time: a member that is slow to answer 32 read replicas must not get more pings for that.
+// A peer that fails its turn is pinged again until it answers or is down, but with only one ping in
+// flight. A member that is slow to answer 32 read replicas must not get even more pings.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_GOSSIP_H_
@@ -36,34 +37,35 @@ namespace vigil::sentinel {
 
 class Gossip {
  public:
-  // The references outlive it. `election` is told of every epoch number.
+  // The arguments must outlive this object. `election` is notified of every epoch number seen.
   Gossip(const Options& options, Topology& topology, Election& election, Outbox& outbox)
       : options_(options), topology_(topology), election_(election), outbox_(outbox) {}
 
-  // This node has a stream, and no reason to doubt the master from which that comes.
+  // Set while this node has no vote, and gets a replication stream from a master that seems
+  // healthy.
   void set_fed(bool fed) { fed_ = fed; }
-  // An operator has asked this node for a forced recovery, which has not ended yet.
+  // Set while a forced recovery that an operator has requested from this node is in progress.
   void set_recovers(bool recovers) { recovers_ = recovers; }
-  // Sends the pings that are due. A member tells the others at once if `opinion` has changed.
+  // Sends the pings that are due. A member notifies the others at once if `opinion` has changed.
   void SendPings(const Opinion& opinion, const std::optional<HandoverRequest>& handover,
                  const std::string& claimed_by, MonoTime now);
   // Learns from a question whose body is a Ping. The caller answers it.
   void OnPing(const Question& question, MonoTime now);
-  // What is known of the peer may be outdated: it does not wait for its turn.
+  // Pings the peer soon, out of turn, because what is known about it may be outdated.
   void Refresh(Instance& peer) const;
   // The outcomes of this sentinel's pings.
   void OnPong(const Answered& answered, MonoTime now);
   void OnPingFailed(const AskFailed& failed, MonoTime now);
 
-  // Enters a view, wherever it comes from, and announces what is new in it.
+  // Records a view from any source in the Topology, and announces what has changed.
   void LearnView(Instance& instance, const replication::MemberView& view, MonoTime now);
 
-  // Keeps the report, unless one of a higher epoch is known.
+  // Keeps the report, unless a report of the same or a higher epoch is known.
   void LearnFailover(PastFailover failover, MonoTime now);
   // The newest report, if it is of an epoch above `known`.
   std::optional<PastFailover> FailoverAfter(uint64_t known, MonoTime now) const;
 
-  // Why the peer rejects this node, or this node the peer; empty: neither does.
+  // Returns why the peer rejects this node, or this node the peer. Empty if neither does.
   std::string RefusalOf(const Instance& peer) const;
   const Discovery& discovery() const { return discovery_; }
 
@@ -83,12 +85,12 @@ class Gossip {
   Opinion last_sent_;
   bool fed_ = false;
   bool recovers_ = false;
-  // The last turns.
+  // When a member, and when a read replica, was last given a turn.
   MonoTime member_turn_{INT64_MIN};
   MonoTime reader_turn_{INT64_MIN};
   Discovery discovery_{options_, topology_, outbox_};
-  PastFailover last_failover_;  // epoch 0: none
-  MonoTime last_failover_at_;   // when it was learnt
+  PastFailover last_failover_;  // Its epoch is 0 if no failover is known.
+  MonoTime last_failover_at_;   // When this node learnt of last_failover_.
 };
 
 }  // namespace vigil::sentinel

@@ -12,8 +12,8 @@
 namespace vigil::sentinel {
 namespace {
 
-// No caller waits longer than this, or than failover_timeout: an expiry only
-// cleans up.
+// An unanswered question expires after this time, or after failover_timeout if that is longer. No
+// caller waits so long, so the expiry only frees memory.
 constexpr absl::Duration kReplyTimeout = absl::Seconds(10);
 
 }  // namespace
@@ -33,7 +33,7 @@ void Monitor::Start() {
 
 void Monitor::Stop() {
   queue_->Close();
-  // Before the thread ends: it may hang in the disk, and the peers would wait.
+  // Fail the open questions before joining the thread, which may be blocked on the disk.
   pending_->Close(absl::UnavailableError("this node is closing"));
   CancelRecovery();
   thread_.Join();
@@ -130,7 +130,8 @@ void Monitor::Run() {
                        absl::DeadlineExceededError("the member did not answer"));
     });
     if (done) continue;
-    // It may have decided on a vote, and not saved it. This text needs no allocation.
+    // Treat running out of memory as a failed save, which stops this sentinel from voting. It may
+    // have decided on a vote without saving it. The text is short enough to need no allocation.
     save_failure_ = "out of memory";
     if (ports_.on_out_of_memory) ports_.on_out_of_memory();
   }
@@ -197,7 +198,7 @@ void Monitor::Execute(SaveState& action) {
 
 void Monitor::Execute(sentinel::Announce& action) { ports_.announce(action.event); }
 
-// After a failed SaveState no action is executed, but callers get an error.
+// Drops an action that follows a failed SaveState. A caller that waits for its reply gets an error.
 void Monitor::Abandon(const Action& action) {
   const absl::Status why = absl::InternalError(save_failure_);
   if (const auto* reply = std::get_if<SendReply>(&action)) {
@@ -207,7 +208,7 @@ void Monitor::Abandon(const Action& action) {
   }
 }
 
-// The member answers later, on its own thread, or never.
+// Passes a request to the local member, which calls `done` later on its own thread, or never.
 void Monitor::AskOwnMember(const Question& question, std::function<void(sentinel::Answer)> done) {
   using replication::FenceRequest;
   using replication::PromoteRequest;

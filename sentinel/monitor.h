@@ -43,9 +43,10 @@ class Monitor final : public Answerer {
     std::function<absl::Status(const std::string& bytes)> save;
     // Called on the monitor's thread; must not block or call the monitor.
     std::function<void(const SentinelEvent&)> announce;
-    // An allocation has failed in a step, so the sentinel votes no more. May be empty.
+    // Called if an allocation fails in a step, after which the sentinel stops voting. May be empty.
     std::function<void()> on_out_of_memory = nullptr;
-    // Returns Pong::note. Called on the monitor's thread; must not block. May be empty.
+    // Returns the application's text for each answer to a ping (Pong::note). Called on the
+    // monitor's thread; must not block. May be empty.
     std::function<std::string()> note = nullptr;
   };
 
@@ -55,36 +56,38 @@ class Monitor final : public Answerer {
 
   void Start();
   void Stop();  // idempotent
-  // Does not wait. REQUIRES: only quorum, down_after, failover_timeout, profile, join and
-  // upstream have changed, and are in their ranges.
+  // Changes the options, without waiting for them to take effect. REQUIRES: only quorum,
+  // down_after, failover_timeout, profile, join and upstream have changed, and they are in their
+  // ranges.
   void SetOptions(const Options& options);
 
-  // The own member has changed: makes the monitor look at it now.
+  // Notifies the monitor that the local member has changed, so that it steps the core now.
   void MemberChanged() { queue_->Nudge(); }
 
   void Answer(Question question,
               std::function<void(absl::StatusOr<sentinel::Answer>)> reply) override;
 
-  // As FailoverAsked. `done` is called once, on any thread; late if the monitor's
-  // thread hangs in the disk.
+  // Requests a handover; FailoverAsked describes the arguments. `done` is called once, on any
+  // thread. It may be called after the deadline if the monitor's thread is blocked on the disk.
   void AskFailover(std::string target, MonoTime deadline, bool leaving,
                    std::function<void(absl::Status)> done);
 
   Status status() const;
 
-  // The two steps of a forced recovery. Each blocks, at most until `deadline`. The
-  // errors are those of Admin::Recover. The second returns the new master.
+  // The two steps of a forced recovery. Each blocks, at most until `deadline`, and has the errors
+  // of Admin::Recover. Recover() returns the name of the new master.
   absl::StatusOr<RecoveryPlan> PlanRecovery(MonoTime deadline);
   absl::StatusOr<std::string> Recover(const RecoveryPlan& plan, MonoTime deadline);
-  // As NodeAdmin::TakeOver. REQUIRES: the group is available, and this node asks for that.
+  // Makes this node the master and only member, without a majority (NodeAdmin::TakeOver).
+  // REQUIRES: the group is in the available mode, and this node's options ask for that mode.
   absl::Status TakeOver(MonoTime deadline);
-  // From now on these three return kCancelled, also where they wait.
+  // Makes waiting and future calls of PlanRecovery(), Recover() and TakeOver() return kCancelled.
   void CancelRecovery();
 
  private:
   using Questions = PendingCalls<absl::StatusOr<sentinel::Answer>>;
-  // Far more than a group of seven sentinels can have open at once. If there
-  // are more, some caller is not a sentinel.
+  // The limit on unanswered questions. It is far more than a group of seven sentinels can have at
+  // once, so only a caller that is not a sentinel reaches it.
   static constexpr size_t kQuestionsMax = 1024;
 
   void Run();
@@ -99,7 +102,7 @@ class Monitor final : public Answerer {
   void Abandon(const Action& action);
   void AskOwnMember(const Question& question, std::function<void(sentinel::Answer)> done);
 
-  const Options options_;  // as at the start
+  const Options options_;  // The initial options. SetOptions() does not change this copy.
   std::atomic<int64_t> failover_timeout_ms_{absl::ToInt64Milliseconds(options_.failover_timeout)};
   const Ports ports_;
   // Shared with callbacks that may run after the monitor is gone.
@@ -107,8 +110,8 @@ class Monitor final : public Answerer {
   // The questions without an answer yet. (A member whose disk failed never answers.)
   const std::shared_ptr<Questions> pending_ = std::make_shared<Questions>(kQuestionsMax);
 
-  std::unique_ptr<Sentinel> core_;  // only the thread touches it
-  std::string save_failure_;        // of this step; the actions after it are void
+  std::unique_ptr<Sentinel> core_;  // Only the monitor's thread accesses the core.
+  std::string save_failure_;        // Set if a save failed in this step. Later actions are skipped.
 
   mutable Mutex mu_;
   Status status_ ABSL_GUARDED_BY(mu_);
@@ -116,7 +119,7 @@ class Monitor final : public Answerer {
   bool cancelled_ ABSL_GUARDED_BY(mu_) = false;
   CondVar status_changed_;
 
-  Thread thread_;  // last: it uses the rest
+  Thread thread_;  // Declared last, because it uses all other members.
 };
 
 }  // namespace vigil::sentinel

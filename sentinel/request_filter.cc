@@ -8,10 +8,10 @@
 namespace vigil::sentinel {
 namespace {
 
-// Anyone can make up names.
+// Bounds the number of refused callers that are remembered, because a caller can make up names.
 constexpr size_t kAnnouncedMax = 16;
 
-// A leader may send requests only for the epoch that it won itself.
+// Returns false if the request is for an epoch whose election the caller did not win.
 bool IsForItsOwnEpoch(const Question& question) {
   return std::visit(
       [&](const auto& request) {
@@ -24,7 +24,8 @@ bool IsForItsOwnEpoch(const Question& question) {
       question.body);
 }
 
-// The caller's name is in use, but it may be a lost member's, given to another.
+// Returns true if a forced recovery has removed the caller. A known name is not enough, because a
+// lost member's name may have been given to another node.
 bool IsExpelled(const Question& question, const Topology& topology) {
   const replication::Configuration& members = topology.configuration();
   if (!members.recovery) return false;
@@ -70,8 +71,8 @@ absl::Status RequestFilter::Check(const Question& question) {
   return absl::PermissionDeniedError(text);
 }
 
-// A member that has moved is in doubt until its old address is down: one failed ping proves
-// nothing.
+// Returns true if the caller may run on a copy of a member's data_dir: it calls from a new address,
+// and the member's old address does not count as down yet.
 bool RequestFilter::Doubts(const Question& ping) {
   const std::string& address = std::get<Ping>(ping.body).address;
   const Instance* const original = topology_.Find(ping.from);

@@ -18,11 +18,11 @@ namespace vigil::sentinel {
 
 class RequestFilter {
  public:
-  // The arguments outlive it.
+  // The arguments must outlive this object.
   RequestFilter(const Options& options, const Topology& topology, Outbox& outbox)
       : options_(options), topology_(topology), outbox_(outbox) {}
 
-  // kPermissionDenied says why the question is refused.
+  // Returns kPermissionDenied, with the reason, if the question must be refused.
   absl::Status Check(const Question& question);
   // Whether the caller may be a copy of a member's directory: see Pong::doubts.
   bool Doubts(const Question& ping);
@@ -34,7 +34,7 @@ class RequestFilter {
   const Options& options_;
   const Topology& topology_;
   Outbox& outbox_;
-  std::set<std::string> announced_;  // names of refused callers
+  std::set<std::string> announced_;  // The callers whose refusal was already announced.
 };
 
 }  // namespace vigil::sentinel

@@ -28,8 +28,9 @@ const MemberView* ViewIn(const Answer& answer) {
       answer);
 }
 
-// Among the nodes that this sentinel may promote. Its own member may not have copied a leap
-// yet, and a side with a quorum must refuse its requests all the same.
+// Returns the epoch of the newest unclean election in the history of any node that this sentinel
+// may promote. It is sent with each request, so that nodes which reject that election refuse the
+// request, even if the local member has not replicated that epoch yet.
 Epoch NewestLeapOf(const Topology& topology) {
   Epoch newest = topology.own().view->leap;
   for (const Instance& node : topology.instances()) {
@@ -55,7 +56,7 @@ std::vector<Action> Sentinel::Step(const Event& event, const MemberView& own, Mo
     election_.Retire("its data_dir is an old copy");
     failover_.Cancel();
   }
-  // A running failover looks up the members that it asked: they must not go.
+  // Do not remove instances during a failover, which looks up the members that it has asked.
   if (!failover_.running()) topology_.FollowConfiguration(now);
   std::visit([&](const auto& happened) { Handle(happened, now); }, event);
   Evaluate(now);
@@ -95,7 +96,8 @@ void Sentinel::NoticeStall(MonoTime now) {
 }
 
 void Sentinel::Handle(const OptionsChanged& changed, MonoTime now) {
-  // The change may have been made before the member detached.
+  // Keep the identity and the members. The new options may date from before this node left its
+  // group with REPLICAOF NO ONE, which changes both.
   const Options before = std::exchange(options_, changed.options);
   options_.id = before.id;
   options_.members = before.members;
@@ -124,14 +126,15 @@ void Sentinel::AnswerPing(const QuestionAsked& asked, MonoTime now) {
   const Ping& ping = std::get<Ping>(question.body);
   const bool doubts = filter_.Doubts(question);
   if (doubts) {
-    gossip_.Refresh(*topology_.Find(question.from));  // at its former address
+    // The caller may be a copy of a member, so check whether that member's known address answers.
+    gossip_.Refresh(*topology_.Find(question.from));
   } else {
     gossip_.OnPing(question, now);
-    // Anybody may ping, but only the nodes of the group may move its master.
+    // Anybody may ping, but only the nodes of the group may request a handover.
     if (ping.handover && topology_.configuration().Names(question.id))
       handover_.Request(*ping.handover, "asked by " + question.from, now);
     arbitration_.OnPing(question, now);
-    // Of two members that took over in turn, the later one must have the higher epoch.
+    // Learn the witness's epoch, so that a later takeover gets a higher epoch than an earlier one.
     if (ping.witness_vote && ping.witness_vote->addressee == options_.id) election_.Saw(ping.epoch);
   }
   outbox_.Add(SendReply{asked.token, Answer(Pong{*topology_.own().view, election_.voter().epoch(),
@@ -149,7 +152,7 @@ void Sentinel::Handle(const Answered& answered, MonoTime now) {
     if (!instance->own) gossip_.LearnView(*instance, *view, now);
   }
   if (const auto* vote = std::get_if<VoteReply>(&answered.answer)) {
-    // Saving the vote may have held up its pongs.
+    // A vote counts as a heartbeat, because saving it may have delayed the voter's pongs.
     if (instance->view.has_value() && vote->voter == instance->view->id)
       instance->detector.Answered(now);
     election_.OnReply(answered);
@@ -187,8 +190,8 @@ void Sentinel::Evaluate(MonoTime now) {
   if (!established_) established_ = IsEstablished(topology_, now);
 }
 
-// A node without a vote takes its stream for the master's answers, as long as the last pings
-// have shown nothing wrong with the group. Otherwise it would be slow to see that mended.
+// A node without a vote treats its replication stream as the master's heartbeat, and pings less
+// often. It does so only while the group seems healthy, or it would be slow to notice a recovery.
 void Sentinel::EvaluateStream(MonoTime now) {
   const MemberView& own = *topology_.own().view;
   const Instance* const master = topology_.StandingMaster();
@@ -231,7 +234,8 @@ void Sentinel::EvaluateMaster(MonoTime now) {
       topology_, !tilt_.active(), now,
       last != nullptr && last->view && arbitration_.witness_votes().Oust(last->view->id));
   if (health_.awaits_return() && !was_waiting) {
-    topology_.PingNow(now);  // another replica may have them
+    // Ping the peers now, because one of them may have the dead master's last records.
+    topology_.PingNow(now);
     outbox_.Announce(event_names::kWaitMaster,
                      topology_.Describe(*last) + " has records that this node lacks");
   }
@@ -251,7 +255,7 @@ void Sentinel::EvaluateMaster(MonoTime now) {
     if (master->name != announced_master_) {
       std::string before =
           announced_master_.empty() ? topology_.previous_master() : announced_master_;
-      if (before == master->name) before.clear();  // promoted again, but never announced here
+      if (before == master->name) before.clear();  // The same node was promoted again.
       outbox_.Announce(event_names::kSwitchMaster,
                        absl::StrCat(options_.group, " ", topology_.HostAndPort(before), " ",
                                     topology_.HostAndPort(master->name)));
@@ -270,7 +274,8 @@ void Sentinel::EvaluateMaster(MonoTime now) {
 // --- Act.
 
 Election::Situation Sentinel::situation() const {
-  // A master that can never commit again is as good as down.
+  // If a promotion without a quorum is due, treat the master as down even if it answers, because it
+  // cannot commit.
   const UncleanPlan* unclean = takeover_.plan();
   if (unclean == nullptr && !health_.awaits_return()) unclean = quorum_loss_.plan();
   return {.master_down = health_.down() || unclean != nullptr,
@@ -304,7 +309,7 @@ void Sentinel::Act(MonoTime now) {
   RepointOwnMember(now);
 }
 
-// Whom the own member should follow, and how; nullopt: nobody.
+// Returns the request that names the master which the local member should follow, or nullopt.
 std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) {
   if (gossip_.discovery().IsChained()) return gossip_.discovery().ThroughUpstream();
   if (const Instance* master = topology_.StandingMaster()) {
@@ -316,7 +321,8 @@ std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) {
                             .master_id = view.id,
                             .observer = master->doubts};
   }
-  // A node without a vote may be at a site that reaches only a replica.
+  // No master is reachable. A node without a vote then looks for a replica to replicate through (a
+  // relay), because its site may have no route to the master.
   const MemberView& own = *topology_.own().view;
   if (own.linked || own.role == Role::kMaster || options_.join.empty() ||
       topology_.configuration().Find(own.name) != nullptr)
@@ -324,11 +330,11 @@ std::optional<ReplicaOfRequest> Sentinel::DueMaster(MonoTime now) {
   for (Instance& relay : topology_.instances()) {
     if (relay.own || !relay.reachable() || !relay.view->linked) continue;
     const Instance* const master = topology_.Find(relay.view->master);
-    // Not one that has only just died.
+    // Use a relay only if the master has been unreachable for a while, and has not just died.
     if (master == nullptr || master->down_reason.empty() ||
         (master->view && now < master->detector.deadline()))
       continue;
-    // It may have lost its own stream since its last turn.
+    // The relay's view is old, and it may have lost its own stream since. Ping it first.
     if (!topology_.Watches(relay) && now - relay.heard_at > options_.ping_period()) {
       gossip_.Refresh(relay);
       break;
@@ -351,18 +357,20 @@ void Sentinel::RepointOwnMember(MonoTime now) {
   const std::optional<ReplicaOfRequest> due = DueMaster(now);
   if (!due) return misdirected_since_.reset();
   const MemberView& own = *topology_.own().view;
-  // A doubt never takes back a vote that the node has in this epoch.
+  // Check whether the member already follows as it should. A regular replica of this master is left
+  // alone even if `due` would make it an observer, which counts towards no quorum.
   const bool follows = own.role == Role::kReplica && own.epoch == due->epoch &&
                        own.master == due->master_name &&
                        own.master_address == due->master_address && own.relay == due->relay &&
                        (!own.observer || due->observer);
-  // A replica whose storage failed refuses. A master whose disk hangs must stop.
+  // Send no ReplicaOf to an expelled member or to a replica whose storage has failed, since both
+  // would refuse it. A master whose disk hangs still gets it, because it must step down.
   const bool refuses = own.expelled || (own.role == Role::kReplica && !own.healthy);
   if (follows || refuses || due->epoch < own.promise) return misdirected_since_.reset();
   if (!misdirected_since_.has_value()) misdirected_since_ = now;
-  // To a replica that was fenced for this epoch, and has not followed its master
-  // yet, the leader's own ReplicaOf is probably on its way. (One that was killed
-  // in a full sync looks the same, and waits in vain.)
+  // If the replica was fenced for this epoch and has not followed its master yet, the leader's
+  // ReplicaOf is probably in flight, so wait briefly. (A replica that was killed in a full sync
+  // looks the same, and waits in vain.)
   const bool expects =
       own.role == Role::kReplica && own.promise == due->epoch && own.history_epoch < due->epoch;
   const absl::Duration grace = expects ? options_.ping_period() : absl::ZeroDuration();
@@ -374,7 +382,8 @@ void Sentinel::RepointOwnMember(MonoTime now) {
   outbox_.AskFor(topology_.own(), 0, *due, options_.failover_timeout);
 }
 
-// For good, so only on the word of a master that has committed the recovery.
+// Expels the local member, which a forced recovery has left out. That is permanent, so it is done
+// only once `master` has committed the recovery.
 void Sentinel::RetireOwnMember(const Instance& master, MonoTime now) {
   if (topology_.own().view->expelled || master.view->commit == 0 || now < repoint_due_) {
     return;

@@ -61,8 +61,9 @@ class Sentinel {
   // `own` is the current view of the member next to this sentinel.
   std::vector<Action> Step(const Event& event, const replication::MemberView& own, MonoTime now);
 
-  // If the member has detached from its group since the last step, all that this sentinel knows is
-  // void. Returns the options of the sentinel that must then replace this one.
+  // If the member has detached from its group since the last step, this sentinel's state is
+  // obsolete. Returns the options for the sentinel that must then replace this one, and otherwise
+  // nullopt.
   std::optional<Options> OptionsIfDetached(const replication::MemberView& own) const;
 
   // When the next step is due, if nothing happens before.
@@ -113,11 +114,11 @@ class Sentinel {
   RequestFilter filter_{options_, topology_, outbox_};
   Gossip gossip_{options_, topology_, election_, outbox_};
 
-  std::string announced_master_;  // of the last +switch-master
+  std::string announced_master_;  // The master named in the last +switch-master event.
   Epoch announced_epoch_;
-  std::string possible_loss_;  // of the last +possible-loss
+  std::string possible_loss_;  // The text of the last +possible-loss event.
   bool established_ = false;
-  // Since when the own member does not follow the standing master.
+  // The time since which the local member has not been following the current master.
   std::optional<MonoTime> misdirected_since_;
   MonoTime repoint_due_;
   MonoTime wake_;

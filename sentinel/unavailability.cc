@@ -7,7 +7,7 @@
 namespace vigil::sentinel {
 namespace {
 
-// The members that are of no use now, each with its reason.
+// Lists the members that cannot take part in a quorum now, each with the reason.
 std::string Absentees(const Topology& topology) {
   std::string text;
   for (const Instance& member : topology.instances()) {
@@ -27,7 +27,7 @@ std::string Absentees(const Topology& topology) {
   return text;
 }
 
-// The best that an election could do now.
+// Returns the ballot that would result if every reachable member granted its vote.
 Ballot VotesInReach(const Topology& topology) {
   Ballot ballot(topology.configuration(), topology.quorum());
   for (const Instance& member : topology.instances()) {

@@ -10,12 +10,12 @@
 
 namespace vigil::sentinel {
 
-// For the operator, where it may be that no promotion will ever be possible.
+// Advice that is appended to the reason if a promotion may never become possible.
 inline constexpr char kRecoveryHint[] =
     ". If too many members are gone for good, recover the group from those that are left "
     "(docs/recovery.md: When a majority is gone for good)";
 
-// Empty: there is a standing master, and a commit quorum is in reach.
+// Returns the reason, or an empty string if there is a master and a commit quorum is reachable.
 std::string UnavailableReasonOfGroup(const Topology& topology, const MasterHealth& health);
 
 }  // namespace vigil::sentinel

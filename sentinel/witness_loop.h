@@ -1,6 +1,7 @@
-// WitnessLoop: runs a Witness, as a job of a Scheduler.
+// WitnessLoop: runs a WitnessCore as a job of a Scheduler.
 //
-// Thread-safety: Trouble() and Put() on any thread; the rest on one at a time.
+// Thread-safety: Trouble() and Put() may be called from any thread, and the other methods from one
+// thread at a time.
 // Lifetime: `transport`, `scheduler` and `clock` outlive it.
 #ifndef VIGIL_SENTINEL_WITNESS_LOOP_H_
 #define VIGIL_SENTINEL_WITNESS_LOOP_H_
@@ -24,7 +25,7 @@ namespace vigil::sentinel {
 
 class WitnessLoop {
  public:
-  // `on_report` is called on the scheduler's thread, for each change.
+  // `on_report` is called on the scheduler's thread whenever the report changes.
   WitnessLoop(const Options& options, Transport& transport, Scheduler& scheduler,
               const Clock& clock, std::function<void(const WitnessReport&)> on_report)
       : transport_(transport),
@@ -34,10 +35,10 @@ class WitnessLoop {
         job_(scheduler, [this] { return Step(); }) {}
   ~WitnessLoop() { Stop(); }
 
-  // kResourceExhausted: there is no thread.
+  // Returns kResourceExhausted if no thread can be started.
   absl::Status Start() { return job_.Start(); }
 
-  // From then on it does not use the transport. Idempotent.
+  // Stops the loop, which then no longer uses the transport. Idempotent.
   void Stop() {
     queue_->Close();
     job_.Stop();
@@ -45,14 +46,14 @@ class WitnessLoop {
 
   void Put(Event event) { queue_->Put(std::move(event)); }
 
-  // As Witness::Trouble.
+  // Returns why no node answers, or an empty string if some node does.
   std::string Trouble() const {
     MutexLock lock(mu_);
     return core_.Trouble(clock_.Mono());
   }
 
  private:
-  // One event, so that the witnesses of a scheduler take turns.
+  // Handles only one event, so that witnesses that share a scheduler take turns.
   MonoTime Step() {
     const MonoTime now = clock_.Mono();
     const std::optional<Event> event = queue_->Take(/*deadline=*/now);

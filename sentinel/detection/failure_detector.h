@@ -1,4 +1,4 @@
-// FailureDetector: is one peer subjectively down?
+// FailureDetector: decides whether one peer is subjectively down.
 //
 // A peer is down if it has given no valid answer for down_after. With
 // fast_fail, a peer that has answered before is also down after two refused
@@ -29,7 +29,7 @@ class FailureDetector {
     deadline_ = now + down_after_;
   }
 
-  // The ping with number `round` was refused; `newest` is the number of the
+  // Records that the connection for ping number `round` was refused. `newest` is the number of the
   // newest ping sent so far.
   void Refused(uint64_t round, uint64_t newest) {
     if (round <= refused_until_) return;
@@ -37,7 +37,8 @@ class FailureDetector {
     refused_until_ = newest;
   }
 
-  // A ping failed otherwise: the refusals are no longer in a row.
+  // Records that a ping failed without being refused, which resets the count of consecutive
+  // refusals.
   void Failed() { refusals_ = 0; }
 
   // Gives the peer a full down_after from `now`: after a stall of this process,
@@ -49,12 +50,12 @@ class FailureDetector {
     deadline_ = now + down_after_;
   }
 
-  // The peer has been asked nothing, so its silence until `now` does not count.
-  // REQUIRES: as for Restart.
+  // Restarts the time-out at `now`, because the peer has not been pinged and so owes no answer.
+  // REQUIRES: the peer is not down.
   void Excuse(MonoTime now) { deadline_ = now + down_after_; }
 
-  // A peer that is up gets the whole new time from `now`: so far it may have been
-  // pinged less often than that. One that is down stays so until it answers.
+  // Changes the time-out. A peer that is up gets the whole new time-out from `now`, because it may
+  // have been pinged less often so far. A peer that is down stays down until it answers.
   void SetDownAfter(absl::Duration down_after, MonoTime now) {
     if (down_after == down_after_) return;
     down_after_ = down_after;
@@ -67,7 +68,7 @@ class FailureDetector {
   bool refused_twice() const { return fast_fail_ && heard_ && refusals_ >= 2; }
   bool heard() const { return heard_; }
   MonoTime quiet_since() const { return quiet_since_; }
-  // When the peer is down if it stays silent.
+  // Returns the time at which the peer will count as down unless it answers.
   MonoTime deadline() const { return deadline_; }
 
  private:

@@ -5,7 +5,7 @@
 namespace vigil::sentinel {
 namespace {
 
-// Whether `master` has announced records that only its directory has.
+// Returns true if `master` is known to have records on its disk that no reachable member has.
 bool HasMoreOnDisk(const Instance& master, const Topology& topology) {
   Position held, announced;
   for (const Instance& node : topology.instances()) {
@@ -37,7 +37,7 @@ void MasterHealth::Update(const Topology& topology, bool trusted, MonoTime now, 
     why_.clear();
   } else if (!down() || !same) {
     why_ = WhyDown(topology, now);
-  }  // else it stays down until there is a master, or a newer epoch had one
+  }  // A master that is already down stays down, until there is a working master or a newer epoch.
   agreeing_ = CountAgreeing(topology, now);
   odown_ = down() && agreeing_ >= topology.quorum();
 }
@@ -63,7 +63,7 @@ int MasterHealth::CountAgreeing(const Topology& topology, MonoTime now) {
   for (const Instance& peer : topology.instances()) {
     if (peer.own || !peer.opinion.has_value() || !topology.Counts(peer)) continue;
     const MonoTime until = peer.opinion_at + options_.opinion_validity();
-    // An opinion about an older master says nothing about this one.
+    // Ignore an opinion that has expired, or that is about an older master.
     const bool agrees =
         peer.opinion->master_down && now < until && peer.opinion->epoch >= topology.newest_epoch();
     if (!agrees) continue;

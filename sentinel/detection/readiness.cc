@@ -5,7 +5,8 @@
 namespace vigil::sentinel {
 
 bool IsEstablished(const Topology& topology, MonoTime now) {
-  // Two of the longest ping periods: the peer may have another down_after.
+  // A peer counts as pinging this node for this long after its last ping. This is twice the longest
+  // possible ping period, because the peer may use a different down_after.
   constexpr absl::Duration kPingValidity = absl::Seconds(2);
   const replication::Configuration& members = topology.configuration();
   if (members.version == 0 || members.joint() || !topology.Counts(topology.own())) return false;
@@ -19,7 +20,7 @@ bool IsEstablished(const Topology& topology, MonoTime now) {
     if (peer.own || !topology.IsNamed(peer)) return true;
     const bool pings = now < peer.ping.received_at + kPingValidity;
     if (peer.sdown) return !pings;
-    // One that has lost its identity has no vote to give, and may not know this node.
+    // A peer that has lost its identity need not ping: it has no vote, and may not know this node.
     return peer.view.has_value() && (pings || !topology.Counts(peer));
   });
 }

@@ -1,12 +1,13 @@
-// Whether a member that has just started can take over its share of a quorum, so that the next
-// one may be stopped. Following the master is not enough: after a restart at another IP address,
-// the others reach this node only when their DNS has caught up, and until then it is of no use
-// in an election.
+// Decides whether a member that has just started can do its part in a quorum, so that a rolling
+// restart may stop the next member. Following the master is not enough. After a restart at another
+// IP address, the other members reach this node only when their DNS has caught up, and until then
+// this node is of no use in an election.
 //
-//   the other member   pings this node   does not
-//   answers            in touch          it does not reach this node yet
-//   is down            this node does    it is really down: no
-//                      not reach it yet  reason to hold this node back
+//   the peer answers   it pings this node   conclusion
+//   yes                yes                  the two are in touch
+//   yes                no                   the peer does not reach this node yet
+//   no                 yes                  this node does not reach the peer yet
+//   no                 no                   the peer is really down, and is not waited for
 //
 // Pure.
 #ifndef VIGIL_SENTINEL_DETECTION_READINESS_H_

@@ -23,28 +23,27 @@ namespace vigil::sentinel {
 
 class Tilt {
  public:
-  // `options` outlive it.
+  // `options` must outlive this object.
   explicit Tilt(const Options& options) : options_(options) {}
 
-  // The next step is due at `wake` at the latest.
+  // Records that the sentinel should next run by `wake`. Stall() measures the delay from that time.
   void Arm(MonoTime wake) { armed_ = wake; }
 
-  // How late the step at `now` is, if that is a stall; else zero.
+  // Returns how late the step at `now` is, or zero if it is not late enough to count as a stall.
   absl::Duration Stall(MonoTime now) const {
     if (armed_ == MonoTime::InfiniteFuture()) return absl::ZeroDuration();
     const absl::Duration late = now - armed_;
     return late > options_.tilt_threshold() ? late : absl::ZeroDuration();
   }
 
-  // `newest_ping`: the number of the newest ping sent before the stall was
-  // noticed.
+  // Enters TILT. `newest_ping` is the number of the last ping sent before the stall was noticed.
   void Begin(uint64_t newest_ping, MonoTime now) {
     active_ = true;
     since_ = now;
     newest_ping_ = newest_ping;
   }
 
-  // Ends TILT if the peers have been heard from. Returns true if this call did.
+  // Ends TILT if the peers have been heard from, or down_after has passed. Returns true if it did.
   bool TryEnd(const Topology& topology, MonoTime now) {
     if (!active_) return false;
     const bool settled = std::ranges::all_of(topology.instances(), [&](const Instance& instance) {

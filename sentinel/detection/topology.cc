@@ -15,7 +15,7 @@ using replication::Role;
 
 namespace {
 
-// Redis writes host and port as two words.
+// Turns "host:port" into "host port", as in Redis' events.
 std::string SplitAddress(const std::string& address) {
   const size_t colon = address.rfind(':');
   if (address.starts_with("unix:") || colon == std::string::npos)
@@ -34,7 +34,8 @@ bool IsMember(const Configuration& configuration, std::string_view name, NodeId 
 }
 
 bool Expels(const Configuration& configuration, const MemberView& view) {
-  // A newcomer passes through configurations from before its time.
+  // A node is not expelled if it already has the recovery, or if its own configuration does not
+  // name it. The latter is a joining node that replays configurations from before it joined.
   if (view.configuration.recovery >= configuration.recovery || !view.configuration.Names(view.id)) {
     return false;
   }
@@ -65,11 +66,11 @@ Instance Topology::MakeInstance(const Member& member, MonoTime now) const {
           .ping = {.due = now}};
 }
 
-// The nodes that the configuration names, and those that the configuration of
-// any reachable node names. A removed member may be the only node that still
-// has the record of its removal, because the others lost that record again. If
-// it were not monitored, the others would go back to needing its vote. Also the master of
-// another takeover, until one side has given way: after a move, nobody else may know it.
+// Returns the nodes to ping: those in this node's configuration, and those in the configuration of
+// any reachable node. The latter include a removed member that alone still has the record of its
+// removal. If it were not pinged, the others would go back to needing its vote. If the group has
+// split into two sides with a master each, the other side's master is included too, because after a
+// change of address nobody else may know it.
 std::vector<Member> Topology::ToMonitor() const {
   std::vector<Member> all = configuration_.everybody();
   const auto add = [&](const Member& member) {
@@ -79,7 +80,8 @@ std::vector<Member> Topology::ToMonitor() const {
     if (!instance.reachable()) continue;
     const MemberView& view = *instance.view;
     if (IsOtherSide(view)) add({instance.name, instance.address, view.id});
-    // A view may be old, and name nodes that were removed long ago.
+    // Skip a peer that is pinged only rarely, unless its log is ahead of this node's. Its view may
+    // be old, and name nodes that were removed long ago.
     if (!Watches(instance) && !IsAhead(view, *own().view)) continue;
     if (view.configuration.version == 0 || !IsOurs(view) || view.configuration == configuration_)
       continue;
@@ -87,7 +89,7 @@ std::vector<Member> Topology::ToMonitor() const {
   }
   if (IsOtherSide(rival_) && rival_.configuration.recovery > own().view->configuration.recovery)
     add({rival_.name, rival_.address, rival_.id});
-  // A log may begin with the configuration of a private store.
+  // Drop entries without an address. They come from a log that began on a standalone node.
   std::erase_if(all, [](const Member& m) { return m.address.empty(); });
   return all;
 }
@@ -96,13 +98,15 @@ bool Topology::allows_takeovers() const {
   const auto& mine = own().view;
   if (mine && mine->configuration.policy && mine->configuration.Find(mine->id))
     return !mine->configuration.Is(Mode::kStrict);
-  // A node without a vote has promised nothing, and its log may end before the group's last change.
+  // Otherwise go by the options and the newest known configuration. The log of a node without a
+  // vote may end before the group last changed its failover mode.
   return options_.asks_for_takeovers() ||
          (configuration_.policy && !configuration_.Is(Mode::kStrict));
 }
 
 absl::Duration Topology::unclean_election_after() const {
-  // A founder may be a voter of a strict group before its own log has a record.
+  // A voter of a group in the strict mode ignores takeover_after. Check the newest known
+  // configuration, because a founding member may be a voter before its own log has any record.
   const bool is_bound =
       configuration_.Is(Mode::kStrict) && configuration_.Find(options_.id) != nullptr;
   return allows_takeovers() && !is_bound
@@ -126,7 +130,8 @@ void Topology::FollowConfiguration(MonoTime now) {
     // During a replacement two members may have one name: monitor the new one.
     if (std::ranges::count(instances, member.name, &Instance::name) > 0) continue;
     const auto old = std::ranges::find(instances_, member.name, &Instance::name);
-    // A configuration may be older than the address at which the member was found.
+    // Keep the address at which a member answers, even if the configuration has another. The member
+    // may have moved since the configuration was recorded.
     const auto is_found = [&] {
       return options_.members_move && old->reachable() && old->view->id == member.id;
     };
@@ -143,7 +148,8 @@ void Topology::FollowConfiguration(MonoTime now) {
   instances_ = std::move(instances);
   own_ = 0;
   while (!instances_[own_].own) ++own_;
-  // Read replicas that start together must not all dial each other at once.
+  // On a node without a vote, leave the first ping to each read replica to the round-robin
+  // schedule. Otherwise read replicas that start together would all dial each other at once.
   for (Instance& peer : instances_) {
     if (peer.ping.sent == 0 && IsReader(peer) && only_follows())
       peer.ping.due = MonoTime::InfiniteFuture();
@@ -159,9 +165,10 @@ bool Topology::IsOurs(const MemberView& view) const {
   const MemberView& mine = *own().view;
   if (view.lineage != mine.lineage) return false;
   if (view.configuration.recovery < mine.configuration.recovery) return false;
-  // A node that catches up passes through configurations from before its time.
+  // Skip the comparison of members while this node's own configuration does not name it. It is then
+  // catching up, and replays configurations from before it joined.
   if (!mine.configuration.Names(mine.id)) return true;
-  // Two nodes that took over in turn have no member in common.
+  // Also skip it for a newer takeover. Two nodes that each continued alone share no member.
   if (allows_takeovers() && view.configuration.recovery > mine.configuration.recovery) return true;
   const auto is_known = [&](const Member& member) { return mine.configuration.Names(member.id); };
   const Configuration& theirs = view.configuration;
@@ -173,11 +180,14 @@ bool Topology::IsOurs(const MemberView& view) const {
 bool Topology::IsRival(const Epoch& leap) const {
   if (!own().view.has_value()) return false;
   const MemberView& mine = *own().view;
-  // Who has promised that very epoch has taken part.
+  // `leap` is the epoch of an election without a regular quorum, and a rival is a node whose leap
+  // this node rejects. Accept a leap that this node already has, took part in, or has yielded to.
   if (leap <= mine.leap || leap == mine.promise || leap == accepted_leap_) return false;
-  // Where a member may promote itself, its word alone is never enough.
+  // With Options::initial_master, any node that has data rejects the leap, because a single member
+  // may have promoted itself. Accepts() makes the exceptions.
   if (has_initial_master()) return keeps_quorum_ || mine.lineage;
-  // Nor has a voter of a strict group agreed to any loss, unless by its option.
+  // Otherwise reject the leap if the members without it are still a quorum. A voter of a group in
+  // the strict mode rejects it in any case, unless its options allow unclean elections.
   return keeps_quorum_ || (mine.configuration.Is(Mode::kStrict) &&
                            mine.configuration.Find(mine.id) && !prefers_availability());
 }
@@ -188,11 +198,13 @@ bool Topology::IsRival(const MemberView& view) const {
   if (!allows_takeovers()) {
     return view.configuration.taken_over && own().view->configuration.Find(options_.id) != nullptr;
   }
-  // A recovery outranks a quorum, but not the master whom clients are sent to.
+  // Yield to a newer takeover or forced recovery, even if this side has a quorum, unless it leaves
+  // out the master to which the witnesses send clients.
   return witnessed_master_ && view.configuration.Find(witnessed_master_) == nullptr;
 }
 
-// Whether this node gives way to the master of a leap that it had no part in.
+// Returns true if this node follows the master in `view`, although that master was promoted without
+// a regular quorum and without this node.
 bool Topology::Accepts(const MemberView& view) const {
   if (!has_initial_master() || view.role != Role::kMaster) return false;
   return (view.commit > 0 && !keeps_quorum_) ||
@@ -208,14 +220,16 @@ bool Topology::IsAhead(const MemberView& a, const MemberView& b) const {
 void Topology::FindRivals(MonoTime now) {
   if (!own().view.has_value()) return;
   const MemberView& mine = *own().view;
-  // For so long, a group that has lost its quorum does not yield to a leap.
+  // A member that is down still counts towards this side's quorum for this long. Otherwise a brief
+  // outage would make the group yield to a rival.
   const absl::Duration grace = prefers_availability()
                                    ? std::max(options_.down_after, unclean_election_after())
                                    : options_.down_after;
   const auto remains = [&](const Member& member) {
     const Instance* const instance = Find(member.name);
     if (instance == nullptr) return false;
-    // After a restart, a rival may be the first to answer.
+    // Count a member that has not answered yet. After a restart, a rival may be the first to
+    // answer.
     if (!instance->view.has_value()) return !instance->sdown;
     const MemberView& view = *instance->view;
     return view.id == member.id && view.formed && view.healthy && !view.old_copy &&
@@ -234,7 +248,8 @@ void Topology::FindRivals(MonoTime now) {
 void Topology::Adopt(const MemberView& view) {
   if (view.configuration.version == 0 || !IsOurs(view)) return;
   if (IsRival(view)) {
-    // Its replicas answer the same probes, and must not displace it.
+    // Remember a rival only if it is a master, so that ToMonitor() can include it. The answers of
+    // its replicas must not overwrite that view.
     if (view.role == Role::kMaster) rival_ = view;
     return;
   }
@@ -250,9 +265,9 @@ std::optional<MemberView> Topology::IntroductionFor(const Instance& peer, bool r
   const Member* const known = theirs.Find(options_.name);
   if (theirs.version > 0)
     return known != nullptr && *known == *recorded ? std::nullopt : own().view;
-  // The peer has only its options. What remains of a group without a majority
-  // leaves it alone: it may be meant to form a new group. But a forced recovery must fence
-  // the peer, which obeys only nodes that it knows.
+  // The peer has no recorded configuration. If its options do not list this node, introduce this
+  // node only if it is master with a majority, or runs a forced recovery, which must fence the
+  // peer. Otherwise leave the peer alone, because it may be meant to form a new group.
   const bool asks = known != nullptr && known->address == recorded->address;
   return !asks && (recovers || LeadsAMajority()) ? own().view : std::nullopt;
 }
@@ -303,7 +318,8 @@ bool Topology::joins() const {
 }
 
 Epoch Topology::AwaitedEpoch() const {
-  // The promise of a wiped member counts for nobody, like that of a newcomer.
+  // Only a node that is joining or has lost its identity reports the epoch that it has promised.
+  // The other nodes already take a regular member's promise into account.
   const bool counts = !joins() && IsMember(configuration_, options_.name, options_.id);
   const Instance* const master = counts ? nullptr : StandingMaster();
   const bool waits = master != nullptr && master->view->epoch < own().view->promise &&
@@ -333,7 +349,8 @@ Topology::News Topology::Learn(Instance& instance, const MemberView& view, MonoT
   ChooseConfiguration();
   if (instance.rival) return news;
   if (!Counts(instance)) {
-    if (!IsNamed(instance) && !view.old_copy) return news;  // it has no vote to lose
+    // Do not report a lost identity for a node that is simply not a member.
+    if (!IsNamed(instance) && !view.old_copy) return news;
     news.identity_lost = !instance.identity_lost;
     instance.identity_lost = true;
     return news;
@@ -374,15 +391,15 @@ void Topology::ChooseConfiguration() {
     if (best == nullptr || IsAhead(view, *best)) best = &view;
   };
   for (const Instance& instance : instances_) {
-    // A record that only a node has which is down, whose disk has failed, or
-    // which is a read replica, was never committed. It must not block elections.
+    // Skip nodes that are down, have a failed disk, or are read replicas. A configuration that only
+    // such nodes have was never committed, and must not block elections.
     if (!instance.reachable()) continue;
     const MemberView& view = *instance.view;
     if (view.old_copy && !instance.own) continue;
     if (instance.own || (view.healthy && !view.configuration.IsReader(view.id))) consider(view);
   }
   if (!allows_takeovers() || !IsRival(adopted_)) consider(adopted_);
-  // The group has begun: any recorded configuration is better than the options.
+  // As a fallback, any recorded configuration is better than the options.
   if (best == nullptr) {
     for (const Instance& instance : instances_) {
       if (instance.view.has_value()) consider(*instance.view);
@@ -460,7 +477,8 @@ const Instance* Topology::StandingMaster() const {
 }
 
 const Instance* Topology::ExpellingMaster() const {
-  if (allows_takeovers()) return nullptr;  // it follows as a newcomer
+  // A group that allows takeovers expels nobody: a node that was left out rejoins.
+  if (allows_takeovers()) return nullptr;
   for (const Instance& instance : instances_) {
     if (instance.reachable() && instance.view->role == Role::kMaster &&
         Expels(instance.view->configuration, *own().view) && IsOurs(*instance.view)) {

@@ -1,31 +1,31 @@
-// Topology: the members of the group, and what each of them last reported.
+// Topology: the members of the group, and the view (the state) that each of them last reported.
 //
 // Which members count. A member counts if its identity is the recorded one.
 // Before a configuration is recorded, the name is enough: that is how a group
 // forms. A member that came back without its identity still answers, but its
 // answers do not count. Nor do those of a member whose directory is an old copy.
 //
-// Which member is master. The "standing master" is the reachable member that
-// reports itself master of an epoch which is not below the promise of any
-// reachable member. A master of an older epoch has only not heard yet that it
-// was replaced. The promises of unreachable members do not matter.
+// Which member is master. A member's *promise* is the epoch below which it rejects masters. The
+// *standing master* is the reachable member that reports itself master of an epoch which is not
+// below the promise of any reachable member. A master of an older epoch has just not heard yet that
+// it was replaced. The promises of unreachable members do not matter.
 //
-// Which newcomers matter. A member may have promised a higher epoch in a
-// failover that failed, and then have been removed. It wants to follow the
-// master again, but its promise forbids it. So its promise counts like that of
-// a member: there is no standing master until a failover has begun a higher
-// epoch. The present master goes on until then.
+// Which joining nodes matter. A member may have promised a higher epoch in a failover that failed,
+// and then have been removed. It wants to follow the master again, but its promise forbids that. So
+// its promise counts like a member's: there is no standing master until a failover has begun a
+// higher epoch. The present master continues until then.
 //
-// Which nodes are rivals. Those whose history has a leap that this node's lacks,
-// while the members without it are a quorum. They count as absent, and their promises like
-// those of newcomers. So the group moves to a higher epoch, and the rivals follow it.
-// A node that has made itself the only member is a rival while the witnesses name another master.
-// To a node of a strict group, whoever has taken over is a rival for good.
+// Which nodes are rivals. A *leap* is an epoch that some nodes began without knowing whether they
+// still are the members, as in an unclean election. A node is a *rival* if its history has a leap
+// that this node's history lacks, while the members without that leap are a quorum. Rivals count as
+// absent, and their promises count like those of joining nodes. So the group moves to a higher
+// epoch, and the rivals follow it. A node that has made itself the only member (a takeover) is a
+// rival while the witnesses name another master. In a strict group it is a rival permanently.
 //
-// Which nodes are monitored. All that the configuration names, read replicas too,
-// and this node, which may be a newcomer. A newcomer asks the addresses in
-// Options::join until one of them tells it who the members are. Such a node
-// helps to form a new group only if a member that was restored from a backup names it.
+// Which nodes are monitored. All nodes that the configuration names, including read replicas, and
+// this node, which may still be joining. A joining node asks the addresses in Options::join until
+// one of them reports who the members are. It helps to form a new group only if a member that was
+// restored from a backup names it.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_DETECTION_TOPOLOGY_H_
@@ -49,11 +49,11 @@ namespace vigil::sentinel {
 // True if `name` is a member, and `id` is its identity or none is recorded.
 bool IsMember(const replication::Configuration& configuration, std::string_view name, NodeId id);
 
-// True if `configuration` comes after a forced recovery which the node has missed:
-// it was left out, or its log went on in the old group.
+// True if `configuration` comes after a forced recovery which the node of `view` has missed: the
+// node was left out, or its log continued in the old group.
 bool Expels(const replication::Configuration& configuration, const replication::MemberView& view);
 
-// A master that nobody has approved, and whom no quorum has followed yet.
+// True for a provisional master: one that has promoted itself, and that no quorum has followed yet.
 inline bool IsProvisional(const replication::MemberView& view) {
   return view.role == replication::Role::kMaster && view.commit == 0 && view.leap == view.epoch;
 }
@@ -62,17 +62,18 @@ inline bool IsProvisional(const replication::MemberView& view) {
 struct PingLog {
   MonoTime due;
   MonoTime sent_at = due;
-  MonoTime ping_back_at;  // from then on, a missed peer's ping is returned
-  // The peer is down, but has pinged this node since: it will soon answer.
+  MonoTime ping_back_at;  // The earliest time to ping back at once when a down or new peer pings.
+  // The peer is down but has pinged this node, so it is expected to answer by this time.
   MonoTime returning_until{INT64_MIN};
-  MonoTime received_at{INT64_MIN};  // the peer's last ping that named this node
-  uint64_t sent = 0;                // the newest
-  uint64_t answered = 0;            // the newest with a valid answer
-  uint64_t settled = 0;             // the newest with an answer or a failure
+  MonoTime received_at{INT64_MIN};  // When the peer last pinged this node by name.
+  uint64_t sent = 0;                // The newest ping sent.
+  uint64_t answered = 0;            // The newest ping with a valid answer.
+  uint64_t settled = 0;             // The newest ping with an answer or a failure.
   // Pongs to pings up to this number may be older than the member's latest
   // answer to another question. They only prove that the member is alive.
   uint64_t outdated = 0;
-  // Likewise for the opinion, which the peer's own pings carry, too.
+  // The opinion in pongs up to this number is ignored, because the peer's own ping may have carried
+  // a newer opinion.
   uint64_t opinion_outdated = 0;
 };
 
@@ -86,20 +87,20 @@ struct Instance {
   std::optional<Opinion> opinion;
   MonoTime opinion_at;
   bool sdown = false;
-  // Why its last ping failed, or else that it is silent. Empty: it answers.
+  // Why the last ping failed, or that the peer has timed out. Empty while the peer answers.
   std::string down_reason;
-  bool identity_lost = false;  // already announced
-  std::string refusal;         // why the peer rejects this node; empty: it does not
-  Reason refusal_reason = {};  // while it does
-  MonoTime heard_at;           // when its last view came
+  bool identity_lost = false;  // True once the loss of its identity was announced.
+  std::string refusal;         // Why the peer rejects this node. Empty if it does not.
+  Reason refusal_reason = {};  // Valid while `refusal` is not empty.
+  MonoTime heard_at;           // When the last view arrived.
   FailureDetector detector;
   PingLog ping;
   Profile profile = {};
 
   bool rival = false;
-  bool doubts = false;  // as in its last pong
+  bool doubts = false;  // The last Pong::doubts: the peer suspects this node of being a copy.
 
-  // The seed at which it is dialled in place of `address` (discovery.h); empty: none.
+  // The seed address at which the peer is dialled instead of `address` (discovery.h), or empty.
   std::string route = {};
 
   const std::string& dialled() const { return route.empty() ? address : route; }
@@ -122,40 +123,43 @@ class Topology {
   // Learns the configuration from a node of the group that this node joins, or
   // returns to.
   void Adopt(const replication::MemberView& view);
-  // This node's view, if the configuration that `peer` knows does not name this
-  // node as the newest one does. The peer was away or has lost its data, and
-  // may know none of the present members, so this node has to introduce itself.
-  // `recovers`: an operator has asked this node for a forced recovery.
+  // Returns this node's view if this node has to introduce itself to `peer`, because the peer's
+  // configuration does not name this node as the newest one does. Such a peer was away or has lost
+  // its data, and may know none of the present members. `recovers` is true if an operator has asked
+  // this node for a forced recovery.
   std::optional<replication::MemberView> IntroductionFor(const Instance& peer, bool recovers) const;
-  // After a takeover: the other side may be content, and then does not search for this one.
+  // If this node is master after a takeover, returns its view, to be sent to the seed addresses.
+  // The nodes that it has split from may have a working master, and then do not search for it.
   std::optional<replication::MemberView> IntroductionForStrangers() const;
-  // Whether the introduction's configuration names this node. For a node without
-  // data, its name and address in that of a master are enough. If the node seeks a group, they are
-  // enough in that of any node.
+  // Returns true if the view with which another node introduces itself concerns this node: its
+  // configuration names this node, or it is from the master on the other side of a takeover. For a
+  // node without data, a match of name and address is enough if the sender is a master, or if this
+  // node is seeking().
   bool IsMeantBy(const replication::MemberView& introduction) const;
-  // For Ping::founders, and from it.
+  // A node that was restored from a backup sends founders(), the members of its new group, in its
+  // pings. A receiver without data adopts that list if it is named there.
   std::vector<replication::Member> founders() const;
   void AdoptFounders(const std::vector<replication::Member>& founders);
-  // Updates the instances to the nodes that are to be monitored now, and forgets
-  // newcomers that no longer ask. Invalidates references to instances.
+  // Updates the instances to the nodes that are to be monitored now, and forgets the promises of
+  // joining nodes that have stopped asking. Invalidates references to instances.
   void FollowConfiguration(MonoTime now);
   // This node joins a group, and nobody has told it yet who the members are.
   bool seeking() const {
     return configuration_.version == 0 && configuration_.members.empty() && !options_.join.empty();
   }
-  // A peer takes this node for a copy of a member that still runs. It must not stand then: it
-  // would vouch for writes that only the original has.
+  // True if a peer suspects this node of being a copy of a member that still runs. This node must
+  // then not stand for election, because it would vouch for writes that only the original has.
   bool in_doubt() const {
     return std::ranges::any_of(
         instances_, [](const Instance& peer) { return peer.reachable() && peer.doubts; });
   }
-  // This node is a newcomer: the configuration does not name it.
+  // True if this node is still joining: the configuration does not name it as a member.
   bool joins() const;
-  // The promise of this newcomer or wiped member, if it forbids to follow the
-  // standing master.
+  // If this node is joining or has lost its identity, and its promise forbids it to follow the
+  // standing master, returns that promise. Otherwise returns zero.
   Epoch AwaitedEpoch() const;
-  // A newcomer cannot follow a master of an epoch below `epoch`. This counts for
-  // a while, so it has to say so again and again.
+  // Records that a joining node cannot follow a master of an epoch below `epoch`. The record
+  // expires, so the node has to repeat its report.
   void HearNewcomer(const Epoch& epoch, MonoTime now);
   // This node is a master whose disk hangs. (With a disk that has failed, it
   // would be a replica.)
@@ -178,43 +182,46 @@ class Topology {
   // The configuration recorded in the log with the greatest position, of those
   // that are IsOurs(). If none is recorded: that of the options (version 0).
   const replication::Configuration& configuration() const { return configuration_; }
-  // Whether the configuration in `view` may be one of this group: it is of this
-  // node's lineage, if it has one, and has a node in common with its own. A group
-  // that was restored from a backup has the same lineage and may have a greater
-  // epoch, but all its identities are new. To follow it would undo every write
-  // since the backup. Nor is a configuration from before a forced recovery.
+  // Returns true if the configuration in `view` may be one of this group. It must have this node's
+  // lineage (replication ID), share a node with this node's configuration, and not predate a forced
+  // recovery. The lineage alone is not enough: a group restored from a backup has it too, and
+  // following that group would undo every write since the backup. A node without data accepts any
+  // configuration.
   bool IsOurs(const replication::MemberView& view) const;
-  // Whether a node with this MemberView::leap is a rival.
+  // Returns true if a node with this MemberView::leap is a rival (see the top of this file).
   bool IsRival(const Epoch& leap) const;
   bool IsRival(const replication::MemberView& view) const;
-  // The master that the witnesses agree on; zero: none.
+  // Sets the master that the witnesses agree on, or zero if there is none.
   void SetWitnessedMaster(NodeId id) { witnessed_master_ = id; }
   // The address that the node at Options::initial_master announces. It may be spelled differently.
   void SetInitialMasterAddress(const std::string& address) { initial_master_address_ = address; }
-  bool has_seen_master() const { return has_seen_master_; }  // since the start
-  // The group is not strict, so this node gives way to takeovers (policy.h).
+  bool has_seen_master() const { return has_seen_master_; }  // Since this node started.
+  // True if the group is not in the strict mode, so that this node yields to takeovers (policy.h).
   bool allows_takeovers() const;
-  // The grace period before an unclean election; infinite: there are none.
+  // Returns the grace period before an unclean election, or infinity if those are disabled.
   absl::Duration unclean_election_after() const;
-  // Having a master counts for more than keeping every write.
+  // True if having a master is more important than keeping every write.
   bool prefers_availability() const { return unclean_election_after() != absl::InfiniteDuration(); }
   // How many sentinels must see the master down.
   int quorum() const;
   bool Counts(const Instance& instance) const;
   // Whether a monitored node is recorded with this identity.
   bool IsRecorded(NodeId id) const;
-  // The configuration has a member of this name, so its answers are waited for.
+  // True if the configuration has a voting member of this name, whatever its identity.
   bool IsNamed(const Instance& instance) const {
     return configuration_.Find(instance.name) != nullptr;
   }
-  // Without the other read replicas: they take no part in a failover.
+  // Returns the views of reachable nodes, except other read replicas, which take no part in a
+  // failover.
   std::vector<replication::MemberView> ReachableViews() const;
 
-  // The configuration has it as a read replica, and it does not think otherwise.
+  // True if the configuration lists the node as a read replica, and the node does not consider
+  // itself a member.
   bool IsReader(const Instance& instance) const;
-  // This node is a read replica or a newcomer, in a group that has begun.
+  // True if the group has recorded its members, and this node is a read replica or is still
+  // joining.
   bool only_follows() const;
-  // The peer is pinged in every period. The others take turns (gossip.h).
+  // True if the peer is pinged in every period. Other peers are pinged round-robin (gossip.h).
   bool Watches(const Instance& peer) const {
     return peer.rival || peer.doubts || !(IsReader(peer) || only_follows());
   }
@@ -224,27 +231,28 @@ class Topology {
   uint64_t NextPing() { return ++newest_ping_; }
   uint64_t newest_ping() const { return newest_ping_; }
 
-  // The highest promise of the members that are reachable and count, and of
-  // newcomers that wait.
+  // Returns the highest promise of the members that are reachable and count, and of waiting joining
+  // nodes.
   Epoch HighestPromise() const;
-  // The highest promise is above every epoch that is known to have had a
-  // master: its leader is between Fence and Promote, or died there.
+  // True if the highest promise is above every epoch that is known to have had a master. The leader
+  // of that failover is then between Fence and Promote, or has died there.
   bool PromiseIsUnused() const;
   const Instance* StandingMaster() const;
-  // A reachable master whose configuration expels this node; nullptr: none.
+  // Returns a reachable master whose configuration expels this node, or nullptr.
   const Instance* ExpellingMaster() const;
 
   // The newest epoch known to have had a master, and the name of that master
   // ("" if not known). The epoch never goes back.
   const Epoch& newest_epoch() const { return newest_epoch_; }
   const std::string& newest_master() const { return newest_master_; }
-  // The master known before it, of an older epoch ("" if not known).
+  // The master that was known before newest_master(), or "" if there is none.
   const std::string& previous_master() const { return previous_master_; }
 
-  // "master a 127.0.0.1 7001", "replica b 127.0.0.1 7002 @ a 127.0.0.1 7001"
+  // Formats a node for an event, as "master a 127.0.0.1 7001" or "replica b 127.0.0.1 7002 @ a
+  // 127.0.0.1 7001".
   std::string Describe(const Instance& instance) const;
-  std::string DescribeMaster() const;  // the newest; "master - - 0": none
-  // "127.0.0.1 7001"; "- 0" for a name that is not known.
+  std::string DescribeMaster() const;  // Formats the newest master, or returns "master - - 0".
+  // Returns, for example, "127.0.0.1 7001", or "- 0" for an unknown name.
   std::string HostAndPort(std::string_view name) const;
 
  private:
@@ -265,10 +273,10 @@ class Topology {
   replication::Configuration configuration_;
   // The newest view given to Adopt. None if its configuration has version 0.
   replication::MemberView adopted_;
-  replication::MemberView rival_;               // the last that Adopt has refused
-  std::vector<replication::Member> founders_;   // if the options name no members
+  replication::MemberView rival_;               // The last rival master that Adopt() has refused.
+  std::vector<replication::Member> founders_;   // The members to use if the options name none.
   std::vector<replication::Member> monitored_;  // the nodes in instances_
-  bool keeps_quorum_ = false;                   // without any rival
+  bool keeps_quorum_ = false;  // True if the members without the rivals are a quorum.
   bool has_seen_master_ = false;
   std::string initial_master_address_ = options_.initial_master;
   Epoch accepted_leap_;

@@ -73,7 +73,9 @@ bool WitnessVotes::Agree(Test says) const {
   return IsEnough([&](const Heard& each) { return says(each); });
 }
 
-// Those that were heard before and after one moment are different processes.
+// Like Agree(), but does not count a witness twice if it has restarted under a new identity. Only
+// witnesses that were all heard both before and after one moment are counted together. They were
+// alive at the same time, so they are different processes.
 bool WitnessVotes::AgreeToAct(Test says) const {
   return std::ranges::any_of(heard_, [&](const auto& newest) {
     const MonoTime moment = newest.second.first;
@@ -84,7 +86,8 @@ bool WitnessVotes::AgreeToAct(Test says) const {
 }
 
 bool WitnessVotes::IsEnough(absl::FunctionRef<bool(const Heard&)> counts) const {
-  // As in Redis, where any of them could lead: one with an outdated count blocks nobody.
+  // Use the lowest quorum among the agreeing witnesses, as in Redis, where any of them could lead
+  // the failover. So a witness with an outdated quorum blocks nobody.
   int quorum = INT_MAX;
   int agreeing = 0;
   for (const auto& [witness, heard] : heard_) {

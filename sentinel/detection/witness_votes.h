@@ -1,5 +1,6 @@
-// WitnessVotes: what the witnesses have lately told this member. They *agree* if a majority of
-// those who speak says the same, and as many as one of those demands.
+// WitnessVotes: the recent votes that witnesses have sent to this member. The witnesses *agree* if
+// a majority of the unexpired votes says the same, and that majority reaches the quorum that at
+// least one of its witnesses demands.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_DETECTION_WITNESS_VOTES_H_
@@ -25,17 +26,18 @@ class WitnessVotes {
   // Returns the lowest quorum that a witness demands. Returns 1 if all votes have expired, and 0
   // if no witness has spoken since this node started.
   int quorum() const;
-  // The longest time for which one of them may be outdated.
+  // Returns the longest validity among the votes, which bounds how outdated a vote can be.
   absl::Duration validity() const;
-  Epoch recovery() const;  // the newest
+  // Returns the epoch of the newest forced recovery or takeover that any witness has seen.
+  Epoch recovery() const;
 
-  // The master that they agree on; nullptr: none. Valid until the next change.
+  // Returns the master that the witnesses agree on, or nullptr. Valid until the votes change.
   const replication::MemberView* Master() const;
-  // Whether they agree that `node` is master, or should be.
+  // True if the witnesses agree that `node` is the master, or should be.
   bool Support(NodeId node) const;
-  // Whether they agree that another node than `master` is, or should be.
+  // True if the witnesses agree that a node other than `master` is the master, or should be.
   bool GiveUp(NodeId master) const;
-  // An operator's word needs no agreement.
+  // True if an operator has asked any witness to replace `master`. That needs no agreement.
   bool Oust(NodeId master) const;
 
   using Test = absl::FunctionRef<bool(const WitnessVote&)>;
@@ -48,7 +50,7 @@ class WitnessVotes {
     MonoTime last;
   };
 
-  // As Agree, but a witness that has restarted under a new identity counts once.
+  // Like Agree, but counts a witness only once if it has restarted under a new identity.
   bool AgreeToAct(Test says) const;
   bool IsEnough(absl::FunctionRef<bool(const Heard&)> counts) const;
 

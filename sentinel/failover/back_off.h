@@ -24,7 +24,7 @@ class BackOff {
   }
 
   void Reset() { next_ = base_; }
-  // What Next returns, without the random extra.
+  // Returns the pause that Next() would return, without the random extra.
   absl::Duration pause() const { return next_; }
 
  private:

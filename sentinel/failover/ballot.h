@@ -36,7 +36,7 @@ class Ballot {
     }
   }
 
-  // Also for a member that failed to answer.
+  // Records a refusal. Also call it for a member that failed to answer.
   void Refuse(const std::string& name) {
     if (voters_.Find(name) != nullptr && !granted_.contains(name)) refused_.insert(name);
   }
@@ -51,7 +51,7 @@ class Ballot {
            });
   }
 
-  // The missing answers can no longer win it.
+  // True if the candidate cannot win, even with all outstanding votes.
   bool lost() const {
     const auto may_come = [this](const replication::Member& member) {
       return !refused_.contains(member.name);
@@ -60,7 +60,7 @@ class Ballot {
            !voters_.IsCommitQuorum(may_come);
   }
 
-  // "2 of 3 (needed 2): a b"
+  // Returns a summary such as "2 of 3 (needed 2): a b".
   std::string ToString() const {
     const auto name = [](std::string* out, const auto& vote) { out->append(vote.first); };
     return absl::StrCat(granted_.size(), " of ", voters_.size(), " (needed ", needed(),

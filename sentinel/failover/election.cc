@@ -40,8 +40,8 @@ void Election::Vote(const QuestionAsked& asked, const Situation& situation, Mono
   if (!verdict.reply.granted) return;
   if (request.pre) {
     if (phase_ == Phase::kPreVote || phase_ == Phase::kDelay) Idle();
-    // Asking again does not extend the pause: a candidate that cannot win must
-    // not keep the others from trying.
+    // After granting a pre-vote, delay this sentinel's own candidacy. A repeated request does not
+    // extend the delay, or a candidate that cannot win would keep the others from trying.
     if (now < gave_way_until_) return;
     gave_way_until_ = now + std::min(absl::Seconds(1), options_.down_after / 2);
     Hold(gave_way_until_);
@@ -56,7 +56,7 @@ const replication::Configuration& Election::Voters(const Situation& situation) c
 
 Ballot Election::NewBallot() const {
   if (!unclean_) return Ballot(topology_.configuration(), topology_.quorum());
-  // The operator's word stands for the votes.
+  // In a forced recovery, the operator's request replaces the votes of the other members.
   if (unclean_->consent == Consent::kOperator)
     return Ballot({.members = {{options_.name, "", options_.id}}}, 1);
   return Ballot(unclean_->participants, unclean_->participants.size());
@@ -95,8 +95,8 @@ bool Election::MayTry(const Situation& situation, MonoTime now) {
     return false;
   }
   if (situation.unclean != nullptr) return true;
-  // A failover that cannot succeed would cost an epoch and a back-off, while
-  // the missing member may be back in a moment.
+  // Stand for election only if enough members are reachable to promote one. A failed attempt would
+  // cost an epoch and a back-off, while a missing member may be back in a moment.
   const FencePlan plan = PlanFence(topology_.configuration(), topology_.ReachableViews());
   if (!plan.rule.has_value() && !std::exchange(announced_infeasible_, true)) {
     outbox_.Announce(event_names::kAbortNoGoodReplica, plan.why);
@@ -111,7 +111,7 @@ void Election::Advance(const Situation& situation, MonoTime now) {
     promise_since_ = now;
   }
   if (topology_.StandingMaster() != nullptr && !for_handover_ && situation.unclean == nullptr) {
-    // There is nothing to wait for any more.
+    // The group has a master, so end any attempt and any back-off.
     Idle();
     back_off_.Reset();
     not_before_ = {INT64_MIN};
@@ -187,7 +187,8 @@ void Election::AskAll(bool pre, uint64_t number, MonoTime now) {
   number_ = number;
   ++round_;
   refusals_.clear();
-  // After a lost election, slow disks get more time to save a vote.
+  // The time-out of a real vote grows with each lost election, so that voters with slow disks get
+  // more time to save their votes.
   const absl::Duration timeout =
       pre ? options_.election_timeout() : std::max(options_.election_timeout(), back_off_.pause());
   until_ = now + timeout;

@@ -12,7 +12,8 @@
 //                                                 won       (Failover begins)
 //
 // An attempt is not allowed
-//   - in TILT, during the back-off, and while this node may be a copy;
+//   - in TILT (tilt.h), during the back-off, and while a peer suspects this node of being a
+//     copy of another member;
 //   - just after a vote or pre-vote for another candidate, which must get its
 //     chance;
 //   - for down_after after a promise that no master has used yet, because the
@@ -40,7 +41,7 @@ namespace vigil::sentinel {
 
 class Election {
  public:
-  // The references outlive it, except for `state`.
+  // All arguments except `state` must outlive this object.
   Election(const Options& options, const PersistentState& state, Topology& topology,
            Outbox& outbox);
   void OnOptionsChanged() {
@@ -51,46 +52,45 @@ class Election {
   struct Situation {
     bool master_down = false;
     bool odown = false;
-    bool trusted = true;                   // not in TILT
-    bool leads = false;                    // a failover runs here
-    const UncleanPlan* unclean = nullptr;  // that is due
+    bool trusted = true;                   // False in TILT.
+    bool leads = false;                    // True if this sentinel is running a failover.
+    const UncleanPlan* unclean = nullptr;  // The unclean election that is due, if any.
   };
 
   // As a voter: answers a question whose body is a VoteRequest.
   void Vote(const QuestionAsked& asked, const Situation& situation, MonoTime now);
 
-  // As a candidate.
+  // These three methods drive this sentinel's own candidacy.
   void Advance(const Situation& situation, MonoTime now);
   void OnReply(const Answered& answered);
   void OnFailure(const AskFailed& failed);
-  // For a handover: asks for votes at once, although a master stands, and without
-  // a pre-vote (Raft's TimeoutNow). REQUIRES: !active(), and the voter has not
-  // retired.
+  // Asks for votes at once, for a handover: without a pre-vote, and although there is a master
+  // (Raft's TimeoutNow). REQUIRES: !active(), and Retire() has not been called.
   void StandNow(MonoTime now);
   void Withdraw() { Idle(); }
 
   struct Win {
     Epoch epoch;
-    uint64_t fresh_from = 0;  // the first ping of this attempt
+    uint64_t fresh_from = 0;  // The number of the first ping of this attempt.
     std::string votes;
     std::optional<UncleanPlan> unclean = {};
   };
-  // Returns the epoch that the last Advance won, once.
+  // Returns the election that the last Advance() won, if any, and clears it.
   std::optional<Win> TakeWin();
 
-  // The failover that followed a win was aborted.
+  // Starts a back-off, because the failover that this sentinel was elected for has been aborted.
   void FailoverAborted(MonoTime now);
 
-  // Some node has mentioned this epoch number.
+  // Records that some node has mentioned this epoch number.
   void Saw(uint64_t number);
-  // The state cannot be saved, or trusted: this sentinel no longer votes or
-  // stands.
+  // Stops this sentinel from voting and from standing for election, because its state cannot be
+  // saved or trusted.
   void Retire(const std::string& why);
 
   const Voter& voter() const { return voter_; }
   bool active() const { return phase_ == Phase::kPreVote || phase_ == Phase::kVote; }
   MonoTime deadline() const { return deadline_; }
-  // After a stall: gives the round its full time again.
+  // Gives the round its full time again. Called after this process has stalled.
   void RestartTimeouts(MonoTime now);
 
  private:
@@ -118,7 +118,8 @@ class Election {
   uint64_t round_ = 0;
   uint64_t number_ = 0;  // the epoch number that this round is about
   Ballot ballot_;
-  // Fixed before the votes are asked for (protocol.md, "Wiped members").
+  // Set if this is an unclean election, that is, one without a regular quorum. The plan is fixed
+  // before the votes are requested (protocol.md, "Wiped members").
   std::optional<UncleanPlan> unclean_;
   MonoTime until_;  // end of the delay or of the round
   std::string refusals_;
@@ -126,8 +127,8 @@ class Election {
   std::optional<Win> win_;
 
   MonoTime not_before_{INT64_MIN};      // when the next attempt may begin
-  MonoTime gave_way_until_{INT64_MIN};  // to a candidate with our pre-vote
-  Epoch promise_;                       // the highest promise now
+  MonoTime gave_way_until_{INT64_MIN};  // The end of the pause after granting a pre-vote.
+  Epoch promise_;                       // The highest epoch that a member has promised.
   MonoTime promise_since_;
   bool announced_refused_ = false;
   bool announced_infeasible_ = false;

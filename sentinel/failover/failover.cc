@@ -158,7 +158,7 @@ void Failover::Fence(const FencePlan& plan, MonoTime now) {
 bool Failover::Waiting(const std::set<std::string>& asked) const {
   return std::any_of(asked.begin(), asked.end(), [&](const std::string& name) {
     const Instance& instance = *topology_.Find(name);
-    // A member does not answer the request at which its storage failed.
+    // Do not wait for a member whose storage has failed, because it may never answer.
     return !instance.sdown && (!instance.view.has_value() || instance.view->healthy);
   });
 }
@@ -169,24 +169,24 @@ std::vector<MemberView> Failover::Promised() const {
   return views;
 }
 
-// The configuration in the log with the greatest position counts, never one
-// that this sentinel remembers. The node with that log need not be a member in
-// the remembered configuration. Until one is recorded, the known one serves.
+// Returns the configuration of the log with the greatest position, and not one that this sentinel
+// remembers. The node with that log need not be a member in the remembered configuration. If no
+// configuration is recorded yet, returns the topology's.
 Configuration Failover::ConfigurationAmong(std::vector<MemberView> views) const {
-  // Members that lost their tail may lack the newest configuration, while a
-  // member that it removes may have it.
+  // Consider all reachable nodes. Members that lost the tail of their log may lack the newest
+  // configuration, while a member that this configuration removes may have it.
   for (MemberView& view : topology_.ReachableViews()) views.push_back(std::move(view));
   const MemberView* best = nullptr;
   for (const MemberView& view : views) {
     if (view.configuration.version == 0 || !topology_.IsOurs(view)) continue;
-    // What only these have was never committed.
+    // A configuration that only unhealthy nodes or read replicas have was never committed.
     if (!view.healthy || view.configuration.IsReader(view.id)) continue;
     if (best == nullptr || view.position > best->position) best = &view;
   }
   return best == nullptr ? topology_.configuration() : best->configuration;
 }
 
-// The members whose promises count.
+// Returns the members among which a quorum must accept the new epoch.
 Configuration Failover::CountedAmong(const std::vector<MemberView>& promised) const {
   return unclean_ ? unclean_->participants : ConfigurationAmong(promised);
 }
@@ -195,7 +195,7 @@ void Failover::AdvanceFences(MonoTime now) {
   const std::vector<MemberView> promised = Promised();
   const bool enough = EnoughPromised(rule_, CountedAmong(promised), promised);
   if (enough && !enough_since_.has_value()) enough_since_ = now;
-  // Nobody has more than the successor of a drained master.
+  // In a handover the successor has the master's whole log, so do not wait for other members.
   if (enough && promised_.contains(successor_)) return Promote(now);
   if (!Waiting(waiting_)) {
     if (enough) return Promote(now);
@@ -248,7 +248,8 @@ void Failover::Promote(MonoTime now) {
                      .next_configuration = unclean_ ? unclean_->Next(epoch_) : std::nullopt,
                      .possible_loss = loss,
                      .leap = unclean_ && unclean_->leap,
-                     // The successor of a handover may be an operator's choice.
+                     // After a handover, do not tell the new master to hand over again to a member
+                     // with a better priority. An operator may have chosen the new master.
                      .preferred = successor_.empty() ? PreferredTo(counted, chosen, promised) : "",
                      .witnessed = unclean_ && (unclean_->consent == Consent::kWitnesses ||
                                                unclean_->consent == Consent::kProvisional)},
@@ -267,7 +268,8 @@ void Failover::Reconfigure(MonoTime now) {
   const Instance& master = *topology_.Find(chosen_);
   outbox_.Announce(event_names::kPromotedReplica, topology_.Describe(master));
   std::string outcome = WhoTookOver(report_);
-  // A drained master has committed all its writes, so a fence quorum has them.
+  // Report a handover as lossless. The old master has paused and committed all its writes, so the
+  // quorum that was fenced has them.
   if (!successor_.empty() && rule_ == PromotionRule::kFenceQuorum) {
     absl::StrAppend(&outcome, " in ", absl::ToInt64Milliseconds(now - *begun_),
                     " ms; nothing was lost");
@@ -275,15 +277,18 @@ void Failover::Reconfigure(MonoTime now) {
   outbox_.Announce(event_names::kNewMaster, outcome);
   Enter(State::kReconfReplicas, event_names::kReconfReplicas, now);
   waiting_.clear();
-  if (unclean_ && unclean_->is_solo()) return;  // each node decides whether it gives way
+  // A node that has promoted itself alone sends no ReplicaOf. Each other node decides for itself
+  // whether to follow it.
+  if (unclean_ && unclean_->is_solo()) return;
   for (const Instance& instance : topology_.instances()) {
-    // A member that is down is told by its own sentinel when it is back.
+    // Skip a member that is down. Its own sentinel points it to the master when it is back.
     if (instance.name == chosen_ || instance.sdown) continue;
-    // So is one that may be of another group, whose nodes have the same names.
+    // Also skip a node that may belong to another group whose nodes have the same names.
     const std::optional<MemberView>& view = instance.view;
     if (!view.has_value() || (view->configuration.version > 0 && !topology_.IsOurs(*view)))
       continue;
-    // And one that has missed a leap: it may have a quorum of its own.
+    // Also skip a node that has missed an unclean election in the new master's history, and was not
+    // fenced now. It may belong to a part of the group that has a quorum of its own.
     if (view->leap < master.view->leap && !promised_.contains(instance.name)) continue;
     waiting_.insert(instance.name);
     outbox_.AskFor(instance, epoch_.number,
@@ -296,7 +301,8 @@ void Failover::Reconfigure(MonoTime now) {
 }
 
 void Failover::AdvanceReconfiguration(MonoTime now) {
-  // If the new master is gone, the next failover must not wait for the others.
+  // End when no more answers are expected, or at once if the new master is down, so that the next
+  // failover can begin.
   if (topology_.Find(chosen_)->sdown || !Waiting(waiting_)) return End(false);
   if (now >= deadline_) return End(true);
 }
@@ -312,7 +318,7 @@ void Failover::OnReply(const Answered& answered, MonoTime now) {
       return Abort(event_names::kAbortStaleEpoch,
                    absl::StrCat(answered.from, " has promised epoch ", fence->view.promise.number));
     } else {
-      // This member cannot promise any more. The others may be enough.
+      // Note the refusal and continue, because the other members may still be a quorum.
       Explain(absl::StrCat(answered.from, " does not accept the new epoch",
                            fence->view.healthy ? "" : ": its storage failed, or it hangs"));
     }

@@ -3,10 +3,10 @@
 //                                none
 //                                  │ Begin: elected
 //   select_replica                 ▼
-//        fresh views of the members: enough formed ones, or all?
+//        fresh views of the members: are enough formed (no data lost), or all present?
 //                                  │ Fence(e)
 //   wait_fences                    ▼
-//        their promises and positions: who has the most?
+//        their promises and positions: who has the newest log?
 //                                  │ Promote(e), to one member only, ever
 //   wait_promotion                 ▼
 //        it is master
@@ -52,7 +52,7 @@ class Failover {
   };
   enum class Outcome { kDone, kAborted };
 
-  // The references outlive it.
+  // The arguments must outlive this object.
   Failover(const Options& options, Topology& topology, Outbox& outbox)
       : options_(options), topology_(topology), outbox_(outbox) {}
 
@@ -61,12 +61,12 @@ class Failover {
   // saw the master down, and who voted.
   // REQUIRES: state() == kNone; this sentinel's vote for `epoch` is saved;
   // `epoch` was never begun before.
-  // With a `successor` it is a handover: the own member is a drained master, and
-  // the successor is promoted unless another member has more.
+  // With a `successor` this is a handover: the local member is a master that has drained its
+  // writes, and the successor is promoted unless another member has a newer log.
   void Begin(const Epoch& epoch, uint64_t fresh_from, std::string reasons, MonoTime now,
              std::string successor = {});
 
-  // The same for an unclean plan, which says whom to fence.
+  // Like Begin(), for a promotion without a quorum. `plan` says which members to fence.
   void BeginUnclean(const Epoch& epoch, UncleanPlan plan, const std::string& votes, MonoTime now);
 
   void OnReply(const Answered& answered, MonoTime now);
@@ -75,20 +75,20 @@ class Failover {
   // Takes every step that the answers so far allow.
   void Advance(MonoTime now);
 
-  // Returns how the attempt ended, once.
+  // Returns how the attempt ended, and clears the outcome.
   std::optional<Outcome> TakeOutcome();
-  // Returns the report of the attempt when it has ended, once.
+  // Returns the report of an attempt that has ended. Later calls return nullopt.
   std::optional<FailoverReport> TakeReport(MonoTime now);
 
-  // Ends the attempt without an event. For when the state cannot be saved.
+  // Ends the attempt without announcing an event, for example if the state cannot be saved.
   void Cancel();
 
   State state() const { return state_; }
   bool running() const { return state_ != State::kNone; }
-  // Of the current attempt, or of the last one.
+  // Returns the cause and the steps of the current attempt, or of the last one.
   std::string explanation() const;
   MonoTime deadline() const { return deadline_; }
-  // After a stall: gives the current step its full time again.
+  // Gives the current step its full time again. Called after this process has stalled.
   void RestartTimeouts(MonoTime now) { entered_ = now; }
 
  private:
@@ -124,14 +124,14 @@ class Failover {
   std::map<std::string, replication::MemberView> promised_;
   std::optional<MonoTime> enough_since_;
   std::string chosen_;
-  std::string successor_;  // empty: this is no handover
+  std::string successor_;  // Empty unless this is a handover.
   FailoverReport report_;
-  std::optional<MonoTime> begun_;  // until the report is taken
+  std::optional<MonoTime> begun_;  // The start of the attempt. Cleared by TakeReport().
   std::optional<Outcome> outcome_;
   MonoTime deadline_ = MonoTime::InfiniteFuture();
 };
 
-// As status shows it: "none", "select_replica", ...
+// Returns the name that the status shows, such as "none" or "select_replica".
 std::string_view ToString(Failover::State state);
 
 }  // namespace vigil::sentinel

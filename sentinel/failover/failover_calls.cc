@@ -55,7 +55,7 @@ std::optional<absl::Status> FailoverCalls::Evaluate(Call& call, MonoTime now) {
   return absl::Status(status.code(), absl::StrCat(status.message(), "; nothing was changed"));
 }
 
-// Returns what the call still waits for, or has failed of.
+// Advances the call. Returns what it still waits for, why it has failed, or OK if it is done.
 Hindrance FailoverCalls::Pursue(Call& call, MonoTime now) {
   const auto waits = [](const char* why) { return Hindrance{absl::UnavailableError(why), true}; };
   if (!call.replaces) {
@@ -69,7 +69,8 @@ Hindrance FailoverCalls::Pursue(Call& call, MonoTime now) {
   const std::string& target = call.asked.target;
   const bool wanted = target.empty() ? master->name != *call.replaces : master->name == target;
   if (wanted && !master->view->interim && !call.asked.leaving) {
-    // The caller's choice overrules the priorities.
+    // The target is master, but plans to hand over to a member with a better priority. Cancel that
+    // plan by requesting a handover to the target itself, because the caller's choice comes first.
     if (!target.empty() && !master->view->preferred.empty()) {
       if (!request_.has_value()) {
         request_ = {master->view->epoch, target};
@@ -99,7 +100,8 @@ bool FailoverCalls::HasFreshViews(const Call& call) const {
   });
 }
 
-// And this node sends its writes there, if it can follow a master at all.
+// True if `master` has committed in its epoch, and this node follows it or cannot follow any
+// master.
 bool FailoverCalls::TakesWrites(const Instance& master) const {
   const replication::MemberView& own = *topology_.own().view;
   return master.view->commit > 0 &&

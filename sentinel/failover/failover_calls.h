@@ -6,8 +6,8 @@
 //                           ▼                                     ▼
 //                         Reply: nothing was changed            Reply: OK
 //
-// The request travels with every ping until the call ends, so the master keeps
-// nothing, and neither a lost message nor another master needs any handling.
+// The request is repeated in every ping until the call ends. So the master stores nothing, and
+// neither a lost message nor a change of master needs special handling.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_FAILOVER_FAILOVER_CALLS_H_
@@ -30,29 +30,29 @@ namespace vigil::sentinel {
 
 class FailoverCalls {
  public:
-  // The references outlive it.
+  // The arguments must outlive this object.
   FailoverCalls(const Options& options, Topology& topology, Handover& handover, Outbox& outbox)
       : options_(options), topology_(topology), handover_(handover), outbox_(outbox) {}
 
   void Add(const FailoverAsked& asked, MonoTime now);
-  // Answers the calls that have ended, and lets the oldest other one ask.
+  // Answers the calls that have ended, and lets the oldest remaining call set request().
   void Advance(MonoTime now);
 
-  // For the pings of this step.
+  // Returns the handover request to send with the pings of this step, if any.
   const std::optional<HandoverRequest>& request() const { return request_; }
   MonoTime deadline() const;
 
  private:
   struct Call {
     FailoverAsked asked;
-    uint64_t fresh_from = 0;  // the first ping after the call
-    MonoTime fresh_by;        // slower peers are not waited for
+    uint64_t fresh_from = 0;  // The number of the first ping after the call.
+    MonoTime fresh_by;        // The deadline for fresh views. Slower peers are not waited for.
     // The master that is to be replaced; nullopt until the views are fresh.
     std::optional<std::string> replaces = {};
-    bool requested = false;  // a master may have heard of it
+    bool requested = false;  // True once a master may have received the request.
   };
 
-  // nullopt: the call goes on.
+  // Returns the final status of the call, or nullopt if the call continues.
   std::optional<absl::Status> Evaluate(Call& call, MonoTime now);
   Hindrance Pursue(Call& call, MonoTime now);
   bool HasFreshViews(const Call& call) const;

@@ -13,8 +13,8 @@ using replication::DrainState;
 
 namespace {
 
-// How long writes are held at most, in the hope of a successor. Longer than a
-// drain waits for stragglers, and less than half the default time-out of a write.
+// The longest time for which writes are paused while the successor catches up. It is longer than
+// the master waits for other slow replicas, and less than half the default time-out of a write.
 constexpr absl::Duration kPauseMax = absl::Seconds(2);
 constexpr absl::Duration kFirstBackOff = absl::Milliseconds(200);
 
@@ -67,25 +67,28 @@ void Handover::Advance(MonoTime now) {
     term_.back_off.Reset();
     term_.yields_until = now + options_.failover_timeout;
   }
-  // The attempt is over. If it sent a Fence, the member gets that first.
+  // No handover is running, so end any pause of writes. That is safe: if the last attempt has sent
+  // a Fence, the local member handles that Fence first.
   if (own().drain != DrainState::kNone) Tell(DrainRequest::Kind::kCancel);
   ShedRole(now);
   if (!own().preferred.empty()) YieldToPreferred(now);
 }
 
-// The wait is bounded: a handover long after the failover would be a surprise.
+// Hands over to the member with a better priority once that member has caught up. The wait is
+// bounded, because a handover long after the failover would be a surprise.
 void Handover::YieldToPreferred(MonoTime now) {
   const Instance* const preferred = topology_.Find(own().preferred);
   if (now >= term_.yields_until || preferred == nullptr) return Tell(DrainRequest::Kind::kStay);
   if (now < term_.since + kPauseMax) PollPeers(topology_, now);
-  // With the epoch record it has all that it lacked. Before, a drain might hold writes in vain.
-  // And an operator may have changed the priorities since.
+  // Hand over only once the preferred member has a record of this epoch, and so all earlier
+  // records. Before that, writes might be paused in vain. Check its priority again, since an
+  // operator may have changed it.
   if (preferred->view && preferred->view->position.epoch == term_.epoch &&
       preferred->view->priority < own().priority)
     Request({term_.epoch, preferred->name}, "that has a better priority", now);
 }
 
-// For a master with priority 0, or with an unhealthy application.
+// Hands over if this master has priority 0 or an unhealthy application.
 void Handover::ShedRole(MonoTime now) {
   const Reluctance reluctance = ReluctanceOf(own());
   if (own().interim) {
@@ -124,11 +127,12 @@ void Handover::AdvanceAttempt(MonoTime now) {
   if (own().drain == DrainState::kDrained) {
     state_ = State::kFailover;
     deadline_ = MonoTime::InfiniteFuture();
-    term_.not_before = now + term_.back_off.Next(random_);  // in case it fails
+    // Delay the next attempt, in case this failover fails.
+    term_.not_before = now + term_.back_off.Next(random_);
     outbox_.Announce(
         event_names::kHandoverDrained,
         absl::StrCat(topology_.Describe(topology_.own()), " position ", ToString(own().position)));
-    // Writes are paused, so it does not wait for fresh views.
+    // Begin the failover without pinging the members again, to keep the pause of writes short.
     return failover_.Begin(attempt_.win.epoch, /*fresh_from=*/0,
                            absl::StrCat("master ", options_.name, event_names::kHandsOver,
                                         attempt_.reason, "), votes ", attempt_.win.votes),

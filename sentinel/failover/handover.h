@@ -13,8 +13,8 @@
 //                                  ▼
 //   failover       as any other (failover.h), with the successor preferred
 //
-// What is committed survives every failover. So from the first Fence on nothing
-// needs to be undone or remembered, whatever fails.
+// Committed records survive every failover. So from the first Fence on, nothing needs to be undone
+// or remembered, whatever fails.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_FAILOVER_HANDOVER_H_
@@ -35,16 +35,16 @@ namespace vigil::sentinel {
 
 class Handover {
  public:
-  // The references outlive it.
+  // The arguments must outlive this object.
   Handover(const Options& options, Topology& topology, Election& election, Failover& failover,
            Outbox& outbox);
 
-  // Begins to hand over, if the own member is the master that is meant, and it is
-  // possible now. Otherwise the request is dropped: who wants it repeats it.
-  // If the target is the own member, that no longer waits for a preferred one.
+  // Begins a handover, if the local member is the master of request.epoch and can hand over now.
+  // Otherwise drops the request, which the requester must repeat. If the target is the local member
+  // itself, that member stops waiting to hand over to a member with a better priority.
   void Request(const HandoverRequest& request, const std::string& reason, MonoTime now);
 
-  // After Election::Advance, whose win it takes if it stood for it.
+  // Call it after Election::Advance. It consumes the win of an election that this handover started.
   void Advance(MonoTime now);
 
   bool running() const {
@@ -76,15 +76,15 @@ class Handover {
     std::string reason;
     Election::Win win = {};
   } attempt_;
-  MonoTime deadline_ = MonoTime::InfiniteFuture();  // of the drain
+  MonoTime deadline_ = MonoTime::InfiniteFuture();  // When the drain times out.
 
-  // What lasts as long as the own member is master of one epoch.
+  // State that lasts while the local member is master of one epoch.
   struct Term {
     Epoch epoch;
     MonoTime since;
-    MonoTime not_before;  // of the next attempt
+    MonoTime not_before;  // The earliest time of the next attempt.
     BackOff back_off;
-    MonoTime yields_until = {};  // to MemberView::preferred
+    MonoTime yields_until = {};  // When to stop trying to hand over to MemberView::preferred.
   } term_;
   Random random_;
 };

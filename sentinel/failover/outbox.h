@@ -42,7 +42,7 @@ class Outbox {
   std::vector<Action> Take() { return std::exchange(actions_, {}); }
 
  private:
-  Question caller_;  // what every question says about this node
+  Question caller_;  // The sender's fields, which are copied into every question.
   std::vector<Action> actions_;
 };
 

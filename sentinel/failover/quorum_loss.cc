@@ -27,7 +27,8 @@ bool QuorumLoss::IsLost() const {
          !PlanFence(members, topology_.ReachableViews()).rule.has_value();
 }
 
-// The witnesses support this member, which sees all others down, and no master takes writes.
+// True if the witnesses support this member, all other members are down or unhealthy, and no master
+// takes writes.
 bool QuorumLoss::WitnessesConsent() const {
   const Instance* const master = topology_.StandingMaster();
   if (master != nullptr && (master->view->commit > 0 || master->view->witnessed)) return false;
@@ -50,8 +51,8 @@ void QuorumLoss::ChoosePlan(MonoTime now) {
   deadline_ = MonoTime::InfiniteFuture();
   const std::optional<MonoTime> since = std::exchange(grace_since_, {});
   const Configuration& members = topology_.configuration();
-  // The operator's word is for one recovery: members that are added after it
-  // must not be expelled when they fail.
+  // Forget the operator's request for a forced recovery once the survivors are the only members.
+  // Otherwise members that are added later would be expelled when they fail.
   if (!members.joint() && members.members == survivors_) survivors_.clear();
   lost_ = IsLost();
   if (!lost_) return;
@@ -66,7 +67,8 @@ void QuorumLoss::ChoosePlan(MonoTime now) {
   if (WitnessesConsent()) plan_ = PlanUnclean(members, views, Consent::kWitnesses);
   if (plan_) return;
   if (!topology_.prefers_availability()) return;
-  // Witnesses who agree see more than a majority of wiped members does.
+  // Plan no unclean election if the witnesses support some node, which will then continue alone.
+  // The witnesses know more than a majority of members that have lost their data.
   if (topology_.allows_takeovers() &&
       witness_votes_.Agree([](const WitnessVote& each) { return bool{each.supported}; }))
     return;
@@ -84,7 +86,7 @@ void QuorumLoss::OnRecoveryAsked(const RecoveryAsked& asked, MonoTime now) {
   asked_until_ = now + asked.timeout;
 }
 
-// All answer, but too many of them are wiped.
+// Describes what the group waits for when all members answer, but too many have lost their data.
 std::string QuorumLoss::WaitsForWiped() const {
   std::vector<std::string> on_disk;
   std::vector<std::string> in_memory;

@@ -1,4 +1,5 @@
-// Whether a node may give up a directory that it cannot open, and come back as a wiped member.
+// Decides whether a node may abandon a directory that it cannot open, and rejoin with a new
+// identity and no data.
 //
 // Pure.
 #ifndef VIGIL_SENTINEL_FAILOVER_REJOIN_H_
@@ -12,8 +13,9 @@
 
 namespace vigil::sentinel {
 
-// `views` are recent answers of other nodes. A master that has committed in its epoch has every
-// write of a quorum, and its quorum can record the new identity of the node `name`.
+// Returns true if the group has a working master and a quorum without the node `name`. `views` are
+// recent answers of other nodes. A master that has committed in its epoch has every committed
+// write, and its quorum can record the node's new identity.
 inline bool HasQuorumWithout(std::string_view name,
                              const std::vector<replication::MemberView>& views) {
   using replication::MemberView;

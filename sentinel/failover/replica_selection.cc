@@ -28,7 +28,8 @@ std::vector<MemberView> Members(const Configuration& configuration,
   return members;
 }
 
-// The formed members of the lineage that most formed members have.
+// Groups the formed members (those that have lost no data) by lineage (replication ID), and returns
+// the largest group.
 std::vector<MemberView> FormedOfOneLineage(const std::vector<MemberView>& members) {
   std::map<Lineage, std::vector<MemberView>> by_lineage;
   for (const MemberView& view : members) {
@@ -41,7 +42,7 @@ std::vector<MemberView> FormedOfOneLineage(const std::vector<MemberView>& member
   return largest;
 }
 
-// Returns a test whether a member is among `views`.
+// Returns a predicate that is true for the members in `views`.
 auto Among(std::vector<MemberView> views) {
   return [views = std::move(views)](const Member& member) {
     return std::any_of(views.begin(), views.end(), [&](const MemberView& v) {
@@ -65,15 +66,15 @@ Position Greatest(const std::vector<MemberView>& views) {
   return greatest;
 }
 
-// Why this member cannot be promoted in any case; empty: it can.
+// Returns why this member cannot be promoted at all, or an empty string if it can.
 std::string Unfit(const MemberView& view) {
   if (!view.exact) return "is in the middle of a sync, or loads its data after one";
   if (!view.healthy) return "has a failed disk, or hangs";
   return "";
 }
 
-// Greatest position first. With equal positions: a member with a lineage, then
-// a formed one, then a willing one, then the lower priority, then the lower id.
+// Returns true if `a` is the better candidate. The greater position wins. Ties go to a member with
+// a lineage, then a formed member, then the lower Reluctance, priority and id.
 bool Better(const MemberView& a, const MemberView& b) {
   if (a.position != b.position) return a.position > b.position;
   const bool a_lineage{a.lineage};
@@ -110,7 +111,8 @@ std::vector<Candidate> CandidatesIn(const Topology& topology) {
     if (std::string why = Unfit(*node.view); !why.empty()) return why;
     if (node.view->priority == 0) return "has priority 0";
     if (!node.view->application_healthy) return "has an unhealthy application or a full disk";
-    // An unformed member can be promoted when no quorum of formed ones is left.
+    // Report possible data loss as an obstacle only while there is a master. Without one, such a
+    // member may be promoted if too few members have complete data.
     return Formed(*node.view) || master == nullptr
                ? ""
                : "may have lost writes, and has not caught up yet";
@@ -131,9 +133,9 @@ FencePlan PlanFence(const Configuration& configuration, const std::vector<Member
   const std::vector<MemberView> members = Members(configuration, views);
   const std::vector<MemberView> formed = FormedOfOneLineage(members);
   const int quorum = configuration.fence_quorum();
-  // If the start of a group was interrupted, a quorum may be formed while no
-  // configuration is recorded. A member that is left out now would be recorded
-  // without its identity, and would never count.
+  // Until the members are recorded, require all of them, even if a quorum already has data from an
+  // interrupted first start. A member that is left out now would be recorded without its identity,
+  // and would never count.
   const bool begun = configuration.version > 0;
   std::string count =
       absl::StrCat(members.size(), " of ", configuration.voters().size(), " members are present");
@@ -190,8 +192,8 @@ Selection SelectReplica(PromotionRule rule, const Configuration& configuration,
   if (!selection.chosen.has_value()) {
     selection.why = absl::StrCat("nobody can be promoted", unfit);
   } else if (selection.chosen->position < greatest) {
-    // Promoting it would drop records that the other member holds and may have
-    // acknowledged.
+    // Promote nobody. The best eligible member lacks records that an ineligible member has, and may
+    // have acknowledged.
     selection.why =
         absl::StrCat(selection.chosen->name, " is at ", ToString(selection.chosen->position),
                      ", but a member that cannot be promoted is at ", ToString(greatest), unfit);

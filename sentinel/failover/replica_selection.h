@@ -1,6 +1,7 @@
-// Which members to fence and which one to promote: pure functions of the
-// members' answers. Each decision comes with its reasons in words. Two rules
-// allow a promotion:
+// Decides which members to fence and which one to promote, by pure functions of the members'
+// answers. Each decision comes with its reasons in words. A member is *formed* if it has lost
+// nothing that it acknowledged. N is the number of members, and F the size of a fence quorum, which
+// overlaps every commit quorum. Two rules allow a promotion:
 //
 //   fence quorum   F formed members of one lineage have answered. Every write
 //                  that a quorum acknowledged is on one of them, and the member
@@ -29,26 +30,26 @@ namespace vigil::sentinel {
 
 enum class PromotionRule { kFenceQuorum, kAllMembers };
 
-// Why a member should not be master, from weak to strong. It is promoted all the
-// same if only it has the greatest position, and then hands over (successor.h).
+// Reasons why a member should not be master, from weak to strong. The member is promoted anyway if
+// it alone has the greatest position, and then hands over (successor.h).
 enum class Reluctance { kNone, kUnhealthy, kPriorityZero };
 inline Reluctance ReluctanceOf(const replication::MemberView& view) {
   if (view.priority == 0) return Reluctance::kPriorityZero;
   return view.application_healthy ? Reluctance::kNone : Reluctance::kUnhealthy;
 }
 
-// All functions in this file ignore views of nodes that are not members, or are
-// old copies.
+// All functions in this file ignore nodes that are not members, or that run on an old copy of a
+// member's data_dir.
 
 struct FencePlan {
-  std::optional<PromotionRule> rule;  // nullopt: nobody could be promoted
-  std::vector<std::string> targets;   // names
+  std::optional<PromotionRule> rule;  // Nullopt if nobody could be promoted.
+  std::vector<std::string> targets;   // The names of the members to fence.
   std::string why;
 };
 FencePlan PlanFence(const replication::Configuration& configuration,
                     const std::vector<replication::MemberView>& views);
 
-// True if the views of those that promised satisfy `rule`.
+// True if the members that have promised the new epoch satisfy `rule`.
 bool EnoughPromised(PromotionRule rule, const replication::Configuration& configuration,
                     const std::vector<replication::MemberView>& promised);
 
@@ -56,7 +57,7 @@ struct Selection {
   std::optional<replication::MemberView> chosen;
   std::string why;
 };
-// REQUIRES: EnoughPromised.
+// Chooses the member to promote. REQUIRES: EnoughPromised() is true for the same arguments.
 Selection SelectReplica(PromotionRule rule, const replication::Configuration& configuration,
                         const std::vector<replication::MemberView>& promised);
 
@@ -67,7 +68,7 @@ replication::Configuration ConfigurationToRecord(
     const replication::Configuration& configuration,
     const std::vector<replication::MemberView>& promised);
 
-// "b accepts the new epoch at position 2/120, priority 100"
+// Returns a line such as "b accepts the new epoch at position 2/120, priority 100".
 std::string DescribeCandidate(const replication::MemberView& view);
 
 // Every node that is monitored, with what keeps it from being promoted.

@@ -16,16 +16,18 @@ namespace {
 
 constexpr absl::Duration kPollInterval = absl::Milliseconds(10);
 
-// Stricter than reachable(): a peer that has just closed is not down yet.
+// Stricter than reachable(): also false if the last ping failed, as it does for a peer that has
+// just closed.
 bool IsUp(const Instance& peer) { return peer.reachable() && peer.down_reason.empty(); }
 
-// Whether a peer that is not up may be so in a moment. That includes one whose first
+// Returns true if a peer that is not up may be up in a moment. That includes a peer whose first
 // answer is still to come.
 bool IsReturning(const Instance& peer, MonoTime now) {
   return peer.sdown ? now < peer.ping.returning_until : !peer.rival;
 }
 
-// It does not count now, but has restarted, and will count again by itself.
+// True if the peer does not count towards a quorum now, but has restarted and will count again by
+// itself.
 bool IsRejoining(const Topology& topology, const Instance& peer, MonoTime now) {
   if (!IsUp(peer)) return IsReturning(peer, now);
   const MemberView& view = *peer.view;
@@ -47,7 +49,8 @@ Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
   if (view.old_copy) return unfit("has an old copy of its data_dir");
   if (!view.healthy) return unfit("has a failed disk, or hangs");
   if (view.priority == 0) return unfit("has priority 0");
-  // An unhealthy master is better than one that takes no writes.
+  // Refuse a candidate whose application is unhealthy, unless the master has priority 0 and takes
+  // no writes until it has handed over. An unhealthy master is better than that.
   if (!view.application_healthy && !(master.interim && master.priority == 0))
     return unfit("has an unhealthy application or a full disk");
   if (!topology.Counts(candidate)) {
@@ -58,7 +61,8 @@ Hindrance CheckCandidate(const Topology& topology, const MemberView& master,
   return {};
 }
 
-// A master must not be fenced unless the failover can succeed.
+// Checks that enough members are up to win the election and to promote the successor. A working
+// master must not be fenced unless the failover can succeed.
 Hindrance CheckGroup(const Topology& topology, MonoTime now) {
   const Configuration& configuration = topology.configuration();
   if (configuration.joint()) return {absl::UnavailableError("the members are being changed"), true};
@@ -131,7 +135,8 @@ Hindrance CheckQuorumWithoutSelf(const Topology& topology, MonoTime now) {
     });
   };
   if (is_quorum(false, false)) return {};
-  // To record a new identity takes a quorum of the old ones.
+  // The error is transient if rejoining members would complete the quorum, and the group has a
+  // quorum now to record their new identities.
   return {absl::UnavailableError("the other members in reach are no quorum"),
           is_quorum(false, true) && is_quorum(true, false)};
 }
@@ -170,7 +175,8 @@ bool IsInterim(const Configuration& configuration, const MemberView& chosen,
 
 std::string PreferredTo(const Configuration& configuration, const MemberView& chosen,
                         const std::vector<MemberView>& promised) {
-  // A reluctant master hands over to anybody.
+  // Name nobody if `chosen` has priority 0 or an unhealthy application. It then hands over to any
+  // suitable member anyway.
   if (ReluctanceOf(chosen) != Reluctance::kNone) return {};
   const MemberView* best = nullptr;
   for (const MemberView& other : promised) {

@@ -1,6 +1,5 @@
-// Who can take over from a master that works: pure functions of what the members
-// have reported. The choice is about convenience, not safety: the promotion is
-// that of any failover.
+// Chooses the successor for a handover from a working master, by pure functions of what the members
+// have reported. The choice does not affect safety, because the promotion is that of any failover.
 #ifndef VIGIL_SENTINEL_FAILOVER_SUCCESSOR_H_
 #define VIGIL_SENTINEL_FAILOVER_SUCCESSOR_H_
 
@@ -16,38 +15,40 @@ namespace vigil::sentinel {
 
 // What keeps a master from handing over. The codes are those of Admin::Failover.
 struct Hindrance {
-  absl::Status status;     // OK: nothing does
-  bool transient = false;  // it should go away by itself, and soon
+  absl::Status status;     // OK if nothing prevents the handover.
+  bool transient = false;  // True if the obstacle should soon go away by itself.
 };
 
 struct Succession {
-  const Instance* successor = nullptr;  // nullptr: see `hindrance`
+  const Instance* successor = nullptr;  // If null, `hindrance` says why.
   Hindrance hindrance = {};
 };
 
-// Checks `target`. If that is empty, chooses among the members that follow
-// `master`: by priority, then by position.
+// Checks that `target` can succeed `master`. If `target` is empty, chooses among the members that
+// follow `master`, by priority and then by position.
 Succession ChooseSuccessor(const Topology& topology, const Instance& master,
                            const std::string& target, MonoTime now);
 
-// Whether the others can commit once this node is gone. If they cannot, a
-// successor would only take writes that are not replicated.
+// Checks that the other members can commit once this node is gone. If they cannot, a successor
+// would only take writes that are not replicated.
 Hindrance CheckQuorumWithoutSelf(const Topology& topology, MonoTime now);
 
-// Has the peers that are up pinged again soon after each answer, so that the end
-// of a transient hindrance is noticed quickly. Call it in each step of the wait.
+// Schedules the next ping to each live peer soon after its last answer, so that the end of a
+// transient obstacle is noticed quickly. Call it in each step of the wait.
 void PollPeers(Topology& topology, MonoTime now);
 
 // Chooses `successor` instead, if it is as good as the chosen member.
 void PreferSuccessor(const replication::Configuration& configuration,
                      const replication::MemberView& successor, Selection& selection);
 
-// For PromoteRequest::interim.
+// Returns true if `chosen` should only pass on its log and then hand over
+// (PromoteRequest::interim).
 bool IsInterim(const replication::Configuration& configuration,
                const replication::MemberView& chosen,
                const std::vector<replication::MemberView>& promised);
 
-// For PromoteRequest::preferred.
+// Returns the member with a better priority to which `chosen` should later hand over, or an empty
+// string (PromoteRequest::preferred).
 std::string PreferredTo(const replication::Configuration& configuration,
                         const replication::MemberView& chosen,
                         const std::vector<replication::MemberView>& promised);

@@ -17,16 +17,18 @@ using replication::MemberView;
 
 namespace {
 
-// More elections than a group holds while a member is away.
+// How far the epoch number jumps if the wall clock cannot be used (see EpochFloor). It exceeds the
+// number of elections that a group can hold while a member is away.
 constexpr uint64_t kEpochLeap = 1'000'000;
 
-// Which node answers for each recorded member.
+// Matches each recorded member with the node that answers for it. The member is *wiped* if that
+// node has a new identity.
 class Attendance {
  public:
   Attendance(const Configuration& recorded, const std::vector<MemberView>& views)
       : recorded_(recorded), views_(views) {}
 
-  // nullptr: none that can take part.
+  // Returns the view of the node that answers for `member`, or nullptr if none can take part.
   const MemberView* Of(const Member& member) const {
     const auto view = std::ranges::find(views_, member.name, &MemberView::name);
     if (view == views_.end() || !view->healthy || view->old_copy || Expels(recorded_, *view)) {
@@ -37,7 +39,7 @@ class Attendance {
     return fits ? &*view : nullptr;
   }
 
-  // A test whether a member answers, with a view that meets `condition`.
+  // Returns a predicate that is true if a member answers with a view that meets `condition`.
   auto Where(bool (*condition)(const MemberView& view, bool wiped)) const {
     return [this, condition](const Member& member) {
       const MemberView* view = Of(member);
@@ -51,19 +53,20 @@ class Attendance {
     return recorded_.IsCommitQuorum(
         Where([](const MemberView& view, bool wiped) { return wiped && !view.memory_only; }));
   }
-  // Whether any change of members would be in the log of one that answers.
+  // True if any change of members would be in the log of at least one member that answers.
   bool KnowsTheMembers() const {
     return recorded_.IsFenceQuorum(Where(
         [](const MemberView& view, bool wiped) { return !wiped && !view.lacks_configuration; }));
   }
-  // Whether all answer, and the wiped ones were opened with these members.
+  // True if all members answer, and each wiped member was opened with the recorded list of members.
   bool WipedOnesListTheMembers() const {
     return recorded_.IsAll([this](const Member& member) {
       const MemberView* view = Of(member);
       return view != nullptr && (view->id == member.id || Lists(*view));
     });
   }
-  // Not during a change: then a third node may be in an epoch that nobody has voted for.
+  // True if exactly one of two members answers, and it has lost nothing. False during a change of
+  // members, because a third node may then be in an epoch that nobody has voted for.
   bool IsIntactHalfOfAPair() const {
     return recorded_.size() == 2 && !recorded_.joint() && !IsAll() &&
            recorded_.IsFenceQuorum([this](const Member& member) {
@@ -76,8 +79,8 @@ class Attendance {
     return recorded_.IsFenceQuorum(
         Where([](const MemberView& view, bool wiped) { return wiped || view.memory_only; }));
   }
-  // Whether one that answers has each record that a quorum has synced. With a
-  // configuration that one of them has lost, it may have been another quorum.
+  // True if every record that a quorum has synced is on a member that answers. While members are
+  // absent, that is certain only if no change of members can have been missed.
   bool HasDurableWrites() const {
     return (IsAll() && !NoMajorityHasDirectories()) || KnowsTheMembers();
   }
@@ -91,7 +94,7 @@ class Attendance {
            (!recorded_.joint() || SameMembers({.members = recorded_.before}, listed));
   }
 
-  // A member of another group of this name: one restored from a backup, say.
+  // True for a member of another group of the same name, such as a group restored from a backup.
   bool IsForeign(const MemberView& view) const {
     return view.configuration.Names(view.id) &&
            std::ranges::none_of(view.configuration.everybody(),
@@ -110,7 +113,8 @@ bool IsEnough(const Attendance& attendance, Consent consent, bool has_data) {
     case Consent::kWitnesses:
       return attendance.IsIntactHalfOfAPair();
     case Consent::kOption:
-      // A new lineage would shut the absent members out for good.
+      // Unless all members answer, at least one must have data. Otherwise the group would begin a
+      // new data set, which the absent members could never rejoin.
       return attendance.IsAll() ||
              (has_data && attendance.IsMajority() &&
               (attendance.HasDurableWrites() || attendance.NoMajorityHasDirectories()));
@@ -175,7 +179,8 @@ bool UncleanPlan::Allows(const MemberView& chosen, const std::vector<MemberView>
 
 std::vector<std::string> UncleanPlan::StillCopying(const MemberView& master,
                                                    const std::vector<MemberView>& views) const {
-  // Whoever has promised more does not follow this master.
+  // Wait for nobody if a participant has promised a higher epoch, because that participant will
+  // never copy from this master.
   if (promise > master.epoch) return {};
   std::vector<std::string> copying;
   for (const MemberView& view : views) {
@@ -191,12 +196,13 @@ std::vector<std::string> UncleanPlan::StillCopying(const MemberView& master,
   return copying;
 }
 
-// The time, because two leaps that know nothing of each other must still be in order.
+// If absent members may have used unknown epochs, the epoch number jumps to the wall time in
+// milliseconds. Two such promotions that know nothing of each other are then ordered by time.
 uint64_t UncleanPlan::EpochFloor(WallTime now) const {
   const uint64_t known = std::max(promise.number, recorded.recovery.number);
   if (!leap && !is_solo()) return known;
   if (std::cmp_greater(now.ms, known)) return static_cast<uint64_t>(now.ms);
-  return known + kEpochLeap;  // this clock is behind
+  return known + kEpochLeap;  // This node's clock is behind, so jump by a fixed amount.
 }
 
 std::string UncleanPlan::ToString() const {

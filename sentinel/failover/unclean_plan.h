@@ -1,24 +1,24 @@
-// Who takes part in a promotion when the recorded members cannot make one, and what
-// it may lose: pure functions of the members' answers.
+// Plans a promotion for which the recorded members have no quorum: who takes part, and what may be
+// lost. These are pure functions of the members' answers.
 //
 // A member is *wiped* if another identity answers under its name and address: it
 // has a new disk, or has restarted without a directory. Two processes cannot share
 // an address, so the old identity is gone, and to wait for it saves nothing.
 //
-//   consent    who must answer
-//   none       all N. Wiped ones count beside F members that kept their
-//              identities: only those can tell that the members have not changed.
-//              Or they vouch for the members themselves, by having been opened
-//              with that very list. But not if a majority has lost its
-//              directories: that may be a wrong mount, and the data may exist
-//   witnesses  one of two members, if it has lost nothing: it has every quorum write
-//   option     all N; or a majority, if no kQuorumDurable write can be lost while
-//              a majority has its directories (Kafka's unclean leader election)
-//   operator   anybody. The others are members no more (a forced recovery)
+// With N members and a fence quorum of F, each kind of consent needs these answers:
+//
+//   none       All N. In addition, F members must have kept their identities, because only
+//              they can confirm that the membership has not changed. Alternatively, the wiped
+//              members were opened with exactly the recorded list. Neither suffices if a
+//              majority has lost its directories: a mount may be wrong, and the data may exist.
+//   witnesses  One of two members, if it has lost nothing. It has every committed write.
+//   option     All N. Or a majority, if no kQuorumDurable write can be lost or no majority
+//              has its directories (Kafka's unclean leader election).
+//   operator   Any member with data. The absent members are removed (a forced recovery).
 //   takeover, provisional: one node alone (witness/takeover.h)
 //
-// All that answer take part: each must vote and promise, and the one with the
-// greatest position is promoted. protocol.md says why that is safe.
+// All members that answer take part. Each must vote and promise, and the member with the greatest
+// position is promoted. protocol.md says why that is safe.
 #ifndef VIGIL_SENTINEL_FAILOVER_UNCLEAN_PLAN_H_
 #define VIGIL_SENTINEL_FAILOVER_UNCLEAN_PLAN_H_
 
@@ -37,33 +37,33 @@ enum class Consent { kNone, kWitnesses, kOption, kOperator, kTakeover, kProvisio
 struct UncleanPlan {
   Consent consent = Consent::kNone;
   replication::Configuration recorded;
-  // One list, with the identities that they have now.
+  // The members that take part, with their present identities. Never a joint configuration.
   replication::Configuration participants;
-  // The greatest of the participants.
+  // The greatest position and the highest promised epoch among the participants.
   Position position;
   Epoch promise;
-  // See PromoteRequest::leap. Absent members may have been in epochs that the
-  // participants know nothing of. With a greater position, one of them would win the next
-  // election when it returns, and undo all that is written from now on. So the epoch leaps.
+  // True if the epoch number must jump far ahead (PromoteRequest::leap). Absent members may have
+  // been in epochs that the participants know nothing of. With a greater position, such a member
+  // would win the next election when it returns, and undo all writes from now on.
   bool leap = false;
 
   bool is_solo() const { return consent == Consent::kTakeover || consent == Consent::kProvisional; }
-  // The new epoch must have a greater number.
+  // Returns the number that the new epoch must exceed.
   uint64_t EpochFloor(WallTime now) const;
-  // What the master of `epoch` records; nullopt: the members stay as they are.
+  // Returns the configuration that the master of `epoch` records, or nullopt if it is unchanged.
   std::optional<replication::Configuration> Next(const Epoch& epoch) const;
-  // Whether the answers to the fence still allow to promote `chosen`.
+  // Returns true if `chosen` may still be promoted, given the answers to the fence.
   bool Allows(const replication::MemberView& chosen,
               const std::vector<replication::MemberView>& promised) const;
-  // The participants that `master` must finish copying its data to, before a new
-  // master could commit. Empty: enough have them, or waiting would not help.
+  // Returns the participants that must finish copying the data of `master` before a new master
+  // could commit. Empty if enough participants have the data, or if waiting would not help.
   std::vector<std::string> StillCopying(const replication::MemberView& master,
                                         const std::vector<replication::MemberView>& views) const;
-  // "all members answer: a b c"
+  // Returns a summary such as "all members answer: a b c".
   std::string ToString() const;
 };
 
-// nullopt: those that answer are not enough. REQUIRES: `recorded` is recorded.
+// Returns nullopt if too few members answer for `consent`. REQUIRES: recorded.version > 0.
 std::optional<UncleanPlan> PlanUnclean(const replication::Configuration& recorded,
                                        const std::vector<replication::MemberView>& views,
                                        Consent consent);
@@ -72,8 +72,8 @@ std::optional<UncleanPlan> PlanUnclean(const replication::Configuration& recorde
 std::vector<std::string> AbsentMembers(const replication::Configuration& recorded,
                                        const std::vector<replication::MemberView>& views);
 
-// Which acknowledged writes a master at `position`, the greatest of `views`, may
-// lack, and why. Empty: none that a quorum held.
+// Describes which acknowledged writes a master at `position`, the greatest in `views`, may lack,
+// and why. Returns an empty string if no committed write can be missing.
 std::string DescribeLoss(const replication::Configuration& recorded,
                          const std::vector<replication::MemberView>& views,
                          const Position& position);

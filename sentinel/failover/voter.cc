@@ -13,19 +13,19 @@ std::string Voter::Refusal(const VoteRequest& request, NodeId candidate,
   if (!now.voter_is_member) return "no voter: not in the group's configuration";
   if (!now.candidate_is_member) return "the candidate is not in the group's configuration";
   if (!request.pre && request.number == state_.vote.number) {
-    // Repeat the answer: the first one may have been lost.
+    // Grant a repeated request again, because the first answer may have been lost.
     if (candidate == state_.vote.candidate) return "";
     return absl::StrCat("voted for ", ToString(state_.vote.candidate));
   }
-  // The number may equal the highest epoch seen: the candidate's own ping may
-  // have carried it.
+  // Refuse a number that is outdated or was voted in. A number equal to the highest epoch seen is
+  // allowed, because this voter may have learnt it from the candidate's own ping.
   if (request.number < state_.epoch || request.number <= state_.vote.number) {
     return absl::StrCat("has seen epoch ", state_.epoch);
   }
   if (!request.pre) return "";
   if (!now.master_down) return "does not see the master down, or not yet";
   if (now.leads) return "leads a failover itself";
-  // Of two candidates that ask each other, exactly one gives way.
+  // If two candidates ask each other for a pre-vote, the candidate with the higher id yields.
   if (now.pre_candidate && state_.owner < candidate) return "is a candidate itself";
   return "";
 }

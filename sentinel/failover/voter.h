@@ -34,7 +34,8 @@ class Voter {
     bool pre_candidate = false;
     // This sentinel asks for votes, or leads a failover.
     bool leads = false;
-    // Saving a vote would block this sentinel, and so the fence that follows.
+    // This node's disk hangs. Saving a vote would block this sentinel, and with it the following
+    // fence.
     bool disk_hangs = false;
   };
 
@@ -52,7 +53,7 @@ class Voter {
   // Notes an epoch number. Returns true if it is the highest seen so far.
   bool Saw(uint64_t number);
 
-  // The state cannot be saved, or trusted: this voter grants no more votes.
+  // Stops granting votes, because the state cannot be saved or trusted.
   void Retire(const std::string& why) { retired_ = why; }
   bool retired() const { return !retired_.empty(); }
 

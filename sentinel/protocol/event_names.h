@@ -27,19 +27,22 @@ inline constexpr char kSwitchMaster[] = "+switch-master";
 inline constexpr char kConvertToReplica[] = "+convert-to-replica";
 inline constexpr char kFixReplicaConfig[] = "+fix-replica-config";
 
-// Not in Redis: the dead master gets down_after to return, unless another replica has its records.
+// Not in Redis: the master has died with records that no replica has, so the failover waits up to
+// down_after for it to restart.
 inline constexpr char kWaitMaster[] = "+wait-master";
-// Not in Redis: a seed does not answer; a node is dialled at a seed (discovery.h).
+// Not in Redis. kUnreachable: a seed address does not answer. kRoute: a node is dialled at a seed
+// address instead of its own (discovery.h).
 inline constexpr char kUnreachable[] = "-unreachable";
 inline constexpr char kRoute[] = "+route";
 
-// Who may take part (not in Redis).
+// Events about which nodes may take part in the group (not in Redis).
 inline constexpr char kIdentityLost[] = "-identity-lost";
 inline constexpr char kRequestRejected[] = "-request-rejected";
 inline constexpr char kPeerRefused[] = "-peer-refused";
 inline constexpr char kStateNotSaved[] = "-state-not-saved";
 inline constexpr char kExpelled[] = "-expelled";
-// Another group, or its witness, counts a node of this group as its own. The text is an address there.
+// Another group, or its witness, counts a node of this group as its own. The event's text is an
+// address in that other group.
 inline constexpr char kClaimed[] = "+claimed";
 // This master has made itself the only member.
 inline constexpr char kTakeover[] = "+takeover";
@@ -47,8 +50,8 @@ inline constexpr char kTakeover[] = "+takeover";
 // The new master may lack writes that a quorum had acknowledged (not in Redis).
 inline constexpr char kPossibleLoss[] = "+possible-loss";
 
-// By the node, not by its sentinel (not in Redis): a check has found that copies differ, or that they
-// no longer do; this node has replaced its damaged data.
+// Announced by the node, not by its sentinel (not in Redis). A consistency check has found that
+// copies differ; the copies agree again; this node has replaced its damaged data.
 inline constexpr char kCopiesDiffer[] = "+copies-differ";
 inline constexpr char kCopiesDifferEnd[] = "-copies-differ";
 inline constexpr char kRepaired[] = "+repaired";
@@ -61,7 +64,7 @@ inline constexpr char kTryFailover[] = "+try-failover";
 inline constexpr char kVoteForLeader[] = "+vote-for-leader";
 inline constexpr char kElectedLeader[] = "+elected-leader";
 
-// Failover, by its leader. kWaitFences and kExplanation are not in Redis.
+// The steps of a failover, announced by its leader. kWaitFences and kExplanation are not in Redis.
 inline constexpr char kSelectReplica[] = "+failover-state-select-replica";
 inline constexpr char kWaitFences[] = "+failover-state-wait-fences";
 inline constexpr char kSelectedReplica[] = "+selected-replica";
@@ -73,11 +76,10 @@ inline constexpr char kFailoverEnd[] = "+failover-end";
 inline constexpr char kFailoverEndForTimeout[] = "+failover-end-for-timeout";
 inline constexpr char kExplanation[] = "+failover-explanation";
 
-// The outcome of a failover or a handover, in one sentence, by its leader (not in
-// Redis).
+// The outcome of a failover or a handover in one sentence, announced by its leader (not in Redis).
 inline constexpr char kNewMaster[] = "+new-master";
 
-// Handover, by the master that hands over (not in Redis).
+// The steps of a handover, announced by the old master (not in Redis).
 inline constexpr char kHandover[] = "+handover";
 inline constexpr char kHandoverDrained[] = "+handover-drained";
 inline constexpr char kHandoverAbort[] = "-handover-abort";
@@ -91,11 +93,11 @@ inline constexpr char kAbortStaleEpoch[] = "-failover-abort-stale-epoch";
 inline constexpr char kAbortRefused[] = "-failover-abort-promotion-refused";
 inline constexpr char kAbortMasterReturned[] = "-failover-abort-master-returned";
 
-// In the explanation of a handover, before its reason.
+// Not an event name. This text precedes the reason in the explanation of a handover.
 inline constexpr char kHandsOver[] = " hands over (";
 
-// Whether an event is a routine step towards kNewMaster. People see steps only if they
-// ask for them. What went wrong, and why a master was replaced against its will, is no step.
+// Returns true if an event is a routine step towards kNewMaster. Such events are shown only on
+// request. Failures, and the explanation of an unplanned failover, are not routine.
 constexpr bool IsStep(std::string_view name, std::string_view text) {
   constexpr std::string_view kSteps[] = {
       kRoleChange,      kNewEpoch,      kSwitchMaster,    kConvertToReplica, kFixReplicaConfig,

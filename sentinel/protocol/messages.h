@@ -35,21 +35,21 @@ struct Opinion {
 // so it can be repeated, and arrive late.
 struct HandoverRequest {
   Epoch epoch;
-  std::string target;  // the name of the successor; empty: the best one
+  std::string target;  // The name of the successor, or empty for the best member.
 };
 
 // Question::from of a witness begins with this.
 inline constexpr char kWitnessPrefix[] = "witness-";
 
-// What a witness tells a member.
+// A witness's verdict on the master, which it sends to a member.
 struct WitnessVote {
   int quorum = 1;  // how many witnesses must agree
   absl::Duration valid_for;
-  // The master that it reaches; else the node that should become master; else zero.
+  // The master that the witness reaches, or else the node that should become master, or else zero.
   NodeId supported = {};
   std::optional<replication::MemberView> master = {};
-  Epoch recovery = {};    // the newest Configuration::recovery that it has seen
-  NodeId addressee = {};  // any other node ignores it
+  Epoch recovery = {};    // The newest Configuration::recovery that the witness has seen.
+  NodeId addressee = {};  // Any other node ignores this vote.
   NodeId ousted = {};     // the master that an operator wants replaced
 };
 
@@ -59,15 +59,16 @@ struct Ping {
   // The caller's view. Sent to a node that does not know the caller, because the
   // caller became a member while that node was away.
   std::optional<replication::MemberView> introduction = {};
-  // What the caller has promised, if it wants to join and cannot follow the
-  // present master because of it. {}: nothing keeps it.
+  // The epoch that the caller has promised, if it wants to join but that promise forbids it to
+  // follow the present master. Otherwise zero.
   Epoch awaited = {};
   std::optional<HandoverRequest> handover = {};
   uint64_t reported = 0;  // the epoch of the caller's newest FailoverReport
-  // The members of the group that the caller was restored for, until it has formed.
+  // If the caller was restored from a backup, the members of its new group, until they are
+  // recorded.
   std::vector<replication::Member> founders = {};
-  std::string address = {};                      // the caller's, if it may have moved
-  std::optional<WitnessVote> witness_vote = {};  // if the caller is a witness
+  std::string address = {};                      // The caller's address, if members may move.
+  std::optional<WitnessVote> witness_vote = {};  // Set if the caller is a witness.
   // An address in another group, which counts a node of the callee's group as its own.
   std::string claimed_by = {};
 };
@@ -77,10 +78,12 @@ struct Pong {
   uint64_t epoch = 0;  // highest epoch number that the answerer has seen
   Opinion opinion;
   Profile profile = {};
-  std::optional<PastFailover> failover = {};  // if newer than the caller's
-  // Redis' master_link_down_since_seconds. nullopt: a witness goes by what it has seen itself.
+  // The last failover, if it is newer than Ping::reported.
+  std::optional<PastFailover> failover = {};
+  // Redis' master_link_down_since_seconds. If nullopt, a witness uses its own observations.
   std::optional<absl::Duration> link_down = {};
-  // The caller's identity may still answer at another address. Its ping was ignored.
+  // True if the caller may run on a copy of a member's data_dir, because that member may still
+  // answer at another address. The content of the ping was then ignored.
   bool doubts = false;
   // What the answerer's application says about itself. No sentinel reads it.
   std::string note = {};
@@ -88,28 +91,30 @@ struct Pong {
 
 struct VoteRequest {
   bool pre = false;     // ask only whether the vote would be given
-  uint64_t number = 0;  // of the epoch that the caller wants to lead
+  uint64_t number = 0;  // The number of the epoch that the caller wants to lead.
 };
 
 struct VoteReply {
   bool granted = false;
   uint64_t epoch = 0;   // highest epoch number that the voter has seen
-  NodeId voter;         // a voter that lost its identity lost its vote
-  std::string refusal;  // why not, in words
+  NodeId voter;         // The vote counts only if this is the voter's recorded identity.
+  std::string refusal;  // Why the vote was refused, in words.
 };
 
 struct Question {
-  // The order is that of Topic.
+  // The alternatives are in the same order as the values of Topic.
   using Body = std::variant<Ping, VoteRequest, replication::FenceRequest,
                             replication::PromoteRequest, replication::ReplicaOfRequest>;
   std::string group;
-  std::string from;  // the caller's name
-  NodeId id;         // and identity
+  std::string from;  // The caller's name.
+  NodeId id;         // The caller's identity.
   Body body;
-  // The name of the node that is meant; empty: whichever has the address.
+  // The name of the addressee. If empty, any node at the address may answer.
   std::string to = {};
-  uint32_t protocol = replication::OwnProtocol();  // the caller's
-  Epoch leap = {};  // the newest among the nodes that the caller may promote
+  uint32_t protocol = replication::OwnProtocol();  // The caller's protocol version.
+  // The epoch of the newest unclean election in the history of any node that the caller may
+  // promote. A node that rejects that election refuses the caller's requests (topology.h).
+  Epoch leap = {};
 };
 
 // A Body is answered by the alternative with the same index.

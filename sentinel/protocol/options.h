@@ -39,15 +39,15 @@ struct Options {
   std::vector<std::string> join = {};
 
   // An address in `join`, or empty. If the node there is a replica, and neither the group nor a
-  // witness knows this node, then this node is *chained*: it observes through that replica, and gets
-  // no vote, until that replica is master.
+  // witness knows this node, then this node is *chained*: it replicates through that replica, and
+  // gets no vote, until that replica becomes master.
   std::string upstream = {};
 
-  // Members may return at other addresses (the autopilot).
+  // True if members may restart at other addresses, which the master then records.
   bool members_move = false;
 
-  // This member was restored from a backup, for a new group of `members`. Until
-  // that has formed, it tells them that they are meant: they may have only `join`.
+  // True if this member was restored from a backup, for a new group of `members`. Until that group
+  // exists, this node sends the list to the other members, whose options may have only `join`.
   bool restored = false;
 
   // What the wall clock showed when the monotonic one showed zero. Only the epoch of
@@ -74,11 +74,12 @@ struct Options {
   // unclean election.
   absl::Duration unclean_election_after = absl::InfiniteDuration();
 
-  // How long the group may be without a quorum before this node takes over. If that is finite,
-  // the node asks for the available mode. REQUIRES: then members_move.
+  // How long the group may be without a quorum before this node takes over (continues alone). A
+  // finite value asks for the available mode, and REQUIRES members_move.
   absl::Duration takeover_after = absl::InfiniteDuration();
 
-  // The address of the member that may be a provisional master (takeover.h); empty: none.
+  // The address of the member that may promote itself if it finds no master after its start (a
+  // provisional master, see takeover.h). Empty if there is none.
   std::string initial_master = {};
 
   // Seed of the core's randomness: delays and jitter only.
@@ -90,11 +91,11 @@ struct Options {
   bool asks_for_takeovers() const { return takeover_after != absl::InfiniteDuration(); }
 
   absl::Duration ping_period() const { return std::min(absl::Seconds(1), down_after / 4); }
-  // Between two pings of the peers that take turns (gossip.h).
+  // The interval between two round-robin pings (gossip.h).
   absl::Duration turn_period() const { return std::min(absl::Seconds(1), down_after); }
-  // A slower answer counts as none. At most four pings to a peer are in flight.
+  // A ping fails after this time. So at most four periodic pings to a peer are in flight.
   absl::Duration ping_timeout() const { return 4 * ping_period(); }
-  // As in Redis: five ping periods.
+  // How long a peer's opinion of the master counts: five ping periods, as in Redis.
   absl::Duration opinion_validity() const { return 5 * ping_period(); }
   // How soon to ping again after a refused connection. Long enough that the
   // next ping tries a new connection.

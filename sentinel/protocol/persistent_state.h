@@ -20,7 +20,7 @@
 
 namespace vigil::sentinel {
 
-// The last vote given. {}: none.
+// The last vote given. All zero if there was none.
 struct Vote {
   uint64_t number = 0;
   NodeId candidate;
@@ -35,7 +35,7 @@ struct PersistentState {
 };
 
 std::string Encode(const PersistentState& state);
-// kDataLoss: the bytes are damaged.
+// Returns kDataLoss if `bytes` is damaged.
 absl::StatusOr<PersistentState> DecodePersistentState(std::string_view bytes);
 
 }  // namespace vigil::sentinel

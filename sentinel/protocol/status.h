@@ -1,5 +1,5 @@
-// What a sentinel tells people and clients, as plain values. None of its
-// decisions depends on a Profile or a PastFailover.
+// The status that a sentinel reports to operators and clients, as plain values. No decision of a
+// sentinel depends on a Profile or a PastFailover.
 #ifndef VIGIL_SENTINEL_PROTOCOL_STATUS_H_
 #define VIGIL_SENTINEL_PROTOCOL_STATUS_H_
 
@@ -19,55 +19,56 @@ namespace vigil::sentinel {
 
 // What a node says about itself.
 struct Profile {
-  std::string version = {};  // of its library
+  std::string version = {};  // The version of the node's Vigil library.
   std::map<std::string, std::string> labels = {};
 };
 
-// Nodes share no clock, so `report.ended` is not set.
+// A finished failover. Nodes share no clock, so `age` is used, and `report.ended` is not set.
 struct PastFailover {
   FailoverReport report;
-  absl::Duration age = {};  // since its end
+  absl::Duration age = {};  // The time since the failover ended.
 };
 
 // What a forced recovery would do.
 struct RecoveryPlan {
   std::vector<replication::Member> survivors;
-  std::vector<std::string> lost;  // names
+  std::vector<std::string> lost;  // The names of the members that would be removed.
   std::string master;             // the survivor with the greatest position
   Position position;
   std::string possible_loss;
-  Epoch previous;  // of the recovery before; {}: none
+  Epoch previous;  // The epoch of the previous recovery, or zero.
 };
 
 struct PeerReport : PeerStatus {
-  Profile profile = {};  // of its last answer
+  Profile profile = {};  // From the peer's last answer.
 };
 
 struct Status {
-  std::string failover = "none";  // state of the failover that runs here
-  std::string master;             // the newest known; empty: none
+  std::string failover = "none";  // The state of the failover that this sentinel leads.
+  std::string master;             // The newest known master, or empty.
   uint64_t epoch = 0;             // highest epoch number seen
-  bool master_down = false;       // subjectively
+  bool master_down = false;       // True if the master is subjectively down.
   bool odown = false;
   bool tilt = false;
-  // Of the last promotion seen that may have lost writes of a quorum.
+  // Describes the last promotion seen that may have lost committed writes.
   std::string possible_loss = {};
-  // What a forced recovery would do now. kUnavailable: not known yet.
-  // kFailedPrecondition: why there can be none.
+  // What a forced recovery would do now. The error is kUnavailable if that is not known yet, and
+  // kFailedPrecondition, with the reason, if no recovery is possible.
   absl::StatusOr<RecoveryPlan> recovery = absl::UnavailableError("");
   // The last forced recovery, once every member has it and there is a master.
   Epoch recovered = {};
   std::vector<PeerReport> peers;
-  std::string unavailable_reason;  // why no master can commit writes; empty: one can
-  std::optional<PastFailover> last_failover = {};  // wherever it was led
+  std::string unavailable_reason;  // Why no master can commit writes. Empty if a master can.
+  // The newest known failover, whichever sentinel led it.
+  std::optional<PastFailover> last_failover = {};
   std::vector<Candidate> candidates = {};
-  // The witnesses agree that this node is master or should be; or, if it is not master, that
-  // another of its group is.
+  // True if the witnesses agree that this node is the master or should be. On a replica, also true
+  // if they support another node of its group.
   bool witnessed = false;
-  int witnesses = 0;       // that this node hears now
-  int witness_quorum = 0;  // see WitnessVotes::quorum
-  // IsEstablished has held since the start. It stays true, or one member with a broken network
-  // would take all others out of service.
+  int witnesses = 0;       // The number of witnesses that this node hears now.
+  int witness_quorum = 0;  // The lowest quorum that a witness demands, or 0 if none was ever heard.
+  // True once this node has caught up and been in touch with every live member (readiness.h). It
+  // then stays true, or one member with a broken network would make all others report not ready.
   bool established = false;
   bool watched = false;  // a witness has pinged this node since its start
 };

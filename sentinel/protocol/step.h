@@ -18,8 +18,8 @@ namespace vigil::sentinel {
 
 // An event that is announced to users; see event_names.h.
 struct SentinelEvent {
-  std::string name;  // "+sdown"
-  std::string text;  // "master a 127.0.0.1 7001"
+  std::string name;  // For example "+sdown".
+  std::string text;  // For example "master a 127.0.0.1 7001".
   friend bool operator==(const SentinelEvent&, const SentinelEvent&) = default;
 };
 
@@ -27,19 +27,18 @@ struct SentinelEvent {
 
 struct TimePassed {};
 
-// As Monitor::SetOptions.
+// Monitor::SetOptions was called.
 struct OptionsChanged {
   Options options;
 };
 
-// Another sentinel asks a question. A Reply or PassToMember with the same token
-// answers it.
+// Another sentinel asks a question. A SendReply or PassToMember with the same token answers it.
 struct QuestionAsked {
   uint64_t token = 0;
   Question question;
 };
 
-// An Ask was answered. `round` is the Ask's.
+// An Ask was answered. `round` is copied from that Ask.
 struct Answered {
   std::string from;
   uint64_t round = 0;
@@ -50,7 +49,7 @@ enum class Failure {
   kRefused,  // the host answers, but the process does not exist: it has died
   kTimeout,
   kUnwelcome,  // one node rejects the other: certificate, secret, group, ...
-  kOther,      // also: the peer declined to answer
+  kOther,      // any other failure, including a peer that declined to answer
 };
 
 // An Ask got no answer, or an answer to something else.
@@ -75,19 +74,20 @@ struct RecoveryAsked {
   absl::Duration timeout;
 };
 
-// The application asks for another master. A Reply with the same token answers
-// it, by the deadline; only its status counts (Admin::Failover).
+// The application asks for another master (Admin::Failover). A SendReply with the same token
+// answers by the deadline. Only the status of that reply matters.
 struct FailoverAsked {
   uint64_t token = 0;
-  std::string target;  // empty: the best member
+  std::string target;  // The new master, or empty for the best member.
   MonoTime deadline;
-  // This node is about to close. It only has to get rid of the role, and only if
-  // the others can do without it.
+  // True if this node is about to close. It then only needs to stop being master, and hands over
+  // only if the other members are a quorum without it.
   bool leaving = false;
-  uint64_t epoch = 0;  // for a witness: of the master that is meant; 0: the present one
+  // Only for a witness: the epoch of the master to replace, or 0 for the present one.
+  uint64_t epoch = 0;
 };
 
-// NodeAdmin::TakeOver. It is tried until the deadline.
+// NodeAdmin::TakeOver was called. The takeover is tried until the deadline.
 struct TakeoverAsked {
   MonoTime deadline;
 };
@@ -98,18 +98,17 @@ struct PingsAsked {};
 using Event = std::variant<TimePassed, OptionsChanged, QuestionAsked, Answered, AskFailed,
                            SaveFailed, FailoverAsked, RecoveryAsked, TakeoverAsked, PingsAsked>;
 
-// --- Actions: what to do, in the order of the list.
+// --- Actions: what to do. They must be executed in the order in which Step() returns them.
 
-// Ask `to` at `address`. If `to` is this node's own name, ask its own member.
-// Exactly one Answered or AskFailed follows, except that the own member may
-// never answer.
+// Ask `to` at `address`. If `to` is this node's own name, ask the local member. Exactly one
+// Answered or AskFailed follows, except that the local member may never answer.
 struct Ask {
   std::string to;
   std::string address;
   uint64_t round = 0;
   Question question;
   absl::Duration timeout;
-  // Also ask each address that DNS lists for this one. Each has an outcome of its own.
+  // If true, also ask each address that DNS lists for `address`. Each gets its own outcome.
   bool all_listed = false;
 };
 
@@ -119,8 +118,7 @@ struct SendReply {
   absl::StatusOr<Answer> answer;
 };
 
-// Pass the question with this token to the own member, and reply with the
-// member's answer.
+// Pass the question with this token to the local member, and reply with that member's answer.
 struct PassToMember {
   uint64_t token = 0;
   Question question;
@@ -135,7 +133,7 @@ struct Announce {
   SentinelEvent event;
 };
 
-// For the own member.
+// Pass `request` to the local member, for example to pause its writes.
 struct DrainMember {
   replication::DrainRequest request;
 };

@@ -31,7 +31,8 @@ class Transport {
   virtual std::vector<std::string> List(const std::string& /*address*/) { return {}; }
 };
 
-// Thread-safe. Does not block. `reply` is called once, on any thread.
+// Answers the questions of peers. Answer() is thread-safe and does not block. `reply` is called
+// once, on any thread.
 class Answerer {
  public:
   virtual ~Answerer() = default;

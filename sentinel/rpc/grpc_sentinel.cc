@@ -32,14 +32,13 @@ using replication::UnaryMethod;
 
 constexpr char kAskPath[] = "/vigil.v1.Sentinel/Ask";
 
-// A question or an answer takes a few hundred bytes.
+// A generous limit: a typical question or answer takes a few hundred bytes.
 constexpr size_t kMessageBytesMax = 64 << 10;
 
-// gRPC has one code for "the process is gone" and "the host is unreachable";
-// only the text of the error tells them apart. A phrase missing here costs time
-// (down_after instead of two refusals). A phrase too many could take a network
-// fault for a dead process. The last two phrases come from a server that shuts
-// down: from ours if it still gets to answer, else from gRPC's.
+// Classifies the error of a call. gRPC has one code for "the process is gone" and "the host is
+// unreachable", so a dead process is recognised by phrases in the error's text. A missing phrase
+// only delays the detection until down_after, but a wrong one could take a network fault for a dead
+// process. The last two phrases come from a server that is shutting down.
 Failure FailureOf(const absl::Status& why) {
   if (absl::IsDeadlineExceeded(why)) return Failure::kTimeout;
   if (absl::IsUnauthenticated(why) || absl::IsPermissionDenied(why)) return Failure::kUnwelcome;
@@ -59,8 +58,8 @@ grpc::ChannelArguments ArgumentsForPings() {
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 100);
   // Despite its name: how long one attempt to connect may take.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 1000);
-  // Questions are too small to need a larger window, and gRPC's probes for one
-  // would be more messages than the pings.
+  // Questions are too small to need a larger flow-control window, and gRPC's bandwidth probes would
+  // outnumber the pings.
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
   return arguments;
 }
@@ -95,8 +94,8 @@ class GrpcTransport final : public Transport {
     const Failure failure = FailureOf(in.status());
     if (failure != Failure::kUnwelcome && connection.IsIn(GRPC_CHANNEL_TRANSIENT_FAILURE))
       connection.Failed();
-    // Whatever the reason, the member may have moved: who refuses the question
-    // may be another node that has its IP address now.
+    // After any error, have the address resolved again, because the member may have moved. Even a
+    // refusal may come from another node that now has the member's IP address.
     channel_.Doubt(connection.address());
     return {.answer = connection.Explain(in.status()), .failure = failure};
   }
@@ -105,7 +104,8 @@ class GrpcTransport final : public Transport {
   replication::UnaryChannel channel_;
 };
 
-// A ping that says nothing in a member's name.
+// True for a witness's ping that uses no field reserved for members. It needs only a witness's
+// credentials.
 bool IsOfAWitness(const Question& question) {
   const Ping* const ping = std::get_if<Ping>(&question.body);
   return ping != nullptr && question.from.starts_with(kWitnessPrefix) && !ping->introduction &&

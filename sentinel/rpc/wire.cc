@@ -19,8 +19,8 @@
 namespace vigil::sentinel {
 namespace {
 
-// Profiles and reports are kept, shown and passed on. So what exceeds these bounds
-// is cut, and the ping counts all the same.
+// Profiles and reports are stored, shown and passed on, so their size is bounded. Longer texts and
+// lists are truncated, and the message is still accepted.
 constexpr size_t kTextBytesMax = 512;
 constexpr int kListMax = 48;
 
@@ -34,7 +34,7 @@ std::string Printable(std::string_view bytes) {
 }  // namespace
 }  // namespace vigil::sentinel
 
-// The tables of values that are not of vigil::sentinel.
+// The field mappings of types that are declared outside vigil::sentinel.
 namespace vigil::replication {
 
 VIGIL_PROTO_FIELDS(v1::Pong::Label, AS(name, first), AS(value, second))
@@ -50,8 +50,8 @@ using google::protobuf::RepeatedPtrField;
 using replication::ReadProto;
 using replication::WriteProto;
 
-// A group that elects a thousand leaders a second gets here in 146 million
-// years. A greater number is garbage, and incrementing it could overflow.
+// The greatest epoch number that is accepted, so that incrementing one cannot overflow. A thousand
+// elections a second would reach it in 146 million years.
 constexpr uint64_t kEpochNumberMax = uint64_t{1} << 62;
 constexpr size_t kNameBytesMax = 64;
 
@@ -78,7 +78,7 @@ absl::Status CheckView(const v1::MemberView& view) {
                                view.position().epoch().number(), view.history_epoch().number()}));
 }
 
-// In both, an absent part reads as an empty one, which is valid.
+// In both Check() functions, an absent submessage reads as an empty one, which is valid.
 absl::Status Check(const v1::Question& from) {
   absl::Status status = CheckName("group", from.group());
   status.Update(CheckName("from", from.from()));

@@ -15,7 +15,7 @@ namespace vigil::sentinel {
 void ToProto(const Question& from, v1::Question* to);
 void ToProto(const Answer& from, v1::Answer* to);
 
-// kInvalidArgument says what is wrong.
+// Return kInvalidArgument, with the reason, if the message is invalid.
 absl::StatusOr<Question> FromProto(const v1::Question& from);
 absl::StatusOr<Answer> FromProto(const v1::Answer& from);
 

@@ -25,7 +25,9 @@ void Arbitration::OnPing(const Question& question, MonoTime now) {
 }
 
 bool Arbitration::IsOfAnotherGroup(const MemberView& node) const {
-  // A fork keeps the lineage. Takeovers settle between themselves.
+  // A node is of another group if its lineage (replication ID) differs, or if it has detached with
+  // REPLICAOF NO ONE (a fork), which keeps the lineage. A different `recovery` is not taken for a
+  // fork: one side has then continued without a majority, and the two sides reunite by themselves.
   const bool is_fork =
       !topology_.IsOurs(node) && node.configuration.recovery == own().configuration.recovery;
   return own().lineage && node.lineage && (node.lineage != own().lineage || is_fork);
@@ -39,11 +41,14 @@ bool Arbitration::IsWitnessed() const {
 }
 
 void Arbitration::Announce(const std::string& by, bool passes_on, MonoTime now) {
-  // Another claimer gets its turn sooner: the last one may have died.
+  // Rate-limit the +claimed event, which reports that the group at the address `by` counts a node
+  // of this group as its own. A new address is announced sooner than a repeated one, because the
+  // node at the previous address may have died.
   if (now < claimed_at_ + (by == last_claimer_ ? kClaimPeriod : kClaimPeriod / 10)) return;
   claimed_at_ = now;
   last_claimer_ = by;
-  // A replica that has strayed into this group must not take the group along.
+  // Forward the address `by` to the other members (in pings) only if this node is the master. A
+  // replica that joined this group by mistake must not make the whole group join the other one.
   claimed_by_ = passes_on && own().role == Role::kMaster ? by : "";
   outbox_.Announce(event_names::kClaimed, by);
 }
@@ -55,7 +60,8 @@ void Arbitration::LearnMaster(const MemberView& master) {
   const Epoch& recovery = own().configuration.recovery;
   const bool outranks = topology_.allows_takeovers() && master.configuration.recovery > recovery;
   if (!outranks && own().lineage && master.configuration.recovery != recovery) return;
-  // This node may know none of the present members.
+  // If this node knows no working master, adopt the member list of the master that the witness
+  // names. All the members that this node knew may have been replaced.
   const bool is_news = options_.members_move && topology_.StandingMaster() == nullptr &&
                        !topology_.IsRecorded(master.id);
   if (outranks || is_news) topology_.Adopt(master);
@@ -80,12 +86,15 @@ void Arbitration::NoticeDeath(MonoTime now) {
     died_in_reach_ = now - last->detector.quiet_since() <= 2 * options_.ping_period();
   } else if (IsNamedMaster(*last) && now - last->detector.quiet_since() >
                                          3 * options_.ping_period() + witness_votes_.validity()) {
-    died_in_reach_ = false;  // it is a firewall that refuses the connections
+    // The witnesses still reach the master, so stop treating it as dead. The refused connections
+    // must come from a firewall.
+    died_in_reach_ = false;
   }
 }
 
-// As in Redis, so that the same replicas can be promoted: one that has restarted reports
-// nothing, and a silent master is missed only after repl-timeout.
+// Returns how long the link to the master has been down, or nullopt unless the group prefers
+// availability. The time is measured as in Redis, so that the same replicas qualify for promotion:
+// a replica that has restarted reports zero, and the first minute (repl-timeout) does not count.
 std::optional<absl::Duration> Arbitration::LinkDown(MonoTime now) const {
   constexpr absl::Duration kReplTimeout = absl::Minutes(1);
   if (!topology_.prefers_availability()) return std::nullopt;
@@ -115,12 +124,15 @@ bool Arbitration::Suspects(const Instance& peer, MonoTime now) const {
          witness_votes_.GiveUp(peer.view->id);
 }
 
-// A master that this node saw die has taken no writes behind its back. But while
-// the witnesses reach it, it has not died.
+// Returns true if a failover must wait until the witnesses agree to replace the master, because
+// clients may still be writing to it. There is no wait if this node saw the master's process die,
+// unless the witnesses still reach the master.
 bool Arbitration::VetoesFailover() const {
   if (!topology_.prefers_availability() || !witness_votes_.watched()) return false;
   const Instance* const master = topology_.Find(topology_.newest_master());
-  if (master == nullptr) {  // this node has just started
+  // This node has just started, and knows no master. Veto if it cannot reach the master that the
+  // witnesses name, or if a member is unreachable and the witnesses support no node yet.
+  if (master == nullptr) {
     const MemberView* const named = witness_votes_.Master();
     const Instance* const peer = named ? topology_.Find(named->name) : nullptr;
     if (peer != nullptr) return peer->sdown;
@@ -139,7 +151,9 @@ bool Arbitration::VetoesFailover() const {
 std::optional<HandoverRequest> Arbitration::Handover(MonoTime now) const {
   const Instance* const master = given_up_ ? topology_.StandingMaster() : nullptr;
   if (master == nullptr) return std::nullopt;
-  // They may only not have heard of a new master yet.
+  // Request the handover only after the witnesses have opposed this master for longer than a vote
+  // is valid. Older votes may come from before they heard of this master. An operator's request is
+  // followed at once.
   const bool due =
       now - given_up_at_ > witness_votes_.validity() || witness_votes_.Oust(master->view->id);
   const auto names_this_node = [&](const WitnessVote& each) {

@@ -1,13 +1,13 @@
-// Arbitration: what a member does about a master that it and the witnesses see differently.
-// Witnesses stand where the clients are.
+// Arbitration: decides what a member does when it and the witnesses disagree about the master.
+// Witnesses see the group from where the clients are.
 //
-//   the members   the witnesses
-//   reach it      have lost it          it hands over
-//   have lost it  reach it              it stays, if the group prefers having a master
-//   are it        know a successor      it steps down
-//   are any node  watch another group   the application is told (+claimed)
+//   this member           the witnesses          result
+//   reaches the master    have lost the master   the master hands over
+//   has lost the master   reach the master       no failover, if the group prefers availability
+//   is the master         know a newer master    this member steps down
+//   has any role          watch another group    the application is notified (+claimed)
 //
-// Only the timing of failovers depends on this, and so no quorum write does.
+// This class affects only the timing of failovers, so it cannot endanger a committed write.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_WITNESS_ARBITRATION_H_
@@ -24,7 +24,7 @@ namespace vigil::sentinel {
 
 class Arbitration {
  public:
-  // The references outlive it.
+  // The arguments must outlive this object.
   Arbitration(const Options& options, Topology& topology, Outbox& outbox)
       : options_(options), topology_(topology), outbox_(outbox) {}
 
@@ -32,16 +32,20 @@ class Arbitration {
   void Update(MonoTime now);
 
   const WitnessVotes& witness_votes() const { return witness_votes_; }
-  // Whether `peer` is down before this node's own down_after has passed.
+  // True if `peer` is a master that has missed pings and that the witnesses want replaced. It then
+  // counts as down before this node's own down_after has passed.
   bool Suspects(const Instance& peer, MonoTime now) const;
   bool VetoesFailover() const;
-  // For Status::witnessed.
+  // True if the witnesses agree that this node is the master or should be. On a replica, also true
+  // if they support another node of its group.
   bool IsWitnessed() const;
-  // For Pong::link_down.
+  // Returns how long the link to the master counts as down, for Pong::link_down.
   std::optional<absl::Duration> LinkDown(MonoTime now) const;
-  // For the pings to the master.
+  // Returns a request to send to the master, if the witnesses want this node to replace it.
   std::optional<HandoverRequest> Handover(MonoTime now) const;
-  // For Ping::claimed_by: the other members must not go on without this one.
+  // If another group has recently told this master that it counts a node of this group as its own,
+  // returns an address in that group, and otherwise "". The address is sent in Ping::claimed_by, so
+  // that the other members can join that group together with this master.
   std::string ClaimedBy(MonoTime now) const {
     return now < claimed_at_ + kClaimPeriod ? claimed_by_ : "";
   }
@@ -61,12 +65,14 @@ class Arbitration {
   Outbox& outbox_;
 
   WitnessVotes witness_votes_;
-  Epoch given_up_;  // of the standing master, if the witnesses have lost it
+  Epoch given_up_;  // The epoch of the current master, if the witnesses want it replaced.
   MonoTime given_up_at_;
-  // Set when the master's process is gone: whether it answered this node until then.
+  // Set while the master refuses connections. True if it answered this node until the refusals
+  // began, which indicates that its process has died.
   std::optional<bool> died_in_reach_;
-  std::optional<MonoTime> linked_at_;  // the last time, since the start
-  Epoch told_watched_;                 // in which the own member was
+  std::optional<MonoTime> linked_at_;  // When this node was last master, or following a master.
+  // The last epoch in which the local member was notified that witnesses watch it.
+  Epoch told_watched_;
   std::string claimed_by_;
   std::string last_claimer_;
   MonoTime claimed_at_{INT64_MIN};

@@ -1,4 +1,5 @@
-// Whether a group relies on witnesses, so that an operator should hear of their absence. Pure.
+// Decides whether a group relies on witnesses, so that an operator is warned of their absence.
+// Pure.
 #ifndef VIGIL_SENTINEL_WITNESS_RELIANCE_H_
 #define VIGIL_SENTINEL_WITNESS_RELIANCE_H_
 
@@ -9,8 +10,9 @@
 
 namespace vigil::sentinel {
 
-// Returns NodeStatus::witnesses_needed. A node forgets its witnesses when it restarts, so a
-// vigil-server (`is_server`) also infers from the configuration that there should be some.
+// Returns how many witnesses the group needs, or 0 if it needs none. A node forgets its witnesses
+// when it restarts, so a vigil-server (`is_server`) also infers from the configuration that there
+// should be some.
 inline int WitnessesNeeded(const replication::Configuration& group, const Status& status,
                            bool is_server) {
   const bool has_several_voters = group.size() > 1;
@@ -19,12 +21,13 @@ inline int WitnessesNeeded(const replication::Configuration& group, const Status
       return each.name == reader.name && each.priority > 0;
     });
   };
-  // In the available mode, servers get their votes only while a sentinel watches. That also holds
-  // for the servers that return after a takeover.
+  // In the available mode, a server is made a voter only while a witness watches the group. So
+  // assume that there were witnesses if the group has several voters, or if one member has
+  // continued alone (a takeover) and other servers wait to become voters again.
   const bool had_sentinels =
       group.Is(replication::Mode::kAvailable) &&
       (has_several_voters || (group.taken_over && std::ranges::any_of(group.readers, awaits_vote)));
-  // The survivor of a pair is no majority.
+  // A pair always needs a witness, because one surviving member is not a majority.
   if (is_server && (had_sentinels || group.size() == 2)) return std::max(status.witness_quorum, 1);
   return has_several_voters ? status.witness_quorum : 0;
 }

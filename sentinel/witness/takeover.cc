@@ -21,10 +21,12 @@ Epoch Takeover::NewestRecovery() const {
   return newest;
 }
 
-// And nobody in reach knows of a better one.
+// True if this node is Options::initial_master and may promote itself: neither it nor a witness has
+// seen a master, and no node that answers may have more data.
 bool Takeover::IsInitialMaster() const {
   const auto may_have_more = [&](const Instance& node) {
-    // One that refuses this node, because of its secret perhaps, is alive.
+    // A node that refuses this node, perhaps because of a wrong secret, is alive and may have more
+    // data.
     if (!node.refusal.empty() || (node.reachable() && node.doubts)) return true;
     return node.reachable() && node.view->position > own().position && topology_.IsOurs(*node.view);
   };
@@ -39,7 +41,8 @@ Consent Takeover::Approval(bool lost) const {
   const bool outranked = NewestRecovery() > own().configuration.recovery;
   const bool commits = !lost && master != nullptr && master->view->commit > 0;
   if (commits && !outranked) return Consent::kNone;
-  // They live, and have a secret that this node and its witnesses have missed.
+  // Do not take over if a quorum refuses this node. Those members are alive, and probably have a
+  // new secret that this node and its witnesses lack.
   const auto refuses = [&](const replication::Member& member) {
     const Instance* const node = topology_.Find(member.name);
     return node != nullptr && !node->refusal.empty();
@@ -62,9 +65,10 @@ void Takeover::Update(bool lost, MonoTime now) {
       own().healthy && own().exact && !own().old_copy && own().configuration.version > 0;
   const Consent approval = able ? Approval(lost) : Consent::kNone;
   if (std::exchange(approval_, approval) != approval) approved_since_ = now;
-  // It outlasts what witnesses said before they lost this node.
+  // Wait at least as long as a witness's vote is valid. A vote from a witness that has since lost
+  // contact with this node then expires before it can cause a takeover.
   absl::Duration grace = std::max(options_.takeover_after, witness_votes_.validity());
-  // The others may have gone on without it, and get the time that a silent master has.
+  // The other members may have continued without this node, so give them down_after to answer.
   if (approval == Consent::kProvisional) grace = std::max(grace, options_.down_after);
   const bool asked = able && IsAsked(now);
   if (!asked && (approval == Consent::kNone || now - approved_since_ <= grace)) return;
@@ -77,10 +81,12 @@ void Takeover::Update(bool lost, MonoTime now) {
       .position = own().position,
       .promise = std::max({own().promise, topology_.HighestPromise(), NewestRecovery()}),
       .leap = consent == Consent::kProvisional};
-  // A master needs a new epoch, too, if a node has promised more and so cannot follow it.
+  // Plan a promotion in a new epoch, unless this node is already the current master. A master also
+  // needs a new epoch if some node has promised a higher one, and so cannot follow it.
   if (topology_.StandingMaster() != &topology_.own()) {
     plan_ = std::move(plan);
-    tell_again_at_ = now + options_.ping_timeout();  // the promotion will do
+    // The promotion records the takeover, so keep the branch below from recording it again.
+    tell_again_at_ = now + options_.ping_timeout();
   } else if (now >= tell_again_at_) {
     tell_again_at_ = now + options_.ping_timeout();
     outbox_.Announce(event_names::kTakeover,

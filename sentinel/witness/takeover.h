@@ -1,18 +1,18 @@
-// Takeover: decides when this node goes on alone, if its log and its options both allow that.
+// Takeover: decides when this node continues alone as master, without a majority. Both the failover
+// mode recorded in its log and its options must allow that. The grace period is at least
+// Options::takeover_after. There are four cases:
 //
-//   who approves            when                                  the members are
-//   the witnesses           no master has had a quorum for the    this node
-//                           grace period
-//   the witnesses           they have supported it for that long  this node
-//                           in spite of a newer takeover
-//   the operator            at once                               this node
-//   Options::initial_master no master since the start, for the    as before
-//                           grace period and for down_after
+//   1. The witnesses support this node, and no master has had a quorum for the grace period.
+//   2. The witnesses have supported this node for the grace period, despite a newer takeover.
+//   3. The operator asks. There is no grace period.
+//   4. This node is Options::initial_master, and has seen no master since its start, for the
+//      grace period and for down_after.
 //
-// In the first three the configuration records a recovery, numbered by the time. Every node
-// gives way to the newest, so two sides never give way to each other. A master records it
-// without a new epoch, and its writers notice nothing. The last makes a *provisional* master,
-// which is a rival to the others (topology.h).
+// In the first three cases this node becomes the only member, and records the takeover in
+// Configuration::recovery, under a number taken from the wall clock. If both sides of a partition
+// take over, the side with the lower number later yields. A node that is already master needs no
+// new epoch, so its writers notice nothing. In case 4 the members stay the same. This node becomes
+// a *provisional* master, which members that still have a quorum do not follow (topology.h).
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SENTINEL_WITNESS_TAKEOVER_H_
@@ -29,16 +29,16 @@ namespace vigil::sentinel {
 
 class Takeover {
  public:
-  // The references outlive it.
+  // The arguments must outlive this object.
   Takeover(const Options& options, const Topology& topology, const WitnessVotes& witness_votes,
            Outbox& outbox)
       : options_(options), topology_(topology), witness_votes_(witness_votes), outbox_(outbox) {}
 
   void OnAsked(const TakeoverAsked& asked);
-  // `lost`: QuorumLoss::lost().
+  // `lost` is true if the group has lost its quorum (QuorumLoss::lost()).
   void Update(bool lost, MonoTime now);
 
-  // The promotion that is due; nullptr: none. Valid until the next Update.
+  // Returns the promotion that is due, or nullptr. Valid until the next Update().
   const UncleanPlan* plan() const { return plan_ ? &*plan_ : nullptr; }
 
  private:
@@ -56,7 +56,7 @@ class Takeover {
   Consent approval_ = Consent::kNone;
   MonoTime approved_since_;
   MonoTime asked_until_{INT64_MIN};
-  Epoch asked_in_;  // the own recovery then
+  Epoch asked_in_;  // This node's Configuration::recovery when the operator asked.
   MonoTime tell_again_at_{INT64_MIN};
   std::optional<UncleanPlan> plan_;
 };

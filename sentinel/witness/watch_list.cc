@@ -13,7 +13,9 @@ void WatchList::Add(const std::string& address, MonoTime now) {
   nodes_.try_emplace(address, Watched{{options_.down_after, options_.fast_fail, now}, now, now});
 }
 
-// A group that was restored from a backup has the same lineage, but new identities.
+// Returns true if the node is of the watched group. An equal lineage (replication ID) is not
+// enough, because a group that was restored from a backup has it too. The node must also know an
+// identity of the watched group, or have a newer forced recovery or takeover.
 bool WatchList::IsOurs(const MemberView& view) const {
   if (!view.lineage || view.lineage != group_.lineage) return false;
   const replication::Configuration& theirs = view.configuration;
@@ -25,15 +27,17 @@ bool WatchList::IsOurs(const MemberView& view) const {
 }
 
 bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
-  // Nodes that restart together are back within this time, or load their data.
+  // The least time for which the watched group must be silent before another group replaces it.
+  // Nodes that restart together answer again within this time.
   constexpr absl::Duration kGrace = absl::Seconds(5);
   const Watched& node = nodes_.at(address);
   const Watched& first = nodes_.at(options_.join.front());
   const replication::Configuration& theirs = node.view->configuration;
   if (theirs.version == 0) return false;
   if (!group_.lineage) {
-    // The first address may be dead for long before it counts as down.
-    // And a server without data waits for others before it founds a group.
+    // No group is watched yet. Choose this node's group if it contains the first address of
+    // Options::join, or if that address is down or has long answered without a group. The wait is
+    // needed because a server without data looks for others before it founds a group.
     const bool is_no_group = first.answered > 0 && now - first.current_at > 2 * kGrace;
     return &node == &first || is_no_group || first.detector.Down(now) ||
            std::ranges::count(theirs.everybody(), options_.join.front(), &Member::address) > 0;
@@ -41,12 +45,13 @@ bool WatchList::IsBetterGroup(const std::string& address, MonoTime now) const {
   const bool is_strict = configuration().Is(replication::Mode::kStrict);
   const bool all_have_left =
       std::ranges::none_of(nodes_, [](const auto& each) { return each.second.ours; });
-  // A strict group that is silent may only be cut off.
+  // Give up a silent group only if it is not in the strict failover mode. A strict group is waited
+  // for indefinitely, because it may only be cut off.
   const bool is_gone = !is_strict && now - group_heard_at_ > std::max(kGrace, options_.down_after);
   return (&node == &first || node.expected == node.view->name) && (all_have_left || is_gone);
 }
 
-// Each of its voters has given up its data.
+// True if every voter of the group has discarded its data, and answers with a new identity.
 bool WatchList::IsDeserted() const {
   return std::ranges::all_of(configuration().members, [&](const Member& voter) {
     const auto node = nodes_.find(voter.address);
@@ -64,7 +69,8 @@ std::string WatchList::ClaimOn(const Watched& node, NodeId supported) const {
   };
   const auto& [address, claimer] = *std::ranges::max_element(nodes_, {}, rank);
   if (!claimer.ours) return {};
-  // The two sides of a takeover have one lineage.
+  // A master of the same data set also counts as split off if its `recovery` differs, which means
+  // that one side has continued without the other.
   const bool is_apart =
       !node.ours || (view.role == replication::Role::kMaster &&
                      view.configuration.recovery != claimer.view->configuration.recovery);
@@ -78,13 +84,15 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   Watched& node = nodes_.at(address);
   const MemberView& view = *node.view;
   node.ours = IsOurs(view);
-  // A takeover is undone if its node has joined the other side.
+  // Decide whether to watch this node's group from now on. That includes going back to the group as
+  // it was before a member continued alone, if that member has since discarded its data.
   const bool changes = node.ours ? view.configuration.version > 0 &&
                                        view.configuration.recovery < configuration().recovery &&
                                        IsDeserted()
                                  : IsBetterGroup(address, now);
   if (changes) {
-    // Strangers must not claim the nodes of the former group.
+    // If the node has an unexpected name, its group is unrelated to the former one. Then clear the
+    // expected names, so that ClaimOn() does not invite the former group's nodes to join it.
     const bool is_stranger = node.expected.value_or(view.name) != view.name;
     for (auto& [each, other] : nodes_) {
       other.ours = &other == &node;
@@ -100,7 +108,8 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   node.recorded = {view.name, view.address, view.id};
   node.expected = view.name;
   for (const Member& member : view.configuration.everybody()) {
-    if (member.address.empty()) continue;  // that of a private store
+    // Skip the entry of a standalone node, which has no address.
+    if (member.address.empty()) continue;
     Add(member.address, now);
     Watched& listed = nodes_.at(member.address);
     if (listed.ours || (!newest && listed.recorded.id)) continue;
@@ -111,7 +120,7 @@ bool WatchList::OnAnswer(const std::string& address, MonoTime now) {
   return changes;
 }
 
-// Drops those that have been away for longest.
+// Bounds the list by dropping the nodes that have been away the longest.
 void WatchList::Forget(MonoTime now) {
   constexpr size_t kWatchedMax = 64;
   while (nodes_.size() > kWatchedMax) {

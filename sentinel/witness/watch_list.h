@@ -1,8 +1,8 @@
 // WatchList: the addresses that a witness pings, and which of them answer for its group.
 //
-// As in Redis, a node stays on the list when it is down or no member any more: if it returns, it
-// must be told of the master. Meanwhile its address may go to a stranger. So the list keeps to one
-// group: that of the first address, until none of its nodes has answered for a while.
+// As in Redis, a node stays on the list when it is down or no longer a member, because it must
+// learn of the master if it returns. Meanwhile its address may go to an unrelated node. So the list
+// sticks to the group of the first address, until no node of that group has answered for a while.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_SENTINEL_WITNESS_WATCH_LIST_H_
@@ -20,39 +20,41 @@ namespace vigil::sentinel {
 
 struct Watched {
   FailureDetector detector;
-  MonoTime due;         // of the next ping
-  MonoTime current_at;  // when it last was master, or followed one
+  MonoTime due;         // The time of the next ping.
+  MonoTime current_at;  // When the node was last master, or following a master.
   MonoTime sent_at{INT64_MIN};
-  uint64_t answered = 0;  // the newest round
+  uint64_t answered = 0;  // The newest ping round that the node has answered.
   std::optional<replication::MemberView> view = {};
-  replication::Member recorded = {};  // whom the group last had at this address
-  // The name that a node at this address must have to be claimed. nullopt: the witness has only
-  // been given the address.
+  replication::Member recorded = {};  // The node that the group last had at this address.
+  // The name of the group's node at this address, or nullopt if the witness knows only the address.
+  // ClaimOn() ignores a node that answers here under another name.
   std::optional<std::string> expected = {};
-  bool ours = false;  // `view` has data of the group
+  bool ours = false;  // True if `view` shows data of the watched group.
   std::string failure = "no answer yet";
 
   bool IsUp(MonoTime now) const { return view && !detector.Down(now); }
-  // Also if it has lost its data since.
+  // True if the node belongs to the group, even if it has since lost its data.
   bool IsKnown() const { return ours || (view && view->name == recorded.name); }
 };
 
 class WatchList {
  public:
-  // `options` outlive it.
+  // `options` must outlive this object.
   explicit WatchList(const Options& options) : options_(options) {}
 
   void Add(const std::string& address, MonoTime now);
-  // The view of the node at `address` is new. Returns whether the group is another from now on.
+  // Call it after updating the view of the node at `address`. Returns true if the list has switched
+  // to another group.
   bool OnAnswer(const std::string& address, MonoTime now);
 
-  // For Ping::claimed_by: an address in the group, if `node` belongs there and is in another one.
-  // Else empty. `supported`: the master, or the node that should be; zero: none.
+  // If `node` belongs to the watched group but is now in another, returns an address in the watched
+  // group, for Ping::claimed_by. Otherwise returns "". `supported` is the master, or the node that
+  // should become master, or zero.
   std::string ClaimOn(const Watched& node, NodeId supported) const;
 
   std::map<std::string, Watched>& nodes() { return nodes_; }
   const std::map<std::string, Watched>& nodes() const { return nodes_; }
-  // The newest that the group has shown.
+  // Returns the newest configuration that any node of the group has reported.
   const replication::Configuration& configuration() const { return group_.configuration; }
 
  private:

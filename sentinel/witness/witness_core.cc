@@ -26,7 +26,8 @@ auto RankOfMaster(const MemberView& view) {
 }
 
 auto RankOfSuccessor(const MemberView& view) {
-  // The positions of those that still follow a master move, and witnesses would not agree.
+  // Rank all nodes that still follow a master as if they had the same log index. Their real indexes
+  // keep changing, so different witnesses would choose different nodes.
   const uint64_t index = view.linked ? UINT64_MAX : view.position.index;
   return std::tuple(view.configuration.recovery, !IsProvisional(view), view.position.epoch,
                     view.role == Role::kMaster, view.configuration.Find(view.id) != nullptr, index,
@@ -43,7 +44,8 @@ WitnessCore::WitnessCore(const Options& options, MonoTime now)
 
 std::vector<Ask> WitnessCore::Step(const Event& event, MonoTime now) {
   now_ = now;
-  // This process has stalled, so the silence was its own.
+  // If this process has stalled, restart the nodes' time-outs. The missing answers are then not the
+  // nodes' fault.
   if (now - wake_ > options_.tilt_threshold()) {
     for (auto& [address, node] : list_.nodes()) {
       if (!node.detector.Down(wake_)) node.detector.Restart(now);
@@ -68,7 +70,8 @@ void WitnessCore::Handle(const Answered& answered) {
     node.current_at = now_;
   }
   if (view.id == last_master_.id && view.role == Role::kMaster) master_seen_at_ = now_;
-  // Many pings would slow the election down.
+  // During a failover, poll a master very often. Poll other nodes less, so as not to slow the
+  // election.
   if (now_ < hurry_until_)
     node.due =
         std::min(node.due, now_ + options_.ping_period() / (view.role == Role::kMaster ? 100 : 4));
@@ -110,21 +113,23 @@ void WitnessCore::Handle(const PingsAsked&) {
   for (auto& [address, node] : list_.nodes()) PingSoon(node);
 }
 
-// --- Whom it supports
+// --- Choosing the node to support
 
 bool WitnessCore::IsMaster(const Watched& node) const {
   if (!node.ours || !node.IsUp(now_)) return false;
   const MemberView& view = *node.view;
   if (view.role != Role::kMaster || !view.healthy || view.id == witness_vote_.ousted) return false;
   if (view.id == last_master_.id) return true;
-  // Nobody has elected it, so it counts only if this witness was told that it is master.
+  // Accept a provisional master (one that promoted itself without an election) only if it has the
+  // first address of Options::join, and this witness has seen no other master.
   if (IsProvisional(view))
     return !last_master_.id && &node == &list_.nodes().at(options_.join.front());
   return RankOfMaster(view) > RankOfMaster(last_master_);
 }
 
 const Watched* WitnessCore::ChooseMaster() const {
-  // Not one that only was the first to answer.
+  // Find the established master: the one that this witness has supported for a while, and that
+  // still answers. A master that was merely the first to answer a new witness does not qualify.
   const Watched* present = nullptr;
   for (const auto& [address, node] : list_.nodes()) {
     if (IsMaster(node) && node.view->id == last_master_.id && !IsProvisional(*node.view) &&
@@ -135,7 +140,8 @@ const Watched* WitnessCore::ChooseMaster() const {
   const Watched* best = present;
   for (const auto& [address, node] : list_.nodes()) {
     if (!IsMaster(node)) continue;
-    // Clients write to the present one, so only an election replaces it, and no takeover.
+    // Skip a master that has split off from the established master without a majority. Clients
+    // write to the established master, so only a regular election may replace it.
     if (present != nullptr &&
         node.view->configuration.recovery != present->view->configuration.recovery)
       continue;
@@ -147,7 +153,8 @@ const Watched* WitnessCore::ChooseMaster() const {
 bool WitnessCore::IsPromotable(const Watched& node) const {
   if (!node.ours || !node.IsUp(now_)) return false;
   const MemberView& view = *node.view;
-  // A newcomer that is not formed has only a part of the data.
+  // Exclude a node that is in the middle of a sync, or is joining and has not caught up yet. It has
+  // only a part of the data.
   const bool has_data = view.exact && (view.formed || view.configuration.Names(view.id));
   return has_data && view.healthy && !view.old_copy && view.priority > 0 &&
          view.id != witness_vote_.ousted &&
@@ -161,15 +168,15 @@ NodeId WitnessCore::ChooseSuccessor() const {
   for (const auto& [address, node] : list_.nodes()) {
     if (node.ours && node.view->announced.epoch == last_master_.epoch)
       end = std::max(end, node.view->announced);
-    // It may be the master.
+    // Wait for a node that has not answered yet, because it may be the master.
     if (!node.view && !node.detector.Down(now_) && !last_master_.id) return {};
     if (IsPromotable(node) &&
         (best == nullptr || RankOfSuccessor(*node.view) > RankOfSuccessor(*best)))
       best = &*node.view;
   }
   if (best == nullptr) return {};
-  // A master whose process has died may restart with what the others lack. It gets the time that
-  // a silent one has.
+  // If the best node lacks records that the last master had, support nobody for down_after. The
+  // master may restart with those records in that time.
   const bool may_return = now_ - master_seen_at_ < options_.down_after && !witness_vote_.ousted;
   return may_return && best->position < end ? NodeId{} : best->id;
 }
@@ -194,7 +201,8 @@ void WitnessCore::Judge() {
 
 // --- Pings
 
-// Not at once, or each answer could cause the next question.
+// Schedules the next ping for now, but at least 5 ms after the last one. Without that gap, each
+// answer could trigger the next ping at once.
 void WitnessCore::PingSoon(Watched& node) {
   if (node.due > now_) node.due = std::clamp(node.sent_at + absl::Milliseconds(5), now_, node.due);
 }
@@ -214,7 +222,7 @@ std::vector<Ask> WitnessCore::SendPings() {
         ping.epoch = epoch_;
         ping.witness_vote->recovery = list_.configuration().recovery;
       }
-      // The node that answers may be another by now.
+      // Name the addressee, because another node may have the address by now.
       if (ping.witness_vote) ping.witness_vote->addressee = node.view->id;
       asks.push_back({address,
                       address,
@@ -231,7 +239,8 @@ std::vector<Ask> WitnessCore::SendPings() {
 WitnessReport WitnessCore::report() const {
   WitnessReport report{.epoch = last_master_.epoch.number};
   std::map<std::string, WitnessReport::Node> nodes;
-  // Until it is replaced, an ousted master takes writes.
+  // Report the nodes that are up, and the master among them. A master that an operator wants
+  // replaced is still reported, because it takes writes until it is replaced.
   for (const auto& [address, node] : list_.nodes()) {
     if (!node.ours || !node.IsUp(now_)) continue;
     const MemberView& view = *node.view;
@@ -239,7 +248,8 @@ WitnessReport WitnessCore::report() const {
                         .address = view.address,
                         .kind = MemberKind::kNewcomer,
                         .promotable = IsPromotable(node)};
-    // One that a quorum has elected calls itself master when its epoch is committed.
+    // In a group of three or more, report an elected master only once it has committed in its
+    // epoch. Until then it does not present itself as master to clients.
     const bool settled = view.commit > 0 || IsProvisional(view) || view.configuration.size() < 3;
     if (view.id == last_master_.id && view.role == Role::kMaster && view.healthy && !view.interim &&
         settled)
@@ -250,7 +260,8 @@ WitnessReport WitnessCore::report() const {
     const WitnessReport::Node silent{.name = member.name, .down = true};
     auto& node = nodes.try_emplace(member.name, silent).first->second;
     if (node.down) node.address = member.address;
-    // CKQUORUM counts these, so not one that a failover could not count.
+    // Report a member that is up, but has lost data or has a failed disk, as a read replica.
+    // SENTINEL CKQUORUM counts the reported members, and a failover could not count this one.
     const auto is_intact = [&](const auto& each) {
       const auto& view = each.second.view;
       return view && view->id == member.id && view->formed && view->healthy;

@@ -1,8 +1,8 @@
-// WitnessCore: a sentinel without data and without a port. It pings the nodes of a group, and
-// tells each in those pings whom it supports: the master that it reaches, or else the node with
-// the newest data. arbitration.h and takeover.h say what the nodes make of that.
+// WitnessCore: a sentinel without data and without a listening port. It pings the nodes of a group.
+// Each ping names the node that the witness supports: the master that it reaches, or else the node
+// with the newest data. arbitration.h and takeover.h say how the nodes react.
 //
-// It never leads, and remembers nothing over a restart.
+// A witness never leads a failover, and keeps no state across a restart.
 //
 // Pure. Time: an argument of Step; the caller steps at wake() at the latest.
 // Thread-safety: thread-compatible.
@@ -21,18 +21,19 @@ namespace vigil::sentinel {
 
 class WitnessCore {
  public:
-  // Of `options` it uses group, name, id, join, down_after and fast_fail. Options::quorum is
+  // Uses only the options group, name, id, join, down_after, fast_fail and quorum. Here `quorum` is
   // how many witnesses must agree. REQUIRES: join is not empty.
   WitnessCore(const Options& options, MonoTime now);
   WitnessCore(const WitnessCore&) = delete;
   WitnessCore& operator=(const WitnessCore&) = delete;
 
-  // Takes the outcomes of its pings, TimePassed, OptionsChanged, PingsAsked and FailoverAsked.
+  // Handles Answered, AskFailed, TimePassed, OptionsChanged, PingsAsked and FailoverAsked, and
+  // returns the pings to send.
   std::vector<Ask> Step(const Event& event, MonoTime now);
   MonoTime wake() const { return wake_; }
 
-  WitnessReport report() const;  // as of the last step
-  // Why no node answers; empty: one does.
+  WitnessReport report() const;  // Describes the group as of the last step.
+  // Returns why no node answers, or an empty string if some node does.
   std::string Trouble(MonoTime now) const;
 
  private:
@@ -57,11 +58,11 @@ class WitnessCore {
   replication::MemberView last_master_;
   MonoTime master_since_;
   MonoTime master_seen_at_;
-  MonoTime hurry_until_;  // while a failover is likely to end
+  MonoTime hurry_until_;  // Until then pings are faster, because a failover is likely to end.
   MonoTime ousted_until_;
   uint64_t round_ = 0;
-  uint64_t epoch_ = 0;  // the highest number that it has seen
-  MonoTime now_;        // of the last step
+  uint64_t epoch_ = 0;  // The highest epoch number seen.
+  MonoTime now_;        // The time of the last step.
   MonoTime wake_;
 };
 
