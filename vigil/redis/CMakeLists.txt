@@ -7,14 +7,15 @@ endif()
 set(absl_parts cord flat_hash_map statusor str_format strings time)
 list(TRANSFORM absl_parts PREPEND absl::)
 
-# The protocol alone.
+# The RESP protocol, without any commands.
 vigil_library(vigil_resp SOURCES resp/*.cc LINK ${absl_parts})
 
 # Users, redis.conf and sentinel.conf.
 vigil_library(vigil_redis_config SOURCES acl/*.cc config/*.cc
   LINK vigil_resp vigil_base OpenSSL::Crypto)
 
-# With its inner headers, for tests and programs. They link the recipes and the node after it.
+# The port with its internal headers, for tests and programs. They must link the recipes and the
+# node after this library.
 vigil_library(vigil_redis_parts
   SOURCES pubsub/*.cc dispatch/*.cc session/*.cc types/*.cc types/*/*.cc recipes/*.cc commands/*.cc
     net/*.cc
@@ -43,7 +44,7 @@ if(VIGIL_BUILD_LUA)
 endif()
 set_target_properties(vigil_redis PROPERTIES EXPORT_NAME redis LINKER_LANGUAGE CXX)
 if(BUILD_SHARED_LIBS)
-  # libvigil.so hides its own.
+  # Link private copies of these objects, because libvigil.so does not export them.
   target_sources(vigil_redis PRIVATE $<TARGET_OBJECTS:vigil_base> $<TARGET_OBJECTS:vigil_rdb_parts>)
   foreach(property IN ITEMS LINK_OPTIONS LINK_DEPENDS VERSION SOVERSION INSTALL_RPATH_USE_LINK_PATH)
     get_target_property(value vigil ${property})

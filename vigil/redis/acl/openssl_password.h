@@ -1,4 +1,4 @@
-// Passwords, as Redis stores and makes them.
+// Hashes and generates passwords in the same way as Redis.
 #ifndef VIGIL_REDIS_ACL_OPENSSL_PASSWORD_H_
 #define VIGIL_REDIS_ACL_OPENSSL_PASSWORD_H_
 
@@ -8,10 +8,10 @@
 
 namespace vigil::redis::acl {
 
-// SHA-256, in hexadecimal digits. Empty: OpenSSL has failed.
+// Returns the SHA-256 hash of `password` in hexadecimal, or an empty string if OpenSSL fails.
 std::string HashPassword(std::string_view password);
 
-// So many random hexadecimal digits.
+// Returns a random password that consists of `digits` hexadecimal digits.
 std::string NewPassword(size_t digits);
 
 }  // namespace vigil::redis::acl

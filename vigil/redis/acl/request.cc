@@ -9,7 +9,9 @@
 namespace vigil::redis::acl {
 namespace {
 
-// The commands that need less than to read their keys and, if they write, to write them.
+// By default, a read command needs read access to its keys, and a write command needs both read and
+// write access. The commands in this table need less. Each row gives the access to the first key,
+// the access to the other keys, and the command names.
 constexpr std::pair<KeyAccess, std::string_view> kLesserAccess[] = {
     {{kAny, kAny},
      "exists hexists hlen hstrlen llen memory|usage object|encoding object|freq object|idletime "

@@ -1,4 +1,5 @@
-// AccessRequest: one call of a command, as far as rights are concerned. Pure.
+// AccessRequest describes one call of a command for the purpose of an ACL check: the command, and
+// the keys and channels that it uses.
 #ifndef VIGIL_REDIS_ACL_REQUEST_H_
 #define VIGIL_REDIS_ACL_REQUEST_H_
 
@@ -11,35 +12,37 @@
 
 namespace vigil::redis::acl {
 
-// In Redis' order. Bit i of Categories stands for the i-th.
+// The names of the ACL categories, in Redis' order. Bit i of Categories stands for the i-th name.
 inline constexpr std::string_view kCategoryNames[] = {
     "keyspace", "read",   "write",       "set",       "sortedset",  "list",        "hash",
     "string",   "bitmap", "hyperloglog", "geo",       "stream",     "pubsub",      "admin",
     "fast",     "slow",   "blocking",    "dangerous", "connection", "transaction", "scripting"};
 using Categories = uint32_t;
 
-// In any case, without the @. 0: there is no such category.
+// Returns the bit of the category `name`, or 0 if there is no such category. `name` is
+// case-insensitive and has no leading @.
 Categories CategoryNamed(std::string_view name);
 
-// What a command does to a key. kAny: it learns only its existence, type or size, which
-// each pattern allows.
+// The access that a command needs to a key. kAny means that the command only learns the key's
+// existence, type or size. Any matching key pattern allows kAny.
 enum Permission : uint8_t { kAny = 0, kRead = 1, kWrite = 2, kReadWrite = 3 };
 
 struct KeyAccess {
   Permission first = kAny;
   Permission others = kAny;
 };
-// `command` is in lower case. `writes`: it is of the category @write, or may be.
+// Returns the access that a command needs to its first key and to its other keys. `command` is in
+// lower case. `writes` is true if the command is in the category @write, or may write.
 KeyAccess KeyAccessOf(std::string_view command, Arguments arguments, bool writes);
 
-// It refers to the command's name and arguments.
+// Lifetime: a request points into the command's name and arguments, which must outlive it.
 struct AccessRequest {
   struct Key {
     std::string_view name;
     Permission access;
   };
 
-  std::string_view command;  // "get", "config|set"
+  std::string_view command;  // For example, "get" or "config|set".
   Categories categories = 0;
   std::string_view first_argument = {};
   absl::InlinedVector<Key, 4> keys = {};
@@ -49,12 +52,12 @@ struct AccessRequest {
 };
 
 struct Denial {
-  // In the order in which they are checked.
+  // The reasons are listed in the order in which they are checked.
   enum Reason : uint8_t { kCommand = 0, kKey = 1, kChannel = 2 };
 
   Reason reason;
-  size_t position;          // among the keys or the channels
-  std::string_view object;  // the command, key or channel
+  size_t position;          // The index of the denied key or channel in the request.
+  std::string_view object;  // The name of the denied command, key or channel.
 };
 
 }  // namespace vigil::redis::acl

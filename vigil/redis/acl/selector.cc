@@ -12,7 +12,7 @@ namespace {
 constexpr std::pair<std::string_view, std::string_view> kRuleAliases[] = {
     {"allkeys", "~*"}, {"allchannels", "&*"}, {"allcommands", "+@all"}, {"nocommands", "-@all"}};
 
-// Of Redis 8. Vigil has none of their commands.
+// ACL categories of Redis 8 that rules may name, although Vigil has none of their commands.
 constexpr std::string_view kEmptyCategories[] = {
     "@array", "@bloom", "@cms", "@cuckoo", "@json", "@search", "@tdigest", "@timeseries", "@topk"};
 
@@ -23,12 +23,12 @@ absl::Status PatternAfterAll(std::string_view kind, std::string_view list) {
               "' to start with an empty list of ", list}));
 }
 
-// A misspelt -name would forbid nothing.
+// Rejects an unknown command name, because a misspelt "-name" rule would silently forbid nothing.
 absl::Status CheckCommandName(std::string_view name, bool allows, const Dialect& dialect) {
   if (!dialect.has_command || dialect.has_command(name) ||
       std::ranges::count(kEmptyCategories, name) != 0)
     return absl::OkStatus();
-  // "+select|1" allows a command with only this first argument.
+  // Also accept a rule such as "+select|1", which allows a command only with that first argument.
   const std::string_view command = name.substr(0, name.rfind('|'));
   if (allows && dialect.has_command(command)) {
     if (command.find('|') != command.npos)
@@ -52,7 +52,7 @@ bool Selector::CommandRule::Matches(const AccessRequest& request) const {
 }
 
 bool Selector::Pattern::Matches(std::string_view name) const {
-  // A copy, because a match changes it, and threads share a user.
+  // Match on a copy of the Glob, because matching modifies it and threads share this selector.
   if (glob) return engine::Glob(*glob).Matches(name);
   return name.starts_with(std::string_view(text).substr(0, text.size() - 1));
 }
@@ -75,7 +75,7 @@ absl::Status Selector::Apply(std::string_view rule, const Dialect& dialect) {
     keys_.clear();
   } else if (Is(rule, "resetchannels")) {
     channels_.clear();
-  } else if (!Is(rule, "alldbs")) {  // Valkey writes it; here it always holds
+  } else if (!Is(rule, "alldbs")) {  // Valkey's "alldbs" is accepted, and has no effect.
     return SyntaxError();
   }
   return absl::OkStatus();

@@ -1,8 +1,9 @@
-// Selector: a set of commands, with the keys and channels on which they may be used. Pure.
+// A Selector is a set of allowed commands, together with the keys and channels on which the
+// commands may be used. It is built from Redis ACL rules such as:
 //
 //   ~cart:* %R~price:* &orders +@all -@dangerous +info
 //
-// Of the rules that name a command, the last one decides.
+// If several rules match a command, the last rule decides.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_ACL_SELECTOR_H_
@@ -20,12 +21,12 @@
 
 namespace vigil::redis::acl {
 
-// How a server reads rules.
+// The settings of a server that affect how it interprets ACL rules.
 struct Dialect {
-  // Whether there is a command or subcommand of this name, which is in lower case.
-  // Empty: names are not checked.
+  // Returns true if a command or subcommand has the given lower-case name. If this function is not
+  // set, the command names in rules are not checked.
   std::function<bool(std::string_view)> has_command = {};
-  // Whether a new selector has all channels. (acl-pubsub-default)
+  // True if a new selector allows all channels (the directive acl-pubsub-default).
   bool all_channels = false;
 };
 
@@ -33,21 +34,23 @@ class Selector {
  public:
   explicit Selector(const Dialect& dialect);
 
-  // kInvalidArgument has Redis' words; nothing was changed.
+  // Applies one ACL rule. If the rule is invalid, returns kInvalidArgument with Redis' error text
+  // and leaves the selector unchanged.
   absl::Status Apply(std::string_view rule, const Dialect& dialect);
 
   std::optional<Denial> Check(const AccessRequest& request) const;
-  // A pattern must be spelt as in the rule.
+  // Returns true if the selector allows the channel `name`. If `is_pattern` is true, `name` must be
+  // spelt exactly like the pattern in a rule, unless all channels are allowed.
   bool AllowsChannel(std::string_view name, bool is_pattern) const;
   bool allows_everything() const {
     return all_commands_ && commands_.empty() && IsAll(keys_) && IsAll(channels_);
   }
 
-  // As ACL GETUSER shows them.
+  // These three functions return the rules in the form that ACL GETUSER shows.
   std::string CommandRules() const;
   std::string KeyRules() const;
   std::string ChannelRules() const;
-  // The rules that make this selector of a new one, in any dialect.
+  // Returns the rules that turn a new selector into a copy of this selector, under any Dialect.
   std::string Rules() const;
 
  private:
@@ -55,7 +58,7 @@ class Selector {
     bool Matches(const AccessRequest& request) const;
 
     bool allows;
-    std::string name;  // "get", "config|set", "select|1", "@read"
+    std::string name;  // For example, "get", "config|set", "select|1" or "@read".
     Categories category;
   };
   struct Pattern {
@@ -63,11 +66,13 @@ class Selector {
 
     std::string text;
     Permission access;
-    std::optional<engine::Glob> glob = {};  // none: `text` is a prefix and a *
+    // Not set if `text` is a plain prefix followed by *, which needs no glob matching.
+    std::optional<engine::Glob> glob = {};
   };
   using Patterns = std::vector<Pattern>;
 
-  // Every command asks this, so it calls no function to compare strings.
+  // Returns true if `patterns` allow full access to every name. This check runs for every command,
+  // so it avoids calling a string comparison function.
   static bool IsAll(const Patterns& patterns) {
     return !patterns.empty() && patterns[0].text.size() == 1 && patterns[0].text[0] == '*' &&
            patterns[0].access == kReadWrite;
@@ -77,13 +82,14 @@ class Selector {
   absl::Status ApplyToCommands(std::string_view rule, const Dialect& dialect);
   bool AllowsCommand(const AccessRequest& request) const;
 
-  bool all_commands_ = false;  // for those that no rule names
+  bool all_commands_ = false;  // True if the commands that match no rule are allowed.
   std::vector<CommandRule> commands_;
   Patterns keys_;
   Patterns channels_;
 };
 
-// Whether an ACL file could not hold it as one word.
+// Returns true if `text` contains whitespace or a null byte, so that an ACL file could not store it
+// as one word.
 inline bool HasSpaces(std::string_view text) {
   return text.find_first_of(std::string_view(" \t\n\v\f\r\0", 7)) != text.npos;
 }

@@ -17,7 +17,7 @@ std::optional<User::BadRule> User::Apply(Arguments rules, const Dialect& dialect
   for (size_t i = 0; i < rules.size(); ++i) {
     const std::string_view first = rules[i];
     std::string rule(first);
-    // A selector may be spread over several words.
+    // Join the words of a parenthesized selector into one rule.
     while (rule.starts_with('(') && !rule.ends_with(')')) {
       if (++i == rules.size()) return BadRule{std::string(first), ""};
       rule += Concat({" ", rules[i]});
@@ -69,7 +69,8 @@ absl::Status User::ApplyToPasswords(char sign, std::string_view operand) {
 absl::Status User::AddSelector(std::string_view rules, const Dialect& dialect) {
   Selector selector(dialect);
   for (const std::string_view rule : SplitAtSpaces(rules)) {
-    // It would end the selector early when Line() is read.
+    // Reject a rule that ends with ")". When the user is saved and loaded again, that parenthesis
+    // would be read as the end of the selector.
     if (rule.ends_with(')')) return SyntaxError();
     if (absl::Status s = selector.Apply(rule, dialect); !s.ok()) return s;
   }

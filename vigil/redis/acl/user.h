@@ -1,9 +1,9 @@
-// User: a name, its passwords and its rights, in the rules of Redis' ACL. Pure.
+// A User has a name, passwords and permissions. A user is described by Redis ACL rules such as:
 //
 //   on >secret ~cart:* +@hash (%R~price:* +get)
 //
-// The rules outside parentheses make the first selector. A request needs one selector that
-// allows all of it.
+// The rules outside parentheses form the first selector, and each pair of parentheses adds another.
+// A request is allowed if a single selector allows its command, keys and channels.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_ACL_USER_H_
@@ -25,21 +25,23 @@ class User {
  public:
   struct BadRule {
     std::string rule;
-    std::string why;  // empty: `rule` opens a parenthesis that is not closed
+    std::string why;  // The error text. Empty if `rule` opens a parenthesis that is never closed.
   };
 
-  // It is off, and may do nothing.
+  // Creates a user that is disabled ("off") and may run no command.
   explicit User(std::string name, const Dialect& dialect = {});
 
-  // After an error, the rules before the bad one have been applied.
+  // Applies `rules` in order. Stops at the first invalid rule and returns it. The rules before the
+  // invalid rule stay applied.
   std::optional<BadRule> Apply(Arguments rules, const Dialect& dialect = {});
 
-  // Of the selector that came closest.
+  // Returns nullopt if the user may make `request`. Otherwise returns the denial from the selector
+  // that came closest to allowing the request.
   std::optional<Denial> Check(const AccessRequest& request) const;
   bool AllowsChannel(std::string_view name, bool is_pattern) const;
   bool allows_everything() const { return selectors_[0].allows_everything(); }
 
-  // Whether AUTH succeeds with it.
+  // Returns true if AUTH with `password` succeeds for this user.
   bool Accepts(std::string_view password) const {
     return on_ && (nopass_ || HasPassword(password));
   }
@@ -51,9 +53,10 @@ class User {
   const std::vector<std::string>& hashes() const { return hashes_; }
   const std::vector<Selector>& selectors() const { return selectors_; }
   std::vector<std::string_view> Flags() const;
-  // The rules of the selectors.
+  // Returns the rules of all selectors, without the user's flags and passwords.
   std::string Rights() const;
-  // "user default on nopass sanitize-payload ~* &* +@all": a line of ACL LIST, and of an ACL file.
+  // Returns the user's line in ACL LIST and in an ACL file, for example "user default on nopass
+  // sanitize-payload ~* &* +@all".
   std::string Line() const;
 
  private:
@@ -64,18 +67,19 @@ class User {
   std::string name_;
   bool on_ = false;
   bool nopass_ = false;
-  // Only shown: it is about RESTORE.
+  // In Redis this flag controls how RESTORE validates its input. Vigil only displays the flag.
   std::string payload_flag_ = "sanitize-payload";
   std::vector<std::string> hashes_;
-  std::vector<Selector> selectors_;  // never empty
+  std::vector<Selector> selectors_;  // Never empty.
 };
 
-// By name. It always has the default user.
+// Maps each user name to its user. The map always contains the default user.
 using UserMap = std::map<std::string, std::shared_ptr<const User>, std::less<>>;
 inline constexpr char kDefaultUser[] = "default";
 
-// What `requirepass` does: the default user has this one password; empty: needs none. If
-// `users` lack that user, it is added with all rights.
+// Implements `requirepass`: returns `users` with `password` as the only password of the default
+// user. If `password` is empty, the default user needs no password. If `users` has no default user,
+// one is added with all permissions.
 UserMap WithDefaultPassword(UserMap users, std::string_view password);
 
 }  // namespace vigil::redis::acl

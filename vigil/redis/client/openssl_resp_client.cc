@@ -22,7 +22,9 @@ absl::StatusOr<RespClient> RespClient::Open(const Endpoint& server,
                                             const Limits& limits) {
   bool uses_tls = credentials.tls.has_value();
   if (uses_tls && credentials.tls->optional) {
-    // A port with TLS closes this connection. It must not be sent the password.
+    // Find out whether the port uses TLS by sending a plain-text PING, on which a TLS port closes
+    // the connection. The probe uses no credentials, so that a TLS port is never sent the password
+    // in clear text.
     auto plain = Open(server, {}, limits);
     if (!plain.ok()) return plain;
     uses_tls = absl::IsUnavailable(plain->Ask({"PING"}).status());
@@ -34,7 +36,8 @@ absl::StatusOr<RespClient> RespClient::Open(const Endpoint& server,
     if (auto s = client.StartTls(*credentials.tls); !s.ok()) return s;
   }
   if (!credentials.password.empty()) {
-    // A server without a password refuses AUTH, and serves all the same.
+    // Log in. Tolerate the error from a server that has no password configured, because such a
+    // server still serves the connection.
     std::vector<std::string> auth = {"AUTH", credentials.password};
     if (!credentials.user.empty()) auth.insert(auth.begin() + 1, credentials.user);
     const absl::Status s = client.Ask(auth).status();
@@ -44,7 +47,7 @@ absl::StatusOr<RespClient> RespClient::Open(const Endpoint& server,
   return client;
 }
 
-// As in Redis, any certificate of the authority is accepted.
+// As in Redis, any certificate signed by the CA is accepted, whatever its host name.
 absl::Status RespClient::StartTls(const TlsOptions& tls) {
   const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> owner(SSL_CTX_new(TLS_client_method()),
                                                            SSL_CTX_free);

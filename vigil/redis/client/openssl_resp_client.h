@@ -1,7 +1,8 @@
-// RespClient: a blocking connection to a Redis port.
+// RespClient is a blocking client connection to a Redis port.
 //
-// Thread-safety: thread-compatible, but for Interrupt. The thread must not get SIGPIPE.
-// Errors: each names the server. After kUnavailable, drop the connection.
+// Thread-safety: thread-compatible, except that any thread may call Interrupt(). The thread that
+// uses the client must block or ignore SIGPIPE.
+// Errors: every error message names the server. After kUnavailable, discard the client.
 #ifndef VIGIL_REDIS_CLIENT_OPENSSL_RESP_CLIENT_H_
 #define VIGIL_REDIS_CLIENT_OPENSSL_RESP_CLIENT_H_
 
@@ -24,7 +25,7 @@ struct bio_st;
 namespace vigil::redis {
 
 struct ServerCredentials {
-  std::string user = {};  // empty: the default one
+  std::string user = {};  // Empty for the default user.
   std::string password = {};
   std::optional<TlsOptions> tls = {};
 };
@@ -32,26 +33,27 @@ struct ServerCredentials {
 class RespClient {
  public:
   struct Limits {
-    absl::Duration timeout;  // of connecting, and of each read and write
+    absl::Duration timeout;  // Applies to connecting, and to each read and write.
     size_t response_bytes_max = 1 << 20;
   };
   static absl::StatusOr<RespClient> Open(const Endpoint& server,
                                          const ServerCredentials& credentials,
                                          const Limits& limits);
 
-  // An error of the server is kFailedPrecondition.
+  // Sends a command and returns its reply. An error reply becomes kFailedPrecondition.
   absl::StatusOr<Response> Ask(const std::vector<std::string>& words);
 
   absl::Status Send(std::string_view bytes);
   absl::StatusOr<Response> ReadResponse();
-  // In place of ReadResponse. Valid until the next read; empty after the time-out.
+  // Reads raw bytes, as an alternative to ReadResponse(). The result is valid until the next read.
+  // The result is empty if the read timed out.
   absl::StatusOr<std::string_view> ReadBytes();
-  // Makes all reads and writes fail, also one that is waiting.
+  // Makes all reads and writes fail, including a call that is currently blocked.
   void Interrupt() const;
 
   const Endpoint& server() const { return server_; }
   absl::Duration timeout() const { return timeout_; }
-  // Whether the server has refused AUTH because it needs none.
+  // Returns true if the server rejected AUTH because it has no password configured.
   bool has_no_password() const { return has_no_password_; }
 
  protected:

@@ -45,7 +45,7 @@ void SetTimeout(const Descriptor& socket, absl::Duration timeout) {
 
 absl::StatusOr<Descriptor> Connect(const Endpoint& to, absl::Duration timeout) {
   return FirstSocket(to, SOCK_STREAM, [&](auto& socket, auto& address) {
-    SetTimeout(socket, timeout);  // Linux applies it to connect(), too
+    SetTimeout(socket, timeout);  // Linux also applies the timeout to connect().
     return ConnectTo(socket, address);
   });
 }

@@ -1,4 +1,4 @@
-// Blocking sockets.
+// Functions that open blocking sockets.
 #ifndef VIGIL_REDIS_CLIENT_SOCKET_H_
 #define VIGIL_REDIS_CLIENT_SOCKET_H_
 
@@ -15,17 +15,18 @@
 
 namespace vigil::redis {
 
-// "what: No such file or directory", from errno. kNotFound for that one, else
-// kUnavailable.
+// Converts errno to a status with a message such as "<what>: No such file or directory". The code
+// is kNotFound for ENOENT, and kUnavailable otherwise.
 absl::Status SystemError(const std::string& what);
 
-// A socket for the first address of `at` with which `use` returns true.
+// Resolves `at`, and calls `use` with a new socket for each address in turn. Returns the first
+// socket for which `use` returns true.
 absl::StatusOr<Descriptor> FirstSocket(
     const Endpoint& at, int type,
     const std::function<bool(const Descriptor&, const addrinfo&)>& use);
 bool ConnectTo(const Descriptor& socket, const addrinfo& to);
 
-// Each read and write of the socket ends after `timeout`.
+// Makes each read and write on `socket` time out after `timeout`.
 void SetTimeout(const Descriptor& socket, absl::Duration timeout);
 absl::StatusOr<Descriptor> Connect(const Endpoint& to, absl::Duration timeout);
 

@@ -1,4 +1,4 @@
-// The commands of the group "connection", with CLIENT.
+// The commands of Redis' "connection" group, including CLIENT.
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -17,7 +17,7 @@
 namespace vigil::redis {
 namespace {
 
-// False: it has replied with the error.
+// Logs the client in as `user`. On failure, replies with an error and returns false.
 bool Authenticate(Call& call, std::string_view user, std::string_view guess) {
   if (LogIn(call.session().client(), call[0], user, guess)) return true;
   return Reject(call, "WRONGPASS invalid username-password pair or user is disabled.");
@@ -34,7 +34,7 @@ void Auth(Call& call) {
     call.reply.Ok();
 }
 
-// Whether `text` can be shown in CLIENT LIST.
+// Returns true if CLIENT LIST can display `text`. Otherwise replies with an error.
 bool CheckClientText(Call& call, std::string_view what, std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c >= '!' && c <= '~'; }) ||
          Reject(call,
@@ -84,7 +84,9 @@ void Hello(Call& call) {
   }
   if (name_at != 0) session.state().name = call[name_at];
   session.state().protocol = static_cast<int>(*protocol);
-  session.client().PublishInfo();  // messages are encoded by it
+  // Publish the new protocol version to the client's mailbox, which encodes pushed messages for
+  // that version. Then flush the messages that were encoded for the old version.
+  session.client().PublishInfo();
   session.FlushPushed();
   call.reply.set_protocol(session.state().protocol);
   ReplyHello(call);
@@ -117,7 +119,7 @@ void Reset(Call& call) {
 
 // --- CLIENT
 
-// False: it has replied with the error.
+// Returns true if `type` is a known client type. Otherwise replies with an error.
 bool CheckClientType(Call& call, std::string_view type) {
   for (const auto* known : {"normal", "pubsub", "master", "replica", "slave"}) {
     if (Is(type, known)) return true;
@@ -155,8 +157,8 @@ void ClientInfoCommand(Call& call) {
   call.reply.Verbatim(ClientLine(call.session().mailbox(), call.session().now()));
 }
 
-// Removes the clients that the filter at argument `i` does not select. False: it has
-// replied with an error.
+// Removes from `all` the clients that do not match the filter at argument `i`. If the filter is
+// invalid, replies with an error and returns false.
 bool FilterClients(Call& call, size_t i, std::vector<std::shared_ptr<Mailbox>>& all) {
   const std::string_view filter = call[i], value = call[i + 1];
   const auto keep = [&all](auto selected) {
@@ -307,12 +309,14 @@ void ClientSetInfo(Call& call) {
   call.reply.Ok();
 }
 
-// Not in Redis: CLIENT ACK [memory|disk|quorum|quorum-durable|<replicas>]
+// CLIENT ACK [memory|disk|quorum|quorum-durable|<replicas>]
+// Sets or shows how durable this client's writes must be before they are acknowledged. Redis has no
+// such command.
 void ClientAck(Call& call) {
   if (call.size() == 2) return call.reply.Bulk(option_text::Format(call.session().client().ack()));
   Ack ack = Ack::kMemory;
   const bool parsed = !option_text::Parse(std::string(call[2]), ack);
-  // A group has up to 7 members.
+  // Accept a count of 1 to 6 replicas, because a group has at most 7 voting members.
   const int64_t replicas = ParseInteger(call[2]).value_or(0);
   if (!parsed || call.size() > 3 ||
       (ack.level() == Ack::kReplicas && (replicas < 1 || replicas > 6))) {
@@ -321,7 +325,8 @@ void ClientAck(Call& call) {
         "of replicas");
   }
   if (!call.Check(call.service().CheckAck(ack))) return;
-  // Write admission would refuse each write.
+  // Refuse a quorum level unless the failover mode is "strict" (a failover needs a majority). In
+  // any other mode, the node would refuse each of the client's writes.
   if (const Node* const node = call.service().node();
       node != nullptr && IsQuorum(ack) && node->status().failover_mode != "strict")
     return call.reply.Error(
@@ -332,7 +337,8 @@ void ClientAck(Call& call) {
   call.reply.Ok();
 }
 
-// Not in Redis: CLIENT FRESHNESS local|linearizable|<age>|<receipt>
+// CLIENT FRESHNESS local|linearizable|<age>|<receipt>
+// Sets how up to date this client's reads must be. Redis has no such command.
 void ClientFreshness(Call& call) {
   std::optional<Freshness>& freshness = call.session().state().freshness;
   if (Is(call[2], "local")) {
@@ -352,7 +358,7 @@ void ClientFreshness(Call& call) {
   call.reply.Ok();
 }
 
-// Not in Redis.
+// CLIENT RECEIPT returns the log position of this client's last write. Redis has no such command.
 void ClientReceipt(Call& call) {
   const Receipt& last = call.session().state().last_write;
   if (last.index == 0) {
@@ -377,7 +383,8 @@ void AddConnectionCommands(CommandTable& table) {
   constexpr uint32_t kOwn = kNoScript | kLoading | kStale;
   table.Add("connection",
             {
-                // EXEC would apply it only after the writes that it is meant for.
+                // CLIENT ACK is refused in MULTI, because EXEC would run it only after the writes
+                // that it was meant to affect.
                 {"client|ack", -2, kOwn | kNoMulti, ClientAck},
                 {"client|freshness", 3, kOwn | kNoMulti, ClientFreshness},
                 {"client|getname", 2, kOwn, ClientGetName},

@@ -37,7 +37,8 @@ void RandomKey(Call& call) {
   }
 }
 
-// ScanOptions take an empty pattern for none. In Redis it matches the empty key.
+// Scans one page of keys that match `pattern`. An empty pattern needs special handling: in
+// ScanOptions it matches every key, but in Redis it matches only the empty key.
 ScanPage ScanMatching(Call& call, uint64_t cursor, std::string_view pattern, size_t count,
                       std::optional<ValueType> type = {}) {
   ScanPage page = call.data().Scan({.cursor = cursor,

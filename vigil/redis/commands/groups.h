@@ -1,4 +1,4 @@
-// The groups of commands, as Redis' documentation has them.
+// Functions that add commands to a CommandTable, grouped as in Redis' documentation.
 #ifndef VIGIL_REDIS_COMMANDS_GROUPS_H_
 #define VIGIL_REDIS_COMMANDS_GROUPS_H_
 
@@ -6,15 +6,15 @@
 
 namespace vigil::redis {
 
-// All of them: the table of a port with a node.
+// Adds every command. This builds the table of a port that serves a node.
 void AddAllCommands(CommandTable& table);
 
-// These need no node.
+// These three groups also work on a port without a node, such as a sentinel's port.
 void AddConnectionCommands(CommandTable& table);     // AUTH, HELLO, CLIENT, ...
 void AddIntrospectionCommands(CommandTable& table);  // COMMAND
 void AddSubscribeCommands(CommandTable& table);      // (P)(UN)SUBSCRIBE, PUBSUB
 
-// SELECT, SCAN, KEYS, DBSIZE, FLUSHDB, SWAPDB, ...; MONITOR and TIME
+// Adds SELECT, SCAN, KEYS, DBSIZE, FLUSHDB, SWAPDB and similar commands, plus MONITOR and TIME.
 void AddDatabaseCommands(CommandTable& table);
 void AddTrackingCommands(CommandTable& table);  // CLIENT TRACKING, ...
 void AddTransactionCommands(CommandTable& table);

@@ -1,4 +1,4 @@
-// COMMAND, which answers from the table.
+// COMMAND and its subcommands, which describe the entries of the CommandTable.
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
@@ -16,10 +16,10 @@
 namespace vigil::redis {
 namespace {
 
-// No row of the table has it: it follows from the KeySpec.
+// This flag is never stored in the command table. It is derived from the command's KeySpec.
 constexpr uint32_t kMovableKeys = 1u << 31;
 
-// In Redis' order.
+// The names of the flags, in the order in which Redis lists them.
 constexpr std::pair<uint32_t, std::string_view> kFlagNames[] = {
     {kWrite, "write"},
     {kReadOnly, "readonly"},
@@ -52,8 +52,9 @@ void StatusSet(const std::vector<std::string>& names, Reply& reply) {
   for (const std::string& name : names) reply.Status(name);
 }
 
-// The table does not say what a command does to each key, so each gets the most that
-// the command may do. Redis answers the same for the commands of old modules.
+// Writes the access flags of a key. The table does not say what a command does to each key, so
+// every key gets the widest access that the command may need. Redis does the same for the commands
+// of old modules.
 void DescribeKeyUse(const RedisCommand& command, Reply& reply) {
   const std::string_view flags = command.has(kPubSub)              ? "not_key"
                                  : command.has(kWrite | kMayWrite) ? "RW access update"
@@ -61,7 +62,7 @@ void DescribeKeyUse(const RedisCommand& command, Reply& reply) {
   StatusSet(*SplitWords(flags), reply);
 }
 
-// One of the two steps of a key specification in Redis' form.
+// One of the two steps of a Redis key specification: "begin_search" or "find_keys".
 struct KeySearchStep {
   std::string_view type = "unknown";
   std::vector<std::pair<std::string_view, int>> numbers = {};
@@ -98,7 +99,8 @@ void DescribeKeySpecs(const RedisCommand& command, Reply& reply) {
   if (keys.search == KeySpec::Search::kCounted) {
     specs.emplace_back(Step::Index(keys.from), Step::Counted(keys.counted_step));
   } else if (keys.search == KeySpec::Search::kStreams) {
-    // The shortest call ends with STREAMS, a key and an id.
+    // Tell clients to search for STREAMS from its earliest possible index: the minimum argument
+    // count, less 3 for STREAMS, one key and one id.
     specs.emplace_back(Step::Keyword("STREAMS", -command.arity - 3), Step::Range(-1, 1, 2));
   } else if (keys.search == KeySpec::Search::kStore) {
     for (const std::string_view word : {"STORE", "STOREDIST"})
@@ -119,7 +121,8 @@ void DescribeKeySpecs(const RedisCommand& command, Reply& reply) {
 void Describe(const RedisCommand& command, Reply& reply) {
   std::vector<std::string> flags;
   for (const auto& [flag, name] : kFlagNames) {
-    // To Redis, libraries are no data.
+    // Omit "readonly" for the FUNCTION subcommands. Redis does the same, because it does not count
+    // function libraries as data.
     if (flag == kReadOnly && command.name.starts_with("function|")) continue;
     if (flag == kMovableKeys ? command.keys.movable() : command.has(flag)) flags.emplace_back(name);
   }
@@ -130,13 +133,13 @@ void Describe(const RedisCommand& command, Reply& reply) {
   const KeyRange& fixed = command.keys.fixed;
   for (const int index : {fixed.first, fixed.last, fixed.step}) reply.Integer(index);
   StatusSet(CategoriesOf(command), reply);
-  reply.Set(0);  // tips
+  reply.Set(0);  // Vigil has no command tips.
   DescribeKeySpecs(command, reply);
   reply.Array(command.subcommands.size());
   for (const RedisCommand* each : command.subcommands) Describe(*each, reply);
 }
 
-// The chapter of Redis' manual. It mostly has the name of the ACL category.
+// Returns the command's group in Redis' manual. Most groups are named like their ACL category.
 std::string_view GroupOf(const RedisCommand& command) {
   if (!command.subcommands.empty()) return GroupOf(*command.subcommands.back());
   const std::string_view category = command.category;
@@ -148,7 +151,8 @@ std::string_view GroupOf(const RedisCommand& command) {
   return category == "transaction" ? "transactions" : category;
 }
 
-// As far as the arity and the keys tell. redis-cli shows "SET key arg [arg ...]".
+// Describes the arguments as far as they can be inferred from the arity and the KeySpec. For SET,
+// redis-cli then shows the hint "SET key arg [arg ...]".
 void DocumentArguments(const RedisCommand& command, Reply& reply) {
   const int first = command.is_subcommand() ? 2 : 1;
   const int required = std::abs(command.arity);
@@ -196,7 +200,8 @@ std::vector<const RedisCommand*> TopLevelCommands(Call& call) {
   return commands;
 }
 
-// All, if the call names none. Null for a name that is unknown.
+// Returns the commands that the call names, with null for each unknown name. Returns all top-level
+// commands if the call names none.
 std::vector<const RedisCommand*> NamedCommands(Call& call) {
   std::vector<const RedisCommand*> commands;
   if (call.size() <= 2) commands = TopLevelCommands(call);

@@ -1,4 +1,4 @@
-// The commands of the group "pubsub". pubsub/channels.h has the way of a message.
+// The commands of Redis' "pubsub" group. pubsub/channels.h explains how a message is delivered.
 #include <algorithm>
 #include <functional>
 #include <optional>
@@ -14,7 +14,8 @@
 namespace vigil::redis {
 namespace {
 
-// How long an unsubscription waits for messages that may never come, as after a failover.
+// The longest time that UNSUBSCRIBE waits for messages that are published but not yet delivered.
+// The wait needs a limit because a failover can lose those messages.
 constexpr absl::Duration kDeliveryWaitMax = absl::Seconds(1);
 
 void ConfirmSubscription(Session& session, const RedisCommand& command, ChannelKind topic,
@@ -43,7 +44,9 @@ void Subscribe(Call& call) {
   }
 }
 
-// A message that PUBLISH has counted for this client comes first.
+// Implements UNSUBSCRIBE and its variants. Where possible, the command first waits until the
+// messages already published have been delivered, because PUBLISH has counted this client as their
+// receiver.
 template <ChannelKind topic>
 void Unsubscribe(Call& call) {
   Session& session = call.session();
@@ -60,7 +63,8 @@ void Unsubscribe(Call& call) {
       ConfirmSubscription(session, command, topic, name, reply);
     }
   };
-  // CLIENT REPLY would silence a deferred reply.
+  // Unsubscribe immediately if no message can be in flight, or if the reply cannot be deferred:
+  // within EXEC, or under CLIENT REPLY OFF or SKIP, which would suppress a deferred confirmation.
   if (subscribed.empty() || !channels.is_behind() || !session.may_wait() ||
       session.state().replies != SessionState::Replies::kOn)
     return leave(call.reply);

@@ -10,7 +10,8 @@ namespace vigil::redis {
 namespace server {
 namespace {
 
-// Scripts copy the files after this command, so it must not seem to have written them.
+// Fails BGREWRITEAOF. Backup scripts copy the append-only files after that command, so the command
+// must not pretend to have written them.
 void RefuseToRewrite(Call& call) {
   call.reply.Error(
       "ERR Vigil writes no append-only file. For a copy of the data, use "

@@ -20,39 +20,45 @@
 
 namespace vigil::redis {
 
-// What the program that owns the process lets these commands do. An application's
-// port has the defaults, and so refuses SHUTDOWN and REPLICAOF.
+// The settings and callbacks through which the server commands act on the hosting program. A port
+// that is embedded in an application uses the defaults, and so refuses SHUTDOWN and REPLICAOF.
 struct ServerHost {
   Config config = {};
   std::string config_file = {};
-  std::string run_id = {};  // empty: a random one
-  // Ends the commands that wait.
+  std::string run_id = {};  // If empty, a random run id is generated.
+  // A stop request on this token cancels the commands that are waiting.
   std::stop_token stopping = {};
-  // Does not wait.
+  // Asks the process to shut down. Does not block.
   std::function<void()> shutdown = {};
-  // nullopt: NO ONE. May wait. kAlreadyExists: it follows that server's master.
+  // Executes REPLICAOF; nullopt stands for NO ONE. May block. Returns kAlreadyExists if this server
+  // already follows the master of the given server.
   std::function<absl::Status(const std::optional<Endpoint>&)> replicaof = {};
-  // Gets the directives and users as a command is about to leave them, so that the process'
-  // other ports refuse whom this one will. It also obeys those that are about the process,
-  // such as loglevel. An error refuses the command.
+  // Called with the new directives and users just before a command changes them, so that the other
+  // ports of the process refuse the same clients as this port. The callback also applies
+  // process-wide directives such as loglevel. If the callback returns an error, the command fails.
   std::function<absl::Status(const Config&)> set_access = {};
-  // Another server says with what it has logged in. Does not wait.
+  // Called when another server reports the credentials with which it has logged in (REPLCONF
+  // MASTERAUTH). Does not block.
   std::function<void(std::string_view user, std::string_view password)> offer_password = {};
-  // A sentinel has found a server that may need such an offer. Does not wait.
+  // Called when a sentinel asks this server to send its replication credentials (masterauth) to the
+  // server at the given address (REPLCONF OFFER). Does not block.
   std::function<void(const Endpoint&)> offer_to = {};
-  // With which a sentinel gets into the group's protocol. Empty: it is not told. Does not wait.
+  // Returns the secret with which a sentinel authenticates in the group's own protocol, or an empty
+  // string to withhold the secret. Does not block.
   std::function<std::string()> witness_secret = [] { return std::string(); };
-  // Rewrites `config_file`; one call at a time. kFailedPrecondition: it is not writable.
+  // Rewrites `config_file`. Calls run one at a time. Returns kFailedPrecondition if the file is not
+  // writable.
   std::function<absl::Status(const Rewriter&)> rewrite = [](const Rewriter&) {
     return absl::FailedPreconditionError("The server is running without a config file");
   };
-  // Writes an RDB file, with the data of a moment before its call of `on_taken`. Waits.
+  // Takes a snapshot of the data, calls `on_taken`, and writes the snapshot to the RDB file `path`.
+  // Blocks until the file is written.
   std::function<absl::Status(const std::string& path, absl::FunctionRef<void()> on_taken)>
       write_rdb = {};
-  // Renames such a file to `dbfilename`, durably.
+  // Durably renames a file from `write_rdb` to the name in the directive `dbfilename`.
   std::function<absl::Status(const std::string& path)> replace_dump = {};
-  // Of a sentinel: the lines of that section of INFO. It has no node, and gets only
-  // ACL, INFO and SHUTDOWN.
+  // Set only for a sentinel. Returns the fields of INFO's Sentinel section. A sentinel has no node,
+  // so its only server commands are ACL, INFO and SHUTDOWN.
   std::function<std::vector<InfoField>()> sentinel_info = {};
 };
 
@@ -60,22 +66,23 @@ class Service;
 
 enum class ExitSave { kUnwanted, kDue, kDone };
 
-// When the RDB file is to be saved. For one thread.
+// Decides when the RDB file must be saved. Only one thread may use a SaveSchedule.
 struct SaveSchedule {
-  // Begins a background save if the directive `save` asks for one. Does not wait. Call it
-  // regularly, with the service of the table.
+  // Starts a background save if one is due according to the directive `save`. Does not block. Call
+  // `tick` regularly, with the service that owns the command table.
   std::function<void(Service&)> tick;
-  // Call it when that service is gone. `on_signal`: the value of shutdown-on-sigterm, or its like.
+  // Decides whether to save before the process exits. Call `at_exit` after the service has been
+  // destroyed. `on_signal` is the value of shutdown-on-sigterm or shutdown-on-sigint.
   std::function<ExitSave(const NodeStatus&, const std::string& on_signal)> at_exit;
 };
 
 SaveSchedule AddServerCommands(CommandTable& table, ServerHost host = {});
 
 std::string TemporaryDumpName();
-// Save points hold only then.
+// Returns true if the working directory is writable. If it is not, the directive `save` is ignored.
 bool IsDirWritable();
 
-// 40 hexadecimal digits.
+// Returns a random run id of 40 hexadecimal digits.
 std::string NewRunId();
 
 }  // namespace vigil::redis

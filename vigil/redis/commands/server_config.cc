@@ -1,5 +1,6 @@
-// CONFIG GET, SET and REWRITE. The options of the node and of the port are the truth, since
-// others change them, too; State::config holds only the remaining directives.
+// CONFIG GET, SET and REWRITE. The options of the node and of the port are the source of truth,
+// because they can also change without CONFIG SET. State::config is authoritative only for the
+// remaining directives.
 #include <algorithm>
 #include <functional>
 #include <set>
@@ -14,12 +15,13 @@
 namespace vigil::redis::server {
 namespace {
 
-// Redis has no value to show for these.
+// Returns true for the directives that CONFIG treats as unknown. Redis shows no value for them.
 bool IsHidden(const Directive& directive) {
   return directive.name == "loadmodule" || directive.name == "group-secret";
 }
 
-// What is about the process can change only where the host obeys it: not in an application.
+// Returns true if CONFIG SET cannot change `directive`. A process-wide directive can change only if
+// the host applies it (ServerHost::set_access), which an embedding application does not do.
 bool IsFixed(const Directive& directive, const ServerHost& host) {
   const std::string_view name = directive.name;
   return directive.effect == Directive::kAtStart ||
@@ -27,7 +29,8 @@ bool IsFixed(const Directive& directive, const ServerHost& host) {
                                name.starts_with("replica-announce-")));
 }
 
-// Clients take proto-max-bulk-len for the longest string that they may store.
+// Returns the value that CONFIG GET shows. proto-max-bulk-len is capped at the node's value size
+// limit, because clients take it to be the longest string that they may store.
 std::string ShownValue(const Config& config, const Directive& directive, const Service& service) {
   const auto stored_max = static_cast<int64_t>(service.limits().max_value_bytes);
   if (directive.name == "proto-max-bulk-len" && service.node() != nullptr)
@@ -40,7 +43,8 @@ std::string SetError(const std::string& name, const absl::Status& why) {
                       why.message());
 }
 
-// All or nothing. Returns the error; empty: none.
+// Sets either all of the name-value `pairs` or none of them. Returns the error reply, or an empty
+// string on success.
 std::string SetAll(State& state, Service& service, const std::vector<std::string>& pairs) {
   const MutexLock lock(state.config_mutex);
   Config config = PresentConfig(state, service);
@@ -51,7 +55,8 @@ std::string SetAll(State& state, Service& service, const std::vector<std::string
       return absl::StrCat("ERR Unknown option or number of arguments for CONFIG SET - '", pairs[i],
                           "'");
     }
-    // Operators send all their settings again and again.
+    // Management tools resend all their settings repeatedly. So setting an immutable directive to
+    // its current value succeeds.
     const std::string& present = config.Text(directive->name);
     const bool fixed = IsFixed(*directive, state.host);
     if (fixed && directive->Parse({pairs[i + 1]}, present) == absl::StatusOr<std::string>(present))
@@ -66,7 +71,8 @@ std::string SetAll(State& state, Service& service, const std::vector<std::string
   const bool new_password = seen.contains(FindDirective("requirepass"));
   if (new_password)
     config.users = acl::WithDefaultPassword(config.users, config.Text("requirepass"));
-  // The port's options are only checked first: a lower maxmemory cannot be undone.
+  // Validate the port's options before changing the node's options, because the evictions caused by
+  // a lower maxmemory cannot be undone.
   RedisServerOptions port = *service.options();
   config.ApplyChanges(port);
   absl::Status applied = port.Validate();
@@ -78,12 +84,13 @@ std::string SetAll(State& state, Service& service, const std::vector<std::string
   const auto& set_access = state.host.set_access;
   if (new_tls) applied = service.load_tls(port.tls);
   if (applied.ok() && set_access) applied = set_access(config);
-  absl::Status saved;  // by the group; the options are in force either way
+  // Holds the timeout error if the new options took effect, but were not stored in time.
+  absl::Status saved;
   if (applied.ok()) {
     applied = service.node()->admin().SetOptions(config.NodeChanges());
     if (absl::IsDeadlineExceeded(applied)) std::swap(applied, saved);
   }
-  if (!applied.ok()) {  // back to what has worked
+  if (!applied.ok()) {  // Roll back to the previous TLS files and access settings.
     if (new_tls) service.load_tls(service.options()->tls).IgnoreError();
     if (set_access) set_access(PresentConfig(state, service)).IgnoreError();
   }
@@ -117,7 +124,9 @@ void ConfigGet(State& state, Call& call) {
   call.session().Offload(call.reply, [&state, &service = call.service(), patterns]() -> WriteReply {
     const MutexLock lock(state.config_mutex);
     Config config = PresentConfig(state, service);
-    // Only here: a rewrite of the file must keep the limits that this server asks for.
+    // Show the limits that are in force in the group, which may differ from this server's
+    // configuration. PresentConfig() does not do this, because CONFIG REWRITE must write the
+    // configured limits.
     if (Node* const node = service.node()) config.Adopt(OptionsInForce(*node), *service.options());
     std::map<std::string_view, std::string> found;
     for (const std::string& pattern : patterns) {
@@ -137,7 +146,7 @@ void ConfigGet(State& state, Call& call) {
   });
 }
 
-// On another thread, because a new policy of eviction visits every key.
+// Runs on a worker thread, because changing the eviction policy visits every key.
 void ConfigSet(State& state, Call& call) {
   if (call.size() % 2 != 0) return call.reply.Error(kSyntaxError);
   const std::vector<std::string> pairs(call.arguments.begin() + 2, call.arguments.end());
@@ -156,7 +165,8 @@ void ConfigRewrite(State& state, Call& call) {
   call.session().Offload(call.reply, [&state, &service = call.service()] {
     const MutexLock lock(state.config_mutex);
     Config config = PresentConfig(state, service);
-    // Only `save ""` lets such a server start.
+    // If the server has no data directory and cannot write to its working directory, leave the
+    // file's `save` line unchanged. Such a server can only restart with `save ""`.
     if (!service.limits().has_disk && !IsDirWritable()) config.set_by_command.erase("save");
     return std::bind_front(ReplyWith, state.host.rewrite(std::bind_front(RewriteConfig, config)));
   });

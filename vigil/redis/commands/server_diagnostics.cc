@@ -16,7 +16,8 @@ namespace {
 // The only event of the latency monitor. Its samples come from the slow log.
 constexpr char kCommandEvent[] = "command";
 
-// The longest time in each second, in milliseconds.
+// Returns a map from each second (Unix time) to the duration of its slowest command in
+// milliseconds. Commands below latency-monitor-threshold are left out.
 std::map<int64_t, int64_t> LatencySamples(State& state, Service& service) {
   std::map<int64_t, int64_t> samples;
   const int64_t threshold = state.latency_threshold_ms;
@@ -31,7 +32,7 @@ std::map<int64_t, int64_t> LatencySamples(State& state, Service& service) {
   return samples;
 }
 
-// Cumulative, and without the empty buckets.
+// Writes one command's latency histogram. The counts are cumulative, and empty buckets are omitted.
 void ReplyHistogram(Reply& reply, const CommandCounts& counts) {
   reply.Map(2);
   reply.Field("calls", counts.calls);
@@ -122,7 +123,7 @@ void DebugDigest(Call& call) {
     return call.reply.Error("ERR Vigil has only DEBUG DIGEST");
   const absl::StatusOr<uint64_t> digest = Hooks(*call.service().node()).Digest();
   if (!digest.ok()) return call.reply.Error(absl::StrCat("LOADING ", digest.status().message()));
-  call.reply.Status(Sprintf("%040x", *digest));  // as long as Redis' SHA-1
+  call.reply.Status(Sprintf("%040x", *digest));  // Padded to the length of Redis' SHA-1 digest.
 }
 
 void MemoryStats(State& state, Call& call) {

@@ -1,5 +1,5 @@
-// INFO: Redis' fields for the port and the process, followed in each section by
-// those of vigil::InfoFields that it does not have yet.
+// The INFO command. Each section starts with Redis' fields for the port and the process. The node's
+// fields from vigil::InfoFields follow, unless the section already has a field of the same name.
 #include <sys/resource.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -25,8 +25,9 @@ class Fields {
   void Add(const std::string& name, const Parts&... parts) {
     if (names_.insert(name).second) absl::StrAppend(&text_, name, ":", parts..., "\r\n");
   }
-  // Not the node's lines "slave0:ip=...", which have the nodes' own ports. Nor
-  // "role_reason": the probes of charts expect one line from `INFO | grep role`.
+  // Adds the fields in `more`, with two exceptions. The lines "slave0:ip=..." are skipped because
+  // they show the nodes' internal ports. "role_reason" is skipped because the health probes of Helm
+  // charts expect a single line from `INFO | grep role`.
   void AddAll(const std::vector<InfoField>& more) {
     for (const auto& [name, value] : more) {
       if (!value.starts_with("ip=") && name != "role_reason") Add(name, value);
@@ -42,8 +43,8 @@ class Fields {
 struct Facts {
   State& state;
   Service& service;
-  NodeStatus status;       // a sentinel's is empty
-  const ShownNode* shown;  // in a script
+  NodeStatus status;       // Empty on a sentinel.
+  const ShownNode* shown;  // The status snapshot for INFO in a script. Otherwise null.
 };
 
 void ServerSection(Facts& facts, Fields& fields) {
@@ -106,7 +107,8 @@ void MemorySection(Facts& facts, Fields& fields) {
 }
 
 void PersistenceSection(Facts& facts, Fields& fields) {
-  // In any other sync the node serves the data that it has.
+  // `loading` means that the node cannot serve data. During any other sync the node serves the data
+  // that it has, which Redis calls `async_loading`.
   fields.Add("loading", facts.status.loading ? 1 : 0);
   fields.Add("async_loading", facts.status.syncing ? 1 : 0);
   const auto& saves = facts.state.saves;
@@ -121,7 +123,7 @@ void PersistenceSection(Facts& facts, Fields& fields) {
   fields.Add("aof_rewrite_scheduled", 0);
 }
 
-// Since the last INFO that was at least a tenth of a second ago.
+// Returns the command rate since the previous sample. INFO takes a new sample at most every 100 ms.
 uint64_t CommandsPerSecond(State& state, uint64_t commands) {
   const absl::Time now = SteadyNow();
   const MutexLock lock(state.mutex);
@@ -163,7 +165,9 @@ void StatsSection(Facts& facts, Fields& fields) {
   fields.Add("pubsubshard_channels", service.channels().Names(kShardChannel).size());
 }
 
-// What Redis' Sentinels read. They must not promote a copy that lacks data.
+// Adds the fields that Redis Sentinels read from a server that follows a Redis master. While its
+// copy of the data is incomplete or has stopped, the server reports priority 0, so that the
+// Sentinels do not promote it.
 void AddFollowing(const RedisFollowerStatus& following, int priority, Fields& fields) {
   const Endpoint at = Endpoint::Parse(following.source).value_or(Endpoint{});
   fields.Add("role", "slave");
@@ -180,7 +184,8 @@ void AddFollowing(const RedisFollowerStatus& following, int priority, Fields& fi
   fields.Add("redis_source_error", following.error.message());
 }
 
-// A newcomer that the autopilot will make one of several voters.
+// Returns true if this node is joining a group that has several voters and room for another.
+// Automatic membership management (the autopilot) will make such a node a voter.
 bool WaitsForItsFirstVote(const NodeStatus& status) {
   constexpr int kVotersMax = 7;
   const auto voters = std::ranges::count_if(status.members, Votes, &MemberStatus::kind);
@@ -201,8 +206,9 @@ void ReplicationSection(Facts& facts, Fields& fields) {
     fields.Add("master_host", at.host.empty() ? "?" : at.host);
     fields.Add("master_port", at.port);
     const Options options = facts.service.node()->admin().GetOptions();
-    // In Redis the link is down until the first sync has ended. Rolling updates go on when it is
-    // up, so here the replica must also have caught up, and count for a failover.
+    // Report the link as up only once the replica has caught up and, if it is to become a voter,
+    // has its vote. A rolling update restarts the next server as soon as it sees "up", and the
+    // group must then be able to fail over.
     const bool up = status.linked && (status.formed || status.chained) &&
                     facts.service.node()->WaitUntilReady(absl::ZeroDuration()).ok() &&
                     !WaitsForItsVote(status.members, status.server.node_id, status.kind) &&
@@ -254,7 +260,8 @@ void CommandsSection(Facts& facts, Fields& fields) {
   }
 }
 
-// In microseconds. Within a bucket, the calls count as evenly spread.
+// Returns the latency in microseconds below which the fraction `share` of the calls lies. The calls
+// within a bucket are assumed to be evenly spread.
 double PercentileOf(const CommandCounts& counts, double share) {
   double rank = share * static_cast<double>(counts.calls);
   double low = 0;
@@ -298,7 +305,7 @@ void SentinelSection(Facts& facts, Fields& fields) {
 enum SectionFlag {
   kOfServer = 1,
   kOfSentinel = 2,
-  kWithNode = 4,  // InfoFields has more of it
+  kWithNode = 4,  // vigil::InfoFields supplies further fields for the section.
   kOnlyInAll = 8,
   kOnlyByName = 16,
 };

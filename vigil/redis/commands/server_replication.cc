@@ -18,8 +18,8 @@ bool IsMaster(const Call& call) {
          call.service().refusal() != Reason::kNotMaster && !call.service().Following();
 }
 
-// As in Redis, read replicas count. No Ack waits for them, so only the status
-// knows what they hold.
+// Returns the number of replicas that have `write`. Non-voting read replicas count too.
+// Node::CountReplicas() omits them, so it is used only for a write from an earlier epoch.
 int64_t CountHolders(const Node& node, const Receipt& write) {
   const NodeStatus status = node.status();
   if (write.index != 0 && write.epoch != status.role.epoch) return node.CountReplicas(write);
@@ -28,8 +28,9 @@ int64_t CountHolders(const Node& node, const Receipt& write) {
   });
 }
 
-// What WAIT is about: the whole log, because a pool may have sent the write over another
-// connection. But nobody holds this client's own write if a failover has lost it.
+// Returns the write that WAIT waits for. This is normally the end of the log, because a connection
+// pool may have sent the client's write over another connection. But if a failover has lost the
+// client's `own` write, returns that write, so that WAIT counts no replica.
 Receipt AwaitedWrite(Node& node, const Receipt& own) {
   const auto end = node.Read(Freshness::Local(), [] {});
   if (!end.ok() || (own.index != 0 && own.epoch != end->epoch &&
@@ -38,11 +39,12 @@ Receipt AwaitedWrite(Node& node, const Receipt& own) {
   return {*end, Ack::kMemory};
 }
 
-// Who has synced a write to its disk: the answer of WAITAOF.
+// Counts the nodes that have synced a write to disk, and writes the counts as the reply of WAITAOF.
 struct SyncedCopies {
   SyncedCopies(Node& node, const Receipt& write) {
     const NodeStatus status = node.status();
-    // After a failover, its index may be that of another write.
+    // Count no copies if a failover has lost the write, because its index may now belong to another
+    // write.
     if (write.index != 0 && write.epoch != status.role.epoch &&
         !node.Wait(write, Ack::kMemory, absl::ZeroDuration()).ok())
       return;
@@ -62,15 +64,17 @@ struct SyncedCopies {
   int64_t replicas = 0;
 };
 
-// One WAIT or WAITAOF, as long as its session waits. An Ack tells at once what the members have
-// done. Read replicas are counted by a timer.
+// The state of one WAIT or WAITAOF. The object lives as long as its session waits. It watches for
+// completion in two ways. It asks the node to report when the write reaches a durability level (an
+// Ack), which is prompt but ignores non-voting read replicas. It also polls on a timer.
 class ReplicaWait {
  public:
   struct Goal {
     Receipt write;
     Ack ack = Ack::kMemory;
-    WriteReply on_ack;                 // empty: the Ack is not enough
-    std::function<WriteReply()> poll;  // returns an empty one until it is reached
+    WriteReply on_ack;  // The reply once `ack` is reached. Empty if reaching `ack` is not enough.
+    // Returns the reply once the goal is reached, and an empty function until then.
+    std::function<WriteReply()> poll;
     WriteReply on_timeout;
   };
   static void Start(Session& session, Goal goal, absl::Duration timeout) {
@@ -143,9 +147,11 @@ std::optional<FailoverRequest> ParseFailover(Call& call) {
 
 Endpoint State::AddressOf(const NodeStatus& status, const std::string& name,
                           const std::string& address) const {
-  // No master yet. Probes tell by this address that a replica has not been placed.
+  // The server has no master yet, so show the configured `replicaof` address. Health probes
+  // recognize by this address that a replica has not joined a group yet.
   if (name.empty() && status.last_index == 0) return host.config.replicaof().value_or(Endpoint{});
-  // As in Redis, the master of a chained server is the replica that it follows (ShownStatus).
+  // As in Redis, a server that follows another replica reports that replica as its master (see
+  // Service::ShownStatus).
   if (status.chained && host.replicaof && name == status.role.master)
     return RedisAddressOf({name, address});
   const auto it = std::ranges::find(status.members, name, &MemberStatus::name);
@@ -209,7 +215,8 @@ void ReplicaOf(State& state, Call& call) {
   });
 }
 
-// Unlike Redis', it answers when the handover has ended, so there is none to abort.
+// Unlike in Redis, FAILOVER replies only when the handover has ended. So FAILOVER ABORT never finds
+// a failover in progress.
 void Failover(State& state, Call& call) {
   if (call.size() == 2 && Is(call[1], "abort"))
     return call.reply.Error("ERR No failover in progress.");
@@ -231,7 +238,7 @@ void Failover(State& state, Call& call) {
   }
   if (request->target && name.empty())
     return call.reply.Error("ERR FAILOVER target HOST and PORT is not a replica.");
-  // The port waits for it when it closes.
+  // The timeout is capped because closing the port waits for this command.
   constexpr int64_t kTimeoutMsMax = 10'000;
   const absl::Duration timeout = absl::Milliseconds(
       request->timeout_ms ? std::min(request->timeout_ms, kTimeoutMsMax) : kTimeoutMsMax);
@@ -241,7 +248,7 @@ void Failover(State& state, Call& call) {
 }
 
 void Wait(Call& call) {
-  // Not IsMaster, which locks the store.
+  // Test the role directly, because IsMaster() would lock the store.
   if (call.service().node()->role().role != NodeRole::kMaster) {
     return call.reply.Error(
         "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if "
@@ -269,8 +276,9 @@ void Wait(Call& call) {
   ReplicaWait::Start(session, {write, Ack::Replicas(replicas), on_ack, poll, count}, *timeout);
 }
 
-// Unlike Redis', it asks the disks to sync, whatever appendfsync is. Only a quorum's Ack asks those
-// of replicas. Where that is refused, they sync by their own appendfsync.
+// Unlike in Redis, WAITAOF triggers an fsync regardless of appendfsync. To make the replicas sync,
+// it waits for the durability level Ack::kQuorumDurable. If the group does not support that level,
+// each replica syncs according to its own appendfsync.
 void WaitAof(Call& call) {
   const auto local = call.Integer(1);
   if (!local) return;
@@ -309,12 +317,16 @@ void WaitAof(Call& call) {
                      *timeout);
 }
 
-// REPLCONF SENTINEL id host port: how sentinels find each other. The answer has a
-// line "id host port milliseconds-ago" for each that has called lately. Redis'
-// channel __sentinel__:hello would put every greeting into the log.
+// Implements the subcommands of REPLCONF that Vigil's servers and sentinels use.
+//
+// Sentinels discover each other with REPLCONF SENTINEL id host port. The reply has one line "id
+// host port milliseconds-ago" for each other sentinel that has called recently. Redis uses the
+// channel __sentinel__:hello instead, but in Vigil every such message would go into the log.
 void ReplConf(State& state, Call& call) {
   if (call.size() > 1 && Is(call[1], "info")) return Info(state, call);
-  // WITNESS and OFFER have powers of REPLICAOF, which whoever renames that means to withhold.
+  // Disable REPLCONF WITNESS and OFFER if the operator has renamed REPLICAOF or SLAVEOF, because
+  // they are just as dangerous. WITNESS reveals the secret with which a sentinel can start a
+  // failover, and OFFER sends masterauth to another host.
   const CommandTable& table = call.service().commands();
   const bool obeys = table.Find("slaveof") && table.Find("replicaof");
   if (call.size() == 2 && Is(call[1], "witness"))
@@ -329,7 +341,7 @@ void ReplConf(State& state, Call& call) {
     state.host.offer_to(*server);
     return call.reply.Ok();
   }
-  // What redis-cli --rdb sends before SYNC.
+  // Accept CAPA and RDB-ONLY, which redis-cli --rdb sends before SYNC.
   if (call.size() == 3 && (Is(call[1], "capa") || Is(call[1], "rdb-only"))) {
     if (Is(call[1], "rdb-only")) call.session().state().rdb_only = call[2] == "1";
     return call.reply.Ok();
@@ -356,7 +368,7 @@ void ReplConf(State& state, Call& call) {
   call.reply.Bulk(lines);
 }
 
-// Sentinels call once a second.
+// Returns true if a sentinel has sent REPLCONF SENTINEL recently. Sentinels send it once a second.
 bool HasSentinel(State& state) {
   const MutexLock lock(state.mutex);
   return std::ranges::any_of(state.sentinels, [](const auto& each) {

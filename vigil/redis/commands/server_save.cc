@@ -23,7 +23,8 @@ bool IsDirWritable() { return access(".", W_OK) == 0; }
 namespace server {
 namespace {
 
-// Writes a temporary file, and calls `use` with its name or its error. One at a time.
+// Writes a temporary RDB file, and calls `use` with the file's name or with the write error.
+// Returns kAlreadyExists if another save is in progress.
 absl::Status WithSnapshot(State& state, absl::FunctionRef<void()> on_taken,
                           absl::FunctionRef<absl::Status(const absl::StatusOr<std::string>&)> use) {
   if (!state.host.write_rdb)
@@ -45,7 +46,8 @@ absl::Status SaveDump(State& state, Service& service, absl::FunctionRef<void()> 
   const uint64_t index = node.status().last_index;
   return WithSnapshot(state, on_taken, [&](const absl::StatusOr<std::string>& file) {
     absl::Status saved = file.status();
-    // A restart prefers the node's disk to the file, so that must have the same writes.
+    // Sync the node's log before installing the RDB file. A restart loads the log in preference to
+    // the file, so the log must contain every write that the file contains.
     if (saved.ok() && service.limits().has_disk)
       saved = node.admin().SyncLog({.cancel = state.host.stopping});
     if (saved.ok()) saved = state.host.replace_dump(*file);
@@ -64,11 +66,12 @@ absl::Status SaveDump(State& state, Service& service, absl::FunctionRef<void()> 
   });
 }
 
-// The number of changes that make a save due by now. nullopt: no number does.
+// Returns the smallest number of changes for which the directive `save` requires a save at `now`.
+// Returns nullopt if no save point's interval has elapsed yet.
 std::optional<uint64_t> ChangesForSave(State& state, absl::Time now) {
   const absl::Duration age = now - state.started - absl::Milliseconds(state.saves.uptime_ms.load());
   const MutexLock lock(state.mutex);
-  const auto words = SplitAtSpaces(state.save_points);  // seconds changes ...
+  const auto words = SplitAtSpaces(state.save_points);  // Pairs of <seconds> <changes>.
   std::optional<uint64_t> fewest;
   for (size_t i = 1; i < words.size(); i += 2) {
     if (age >= absl::Seconds(*ParseInteger(words[i - 1])))
@@ -77,7 +80,8 @@ std::optional<uint64_t> ChangesForSave(State& state, absl::Time now) {
   return fewest;
 }
 
-// Such a server must not replace the file that Redis has left.
+// Returns true if the server has not received its data yet. Such a server must not overwrite an RDB
+// file that a previous Redis has left.
 bool AwaitsData(const NodeStatus& status) {
   return status.loading || (status.keys == 0 && status.role.master.empty());
 }
@@ -102,7 +106,8 @@ struct ShutdownFlags {
   bool save = false, no_save = false, force = false, now = false, unknown = false;
 };
 
-// Writes wait meanwhile, so that the file is complete when the caller's connection closes.
+// Saves the RDB file with writes paused, so that the file is complete when the connection that sent
+// SHUTDOWN closes.
 absl::Status SaveBeforeShutdown(State& state, Service& service) {
   if (AwaitsData(service.ShownStatus()))
     return absl::UnavailableError("this server has no data yet");
@@ -111,14 +116,15 @@ absl::Status SaveBeforeShutdown(State& state, Service& service) {
   const absl::Time end = absl::FromUnixSeconds(absl::ToUnixSeconds(now)) + absl::Hours(24);
   if (clients.PausedUntil(/*writes=*/true) <= now) clients.Pause(now, end, /*all=*/false);
   absl::Status saved;
+  // Save, retrying for as long as another save is in progress.
   while (absl::IsAlreadyExists(saved = SaveDump(state, service, [] {})))
-    absl::SleepFor(absl::Milliseconds(10));  // until the other save has ended
-  // The pause of an operator stays.
+    absl::SleepFor(absl::Milliseconds(10));
+  // After a failure, lift the pause that this function began, but not an operator's CLIENT PAUSE.
   if (!saved.ok() && clients.PausedUntil(/*writes=*/true) == end) clients.Unpause();
   return saved;
 }
 
-// As fast as the client reads. Then the connection ends.
+// Sends `file` at the pace at which the client reads, and then closes the connection.
 void SendFile(Session& session, std::shared_ptr<std::FILE> file) {
   session.CheckWhileDeferred([&session, file, resume = session.Defer()] {
     constexpr size_t kPartBytes = 256 << 10;
@@ -139,11 +145,12 @@ void Save(State& state, Call& call) {
   });
 }
 
-// It answers when the snapshot is taken, so the client's next write is not in the file.
+// BGSAVE replies only once the snapshot is taken, so the client's next write is not in the file.
 void BackgroundSave(State& state, Call& call) {
   if (call.size() > 2 || (call.size() == 2 && !Is(call[1], "schedule")))
     return call.reply.Error(kSyntaxError);
-  std::function<void(WriteReply)> answer = [](const WriteReply&) {};  // only the first counts
+  // Only the first call of `answer` produces a reply.
+  std::function<void(WriteReply)> answer = [](const WriteReply&) {};
   if (call.session().may_wait()) {
     answer = call.session().Defer();
   } else if (state.host.write_rdb && !state.saves.running) {
@@ -169,10 +176,12 @@ void SaveIfDue(State& state, Service& service) {
   const std::optional<uint64_t> changes = ChangesForSave(state, now);
   if (!changes || !IsDirWritable()) return;
   const NodeStatus status = service.ShownStatus();
-  // If the log was rewound, the difference wraps around, and the file is outdated indeed.
+  // Save only if enough log entries were added since the last save. If the log was rewound, the
+  // subtraction wraps around and triggers a save. That is correct, because the file is then
+  // outdated.
   if (AwaitsData(status) || status.last_index - saves.index < *changes) return;
   const auto save = [&state, &service] {
-    SaveDump(state, service, [] {}).IgnoreError();  // it is logged
+    SaveDump(state, service, [] {}).IgnoreError();  // SaveDump logs a failed save.
   };
   if (!service.workers().TryPost(save).ok()) saves.failed = true;
 }
@@ -189,7 +198,7 @@ void Shutdown(State& state, Call& call) {
   const bool saves = state.host.write_rdb && !flags.no_save &&
                      (flags.save || (HasSavePoints(state) && IsDirWritable() &&
                                      !AwaitsData(service.ShownStatus())));
-  // As in Redis, the answer to a success is the closed connection.
+  // As in Redis, a successful SHUTDOWN sends no reply. The connection just closes.
   const auto end = [&state, flags, saves,
                     answer = call.session().Defer()](const absl::Status& saved) {
     if (!saved.ok() && !flags.force)
@@ -214,7 +223,8 @@ ExitSave DecideExitSave(State& state, const NodeStatus& status, const std::strin
   const MutexLock lock(state.mutex);
   if (AwaitsData(status) || !state.shutdown_has_saved.value_or(signal_saves))
     return ExitSave::kUnwanted;
-  // The pause of SHUTDOWN holds back neither replication, nor the writes that were under way.
+  // Skip the final save only if SHUTDOWN has saved and the log has not advanced since. SHUTDOWN
+  // pauses client writes, but stops neither replication nor writes that were already in flight.
   return state.shutdown_has_saved && status.last_index == state.saves.index ? ExitSave::kDone
                                                                             : ExitSave::kDue;
 }
@@ -231,7 +241,8 @@ void LastSave(State& state, Call& call) { call.reply.Integer(state.saves.unix_ti
 
 void Sync(State& state, Call& call) {
   Session& session = call.session();
-  // A replica of Redis would take the file, and believe that the later writes follow.
+  // Serve only redis-cli --rdb. A Redis replica would load the file and wrongly expect the later
+  // writes to follow.
   if (!session.state().rdb_only)
     return call.reply.Error("ERR Redis' own replication is not supported");
   session.Offload(call.reply, [&state, &session]() -> WriteReply {

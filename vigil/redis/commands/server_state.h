@@ -1,4 +1,4 @@
-// What the commands of the server group share, and the functions that run them.
+// The state that the server commands (server.h) share, and the functions that implement them.
 #ifndef VIGIL_REDIS_COMMANDS_SERVER_STATE_H_
 #define VIGIL_REDIS_COMMANDS_SERVER_STATE_H_
 
@@ -21,16 +21,17 @@
 
 namespace vigil::redis::server {
 
-// In seconds since 1970; 0: there is no RDB file.
+// Returns the modification time of the RDB file in seconds since 1970, or 0 if there is no file.
 int64_t DumpWrittenAt(const ServerHost& host);
 
-// Thread-safety: thread-safe. Lifetime: that of the table, and so of its service.
+// Thread-safety: thread-safe.
+// Lifetime: the state lives as long as the command table, and so as long as the table's service.
 struct State {
   explicit State(ServerHost given) : host(std::move(given)), config(host.config) {
     saves.unix_time = DumpWrittenAt(host);
   }
 
-  // Where clients reach a node of the group, which has this name and own address.
+  // Returns the Redis address of the node that has the given name and internal address.
   Endpoint AddressOf(const NodeStatus& status, const std::string& name,
                      const std::string& address) const;
 
@@ -39,45 +40,47 @@ struct State {
 
   std::atomic<int64_t> latency_threshold_ms = host.config.Number("latency-monitor-threshold");
 
-  // Of RDB files.
+  // The progress and history of saving RDB files.
   struct {
     std::atomic<bool> running = false;
     std::atomic<bool> failed = false;
     std::atomic<uint64_t> count = 0;
-    // Of the last that succeeded. Without a file 0, which a monitor of backups must see.
+    // The time and the log index of the last successful save. The time is 0 if there is no file, so
+    // that backup monitoring notices the missing file.
     std::atomic<int64_t> unix_time = 0;
     std::atomic<uint64_t> index = 0;
-    std::atomic<int64_t> uptime_ms = 0;              // at the last one
-    absl::Time next_attempt = absl::InfinitePast();  // for SaveIfDue alone
+    std::atomic<int64_t> uptime_ms = 0;              // The uptime at the last successful save.
+    absl::Time next_attempt = absl::InfinitePast();  // Used only by SaveIfDue().
   } saves;
 
-  Mutex config_mutex;  // held for a whole CONFIG SET, or change of users
+  Mutex config_mutex;  // Held for the whole of a CONFIG SET or a change of the ACL users.
   Config config ABSL_GUARDED_BY(config_mutex);
 
   Mutex mutex;
-  // A copy, for a thread that must not wait for a CONFIG SET.
+  // A copy of the directive `save`, for threads that must not wait for `config_mutex`.
   std::string save_points ABSL_GUARDED_BY(mutex) = host.config.Text("save");
-  std::optional<bool> shutdown_has_saved ABSL_GUARDED_BY(mutex);  // nullopt: no SHUTDOWN
+  // True if SHUTDOWN has saved the RDB file. nullopt if no SHUTDOWN was executed.
+  std::optional<bool> shutdown_has_saved ABSL_GUARDED_BY(mutex);
   absl::Time latency_reset ABSL_GUARDED_BY(mutex) = absl::Now();
-  // As of the last INFO.
+  // The values that the last INFO command sampled.
   struct {
     absl::Time at = absl::InfinitePast();
     uint64_t commands = 0;
     uint64_t per_second = 0;
     uint64_t memory_peak = 0;
   } sample ABSL_GUARDED_BY(mutex);
-  // The sentinels that have called lately, by id.
+  // The address and last call time of each sentinel that has called recently, by sentinel id.
   std::map<std::string, std::pair<Endpoint, absl::Time>> sentinels ABSL_GUARDED_BY(mutex);
 };
 
-// "ERR " and the message, or OK.
+// Replies with OK, or with "ERR " followed by the message of `status`.
 void ReplyWith(const absl::Status& status, Reply& reply);
 
 void Info(State& state, Call& call);
 
 void AddAclCommands(CommandTable& table, std::shared_ptr<State> state);
 
-// With the present options and users.
+// Returns `state.config`, updated with the options and users that are currently in use.
 Config PresentConfig(const State& state, Service& service)
     ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.config_mutex);
 void ConfigGet(State& state, Call& call);

@@ -1,4 +1,4 @@
-// The command ACL.
+// The ACL command and its subcommands.
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -15,8 +15,9 @@
 namespace vigil::redis::server {
 namespace {
 
-// All or nothing; `change` returns what writes the reply. On another thread, because it may
-// read a file, and takes turns with CONFIG SET.
+// A UserChange edits a copy of the users, and returns a function that writes the reply.
+// ChangeUsers() applies the change completely or not at all. The change runs on a worker thread,
+// because it may read a file or have to wait for a CONFIG SET.
 using UserChange = std::function<absl::StatusOr<WriteReply>(acl::UserMap&, const acl::Dialect&)>;
 void ChangeUsers(State& state, Call& call, UserChange change) {
   call.session().Offload(call.reply, [&state, &service = call.service(), change]() -> WriteReply {
@@ -64,7 +65,7 @@ void AclDelUser(State& state, Call& call) {
   });
 }
 
-// False: it has replied with the error.
+// Returns true if an ACL file is configured. Otherwise replies with an error.
 bool HasAclFile(Call& call) {
   if (!call.session().options().acl_file.empty()) return true;
   return Reject(call, "ERR This Redis instance is not configured to use an ACL file.");

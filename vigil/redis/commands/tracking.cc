@@ -13,7 +13,8 @@
 namespace vigil::redis {
 namespace {
 
-// The prefixes stay in their order. False: it has replied with an error.
+// Parses the options of CLIENT TRACKING into `mode` and `prefixes`, keeping the prefixes in the
+// given order. On failure, replies with an error and returns false.
 bool ParseTrackingMode(Call& call, TrackingMode& mode, std::vector<std::string>& prefixes) {
   for (size_t i = 3; i < call.size(); ++i) {
     if (Is(call[i], "redirect") && i + 1 < call.size()) {
@@ -41,7 +42,8 @@ bool ParseTrackingMode(Call& call, TrackingMode& mode, std::vector<std::string>&
   return true;
 }
 
-// Redis' error if `mode` cannot follow `former`; else empty.
+// Returns Redis' error if `mode` contradicts itself or the client's `former` mode. Otherwise
+// returns an empty string.
 std::string TrackingConflict(const TrackingMode& mode, const TrackingMode* former,
                              bool has_prefixes) {
   constexpr std::string_view kSwitch =
@@ -82,7 +84,8 @@ void ClientTracking(Call& call) {
       *call.service().node(),
       {self, mode.redirect != 0 ? clients.Find(mode.redirect) : self, mode.redirect, mode.prefixes,
        session.options().max_subscriber_output_bytes});
-  // Within EXEC the reads that follow have run already, and nobody knows of them.
+  // Within EXEC this command runs after the transaction, so the reads queued behind it were not
+  // tracked. The client must therefore drop all cached keys.
   if (!session.may_wait()) call.service().tracking().InvalidateAll(session.mailbox().id());
   present = std::move(mode);
   call.reply.Ok();

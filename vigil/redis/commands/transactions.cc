@@ -1,4 +1,4 @@
-// MULTI, EXEC and WATCH. The session queues the commands between them.
+// MULTI, EXEC and WATCH. The Session class queues the commands between MULTI and EXEC.
 #include <utility>
 #include <vector>
 

@@ -32,13 +32,14 @@ absl::Status DeclareUser(const ConfigLine& line, const acl::Dialect& dialect, ac
   const auto bad = user->Apply(rules, dialect);
   if (!bad) return absl::OkStatus();
   if (bad->why.empty()) return line.Error("Unmatched parenthesis");
-  // Any other rule may be a mistyped password.
+  // Quote the invalid rule in the error only if it is about commands, keys or channels. Any other
+  // rule may be a mistyped password.
   const bool shown = bad->rule.find_first_of("+-~%&") == 0;
   return line.Error(shown ? bad->rule + ": " + bad->why : bad->why);
 }
 
-// Returns the values of `line`. CONFIG REWRITE of version 0.4 may have written the eviction
-// policy SIEVE, which no longer exists. S3-FIFO is its nearest equivalent.
+// Returns the values of `line`, with the eviction policy "sieve" replaced by "s3-fifo". SIEVE no
+// longer exists, but CONFIG REWRITE of Vigil 0.4 may have written it.
 std::vector<std::string> PresentValuesOf(const ConfigLine& line) {
   if (line.name == "maxmemory-policy" && line.values.size() == 1 &&
       absl::EqualsIgnoreCase(line.values[0], "sieve"))
@@ -53,7 +54,9 @@ absl::StatusOr<acl::UserMap> ReadUsers(const ConfigLines& lines, std::string_vie
   acl::UserMap users;
   Faults faults;
   for (const ConfigLine& line : lines) faults.Check(DeclareUser(line, dialect, users));
-  // Redis would ignore requirepass beside a `nopass` that CONFIG REWRITE once left.
+  // Apply requirepass to the default user if that user is undeclared or has `nopass`. Redis ignores
+  // requirepass in the second case, but `nopass` may be a mere leftover of an earlier CONFIG
+  // REWRITE.
   if (!users.contains(acl::kDefaultUser) || users[acl::kDefaultUser]->nopass())
     users = acl::WithDefaultPassword(users, requirepass);
   return faults.Or(users);

@@ -1,4 +1,5 @@
-// Config: a value for each directive, and what they mean as options. Pure.
+// Config holds a value for each directive of redis.conf, and converts the values to options of the
+// node and of the port. It does no I/O.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_CONFIG_CONFIG_H_
@@ -23,52 +24,57 @@
 
 namespace vigil::redis {
 
-// The users that `lines` declare. The default user gets `requirepass`, unless they declare
-// it without nopass.
+// Returns the ACL users that `lines` declare. The default user gets the password `requirepass`,
+// unless `lines` declare the default user without the rule nopass.
 absl::StatusOr<acl::UserMap> ReadUsers(const ConfigLines& lines, std::string_view requirepass,
                                        const acl::Dialect& dialect);
 
 class Config {
  public:
-  // Redis' defaults.
+  // Creates a configuration with Redis' default values.
   Config();
-  // A later line overrides an earlier one, but those of `save` add up.
-  // Those that begin with `sentinel` are SentinelConfig's,
-  // and an error unless this is for a `sentinel`. The error has all faults.
+  // Parses `lines`. A later line overrides an earlier line, except that `save` lines accumulate.
+  // Lines that begin with "sentinel" are left to SentinelConfig if `sentinel` is true, and are an
+  // error otherwise. The returned error lists all problems that were found.
   static absl::StatusOr<Config> Read(const ConfigLines& lines, bool sentinel,
                                      acl::Dialect dialect = {});
 
-  // Errors are those of Directive::Parse; nothing was changed.
+  // Sets one directive. On failure, returns the error of Directive::Parse and changes nothing.
   absl::Status Set(const Directive& directive, const std::vector<std::string>& values);
 
-  // REQUIRES: `name` is that of a directive, and no alias.
+  // Returns the value of a directive.
+  // REQUIRES: `name` is the name of a directive, and not an alias.
   const std::string& Text(std::string_view name) const { return values_.at(name); }
   int64_t Number(std::string_view name) const;
   bool Flag(std::string_view name) const { return Text(name) == "yes"; }
   std::optional<Endpoint> replicaof() const;
   bool was_set(std::string_view name) const { return set_.contains(name); }
-  // `save ""` and `appendonly no`, and no write-ack that needs a disk.
+  // Returns true if the configuration has `save ""` and `appendonly no`, and its write-ack needs no
+  // disk.
   bool wants_no_disk() const;
   bool grants_all_channels() const { return Text("acl-pubsub-default") == "allchannels"; }
 
-  // The password that the servers of a group have in common: that of their master.
+  // Returns the password that the servers of a group share: masterauth or requirepass, whichever is
+  // set. If both are set, masterauth is used only if `as_replica` is true or masteruser is set.
   const std::string& GroupPassword(bool as_replica) const;
 
-  // "hz, dynamic-hz: why", for those that were Set and have no effect.
+  // Returns notes such as "hz, dynamic-hz: <reason>" about the directives that were set but have no
+  // effect in Vigil.
   std::vector<std::string> WithoutEffect() const;
 
-  // --- As options (option_directives.cc). Nothing is said here about the group.
+  // --- Conversion to and from options (option_directives.cc). Group membership is not covered.
 
   RedisServerOptions PortOptions() const;
   Options NodeOptions() const;
 
-  // For CONFIG: takes the values of these options, as if none had been Set.
+  // Replaces the values of the directives with the given options, and forgets which directives were
+  // set. The CONFIG command uses this to see the values that are currently in use.
   void Adopt(Options node, RedisServerOptions port);
-  // Those that were Set since.
+  // These two functions convert only the directives that were set since Adopt().
   void ApplyChanges(RedisServerOptions& port) const;
   OptionChanges NodeChanges() const;
 
-  // Read does not look into the aclfile.
+  // The ACL users. Read() does not load the users of the aclfile.
   acl::UserMap users = acl::WithDefaultPassword({}, "");
   // The lines `rename-command FROM TO`.
   ConfigLines renamings;

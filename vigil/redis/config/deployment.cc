@@ -17,7 +17,8 @@ bool Votes(MemberKind kind) {
 
 bool WaitsForItsVote(const std::vector<MemberStatus>& members, const std::string& name,
                      MemberKind kind) {
-  // The entry of its former identity, until the change that replaces it commits.
+  // Look for a member with the same name that stands for the node before it lost its disk. That
+  // entry stays in `members` until the membership change that replaces it commits.
   return std::ranges::any_of(members, [&](const MemberStatus& each) {
     return each.name == name && each.kind != MemberKind::kReadReplica &&
            (kind == MemberKind::kNewcomer ||

@@ -1,4 +1,5 @@
-// How Redis' notions map onto those of a group: addresses, votes, passwords and times. Pure.
+// Pure functions that translate between a Redis deployment and a Vigil group: addresses, votes,
+// passwords and timeouts.
 #ifndef VIGIL_REDIS_CONFIG_DEPLOYMENT_H_
 #define VIGIL_REDIS_CONFIG_DEPLOYMENT_H_
 
@@ -12,24 +13,26 @@
 
 namespace vigil::redis {
 
-// The label under which a node publishes its Redis port.
+// The name of the member label (key-value metadata) in which a node publishes its Redis address.
 inline constexpr char kRedisLabel[] = "redis";
-// Beside it on a vigil-server: the address that its node had when it published that.
+// A vigil-server publishes this label together with kRedisLabel. The value is the node's address at
+// the time of publishing, which reveals whether the node has moved since.
 inline constexpr char kAnnouncedByLabel[] = "announced-by";
-// By kRedisLabel, or else by the node's own address.
+// Returns the address in the member's kRedisLabel, or the node's own address if there is no label.
 Endpoint RedisAddressOf(const MemberStatus& member);
 
 bool Votes(MemberKind kind);
 
-// Whether the node `name`, whose own kind is `kind`, holds the place of a voter
-// that has lost its disk, and does not count yet. Its link is not to be shown as up.
+// Returns true if the node `name` replaces a voter that has lost its disk, and does not count
+// towards quorums yet. `kind` is the kind that the node itself has now. The replication link of
+// such a node must not be reported as up.
 bool WaitsForItsVote(const std::vector<MemberStatus>& members, const std::string& name,
                      MemberKind kind);
 
-// The group's secret for a password of Redis, which may be too short to be one.
+// Derives the group's secret from a Redis password, which may be too short to be a secret itself.
 std::string SecretOf(const std::string& password);
 
-// The times of `monitor`, within the ranges that a node allows.
+// Returns the timeouts of `monitor` as node options, clamped to the ranges that a node allows.
 OptionChanges TimesOf(const MonitorConfig& monitor);
 
 }  // namespace vigil::redis

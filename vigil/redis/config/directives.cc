@@ -33,7 +33,7 @@ constexpr char kTls[] =
     "TLS has keys without a pass phrase, and OpenSSL's defaults for sessions and key exchange";
 constexpr char kNoCluster[] = "there is no Redis Cluster; a proxy can shard keys over groups";
 
-// All but the OptionDirectives().
+// All directives that are not in OptionDirectives().
 constexpr Directive kOthers[] = {
     // --- Clients
     {"acl-pubsub-default", Choice("allchannels, resetchannels"), "resetchannels", kLive},
@@ -71,11 +71,11 @@ constexpr Directive kOthers[] = {
      Choice("user, local0, local1, local2, local3, local4, local5, local6, local7"), "local0",
      kAtStart},
     {"latency-monitor-threshold", Number(0), "0", kLive},
-    // --- Vigil's own
+    // --- Directives that only Vigil has
     {"group-secret", kText, "", kAtStart},
     {"initial-members", kOwn, "", kAtStart},
     {"metrics-port", kPort, "0", kAtStart},
-    // --- Without effect
+    // --- Directives that have no effect or are refused
     {"aof-disable-auto-gc", kFlag, "no", kNone, kOwnLog},
     {"aof-rewrite-incremental-fsync", kFlag, "yes", kNone, kOwnLog},
     {"aof-timestamp-enabled", kFlag, "no", kNone, kOwnLog},
@@ -212,7 +212,8 @@ constexpr std::pair<std::string_view, std::string_view> kAliases[] = {
     {"commandlog-slow-execution-max-len", "slowlog-max-len"},
 };
 
-// A name may have one *. None of them restricts a client.
+// Directives of other Redis versions and of Valkey. Ignoring them is safe, because none of them
+// restricts what a client may do. A name may contain one * as a wildcard.
 constexpr std::string_view kTuningOfOtherVersions =
     "*-cpulist active-defrag-cycle-us aof-load-* array-* availability-zone cluster-* commandlog-* "
     "debug-context dual-channel-replication-enabled enable-debug-assert events-per-io-thread "
@@ -227,7 +228,8 @@ constexpr std::string_view kTuningOfOtherVersions =
 
 absl::Status Invalid(const std::string& what) { return absl::InvalidArgumentError(what); }
 
-// "870mb". Without the b, the units are powers of ten.
+// Parses a size such as "870mb". The units kb, mb and gb are powers of two; k, m and g are powers
+// of ten.
 std::optional<int64_t> ParseBytes(const std::string& text) {
   constexpr std::pair<const char*, int64_t> kUnits[] = {
       {"", 1},          {"b", 1},        {"k", 1'000},         {"kb", 1 << 10},
@@ -268,8 +270,8 @@ absl::StatusOr<std::string> ParseOne(const Type& type, const std::string& text) 
   return text;
 }
 
-// Four words for each class of clients: its name, the hard limit, the soft one, and
-// its seconds.
+// Parses client-output-buffer-limit. Each class of clients takes four words: the name of the class,
+// the hard limit, the soft limit, and the seconds for which the soft limit may be exceeded.
 absl::StatusOr<std::string> ParseBufferLimits(const Words& words, const std::string& present) {
   if (words.empty() || words.size() % 4 != 0)
     return Invalid("Wrong number of arguments in buffer limit configuration.");
@@ -300,7 +302,8 @@ absl::StatusOr<std::string> ParseOwnSyntax(std::string_view name, Words words,
     return ParseInteger(word).value_or(-1) >= 0;
   };
   if (name == "save") {
-    // Container files often pass the quotes of `--save ""` on.
+    // Treat a literal pair of quotes as the empty value. Container definitions often pass `--save
+    // ""` to the program without a shell that would remove the quotes.
     if (words == Words{""}) return "";
     if (words.size() % 2 != 0 || !std::ranges::all_of(words, is_count))
       return Invalid("Invalid save parameters");
@@ -346,7 +349,7 @@ std::string_view Directive::Alias() const {
 }
 
 std::span<const Directive> AllDirectives() {
-  // Never destroyed: the port's threads may outlast main().
+  // The list is never destroyed, because the port's threads may outlive main().
   static const auto* const all = [] {
     auto* const list = new std::vector<Directive>(OptionDirectives());
     std::ranges::copy(directives::kOthers, std::back_inserter(*list));

@@ -10,10 +10,10 @@
 namespace vigil::redis {
 namespace {
 
-// Ends a circle of includes.
+// The nesting limit that stops files from including each other endlessly.
 constexpr int kIncludeDepthMax = 16;
 
-// False: there is a circle.
+// Appends `lines` to `all`, expanding includes recursively. Returns false if includes form a cycle.
 bool Include(const ConfigLines& lines, const ReadFiles& read, int depth, ConfigLines& all,
              Faults& faults) {
   for (const ConfigLine& line : lines) {
@@ -98,7 +98,7 @@ absl::StatusOr<CommandLine> ParseCommandLine(const std::vector<std::string>& arg
   ConfigLines lines;
   for (const std::string& argument : arguments) {
     if (argument.starts_with("--")) {
-      // "--port 6380" may come as one argument.
+      // Split the argument into words, because "--port 6380" may come as one argument.
       const auto more = SplitLines({.text = argument.substr(2)});
       if (!more.ok() || more->size() != 1)
         return absl::InvalidArgumentError("'" + argument + "' is no directive");

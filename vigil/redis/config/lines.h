@@ -1,5 +1,5 @@
-// The syntax of redis.conf and of redis-server's command line: lines of words,
-// the first of which names a directive. Pure.
+// Parses the syntax of redis.conf and of redis-server's command line. Both consist of lines of
+// words, and the first word of a line names a directive. This code does no I/O.
 #ifndef VIGIL_REDIS_CONFIG_LINES_H_
 #define VIGIL_REDIS_CONFIG_LINES_H_
 
@@ -14,21 +14,22 @@
 namespace vigil::redis {
 
 struct ConfigLine {
-  std::string where;  // "redis.conf, line 12"
-  std::string name;   // in lower case
+  std::string where;  // The location for error messages, such as "redis.conf, line 12".
+  std::string name;   // The name of the directive, in lower case.
   std::vector<std::string> values;
 
-  // kInvalidArgument. It leaves out the values, which may be passwords.
+  // Returns a kInvalidArgument error about this line. The message omits the values, because they
+  // may be passwords.
   absl::Status Error(std::string_view what) const;
 };
 using ConfigLines = std::vector<ConfigLine>;
 
-// All that is wrong with a file, so that its owner can mend it in one go.
+// Collects all errors in a configuration file, so that the operator can fix them all at once.
 class Faults {
  public:
-  // Returns whether `status` is OK.
+  // Records `status` if it is an error. Returns true if `status` is OK.
   bool Check(const absl::Status& status);
-  // OK, or kInvalidArgument with a line for each fault.
+  // Returns OK if no error was recorded, and otherwise kInvalidArgument with one line per error.
   absl::Status status() const;
   template <typename T>
   absl::StatusOr<T> Or(T value) const {
@@ -44,24 +45,24 @@ struct ConfigFile {
   std::string path;
   std::string text;
 };
-// Returns the files that a path names; with wildcards there may be any number.
+// Reads the files that match `path`. A path with wildcards may match any number of files.
 using ReadFiles = std::function<absl::StatusOr<std::vector<ConfigFile>>(const std::string& path)>;
 
-// Without comments and empty lines.
+// Splits `file` into lines of words, skipping comments and empty lines.
 absl::StatusOr<ConfigLines> SplitLines(const ConfigFile& file);
-// Likewise, and without the lines that have a fault.
+// Like the overload above, but skips each malformed line and records its error in `faults`.
 ConfigLines SplitLines(const ConfigFile& file, Faults& faults);
-// Of an ACL file, in which quotes mean nothing.
+// Splits an ACL file into lines of words. Quotes have no special meaning in an ACL file.
 ConfigLines SplitAclFile(const ConfigFile& file);
 
 // Replaces each `include` by the lines of its files.
 ConfigLines ExpandIncludes(const ConfigLines& lines, const ReadFiles& read, Faults& faults);
 
-// [FILE] [--sentinel] [--directive value ...] ...
+// A parsed command line of the form: [FILE] [--sentinel] [--directive value ...] ...
 struct CommandLine {
-  std::string file;  // empty: none
+  std::string file;  // The configuration file. Empty if none was given.
   bool sentinel = false;
-  ConfigLines lines;  // they follow those of the file
+  ConfigLines lines;  // The directives, which are applied after the lines of the file.
 };
 absl::StatusOr<CommandLine> ParseCommandLine(const std::vector<std::string>& arguments);
 

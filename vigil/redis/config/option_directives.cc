@@ -1,5 +1,5 @@
-// The directives that are options: those of the port are listed here, those of the node in
-// vigil/internal/option_table.h.
+// Maps directives to options. The directives for the port's options are listed here. The directives
+// for the node's options are listed in vigil/internal/option_table.h.
 #include <algorithm>
 #include <concepts>
 #include <optional>
@@ -24,11 +24,11 @@ constexpr absl::Duration kSecond = absl::Seconds(1);
 constexpr absl::Duration kMillisecond = absl::Milliseconds(1);
 constexpr absl::Duration kMicrosecond = absl::Microseconds(1);
 
-// Load sets an option from text that its directive has accepted, and Store sets that text
-// from the option. Most options are spelt as everywhere in Vigil; the exceptions follow.
+// Load() sets an option from text that Directive::Parse has accepted. Store() converts the option
+// back to text. Most options use Vigil's usual text format. The overloads below handle the rest.
 template <typename T>
 void Load(const Type&, const std::string& text, T& option) {
-  option_text::Parse(text, option);  // a bool is true only for "yes"
+  option_text::Parse(text, option);  // A bool becomes true only if the text is "yes".
 }
 template <typename T>
 void Store(const Type&, const T& option, std::string& text) {
@@ -46,7 +46,7 @@ void Store(const Type& type, const T& time, std::string& text) {
   text = std::to_string(infinite ? -1 : absl::Ceil(time, type.unit) / type.unit);
 }
 
-// A mode of 0 leaves the default.
+// An octal file mode of 0 leaves the option at its default.
 void Load(const Type& type, const std::string& text, int& number) {
   if (type.kind != Type::kOctal) {
     option_text::Parse(text, number);
@@ -70,7 +70,7 @@ void Store(const Type&, Fsync fsync, std::string& text) {
   text = fsync == Fsync::kNever ? "no" : fsync == Fsync::kAlways ? "always" : "everysec";
 }
 
-// No value is 0, as for a port.
+// The text "0" stands for nullopt, as in `port 0`.
 template <typename T>
 void Load(const Type& type, const std::string& text, std::optional<T>& option) {
   option.reset();
@@ -81,8 +81,8 @@ void Store(const Type& type, const std::optional<T>& option, std::string& text) 
   Store(type, option.value_or(T{}), text);
 }
 
-// Calls visit(type, word, option) for the words of client-output-buffer-limit. Replicas are no
-// clients here, so their class is left out.
+// Calls visit(type, word, option) for each limit in client-output-buffer-limit. The class "slave"
+// is skipped, because Vigil's replicas are not clients of the Redis port.
 void ForEachLimit(Words& words, auto& port, auto visit) {
   visit(kBytes, words[1], port.max_output_bytes);
   visit(kBytes, words[2], port.output_soft_limit.bytes);
@@ -105,7 +105,7 @@ void Store(const Type&, const RedisServerOptions& port, std::string& text) {
 
 // Calls each(directive, option) for the options of the port.
 void ForEachOfPort(RedisServerOptions& o, auto each) {
-  // Gives the braces below their type.
+  // This wrapper lets the braced lists below convert to Directive.
   const auto visit = [&](const Directive& directive, auto& option) { each(directive, option); };
   // clang-format off
   visit({"bind", kWords, "* -::*", kAtStart}, o.bind);
@@ -191,11 +191,12 @@ Options Config::NodeOptions() const {
     directives::Load(each.type, Text(each.name), row.member);
   });
   options.priority = std::min(options.priority, kPriorityMax);
-  if (Number("min-replicas-max-lag") == 0) {  // Redis' other way to turn it off
+  if (Number("min-replicas-max-lag") == 0) {  // In Redis, a lag of 0 disables the check.
     options.min_replicas_to_write = 0;
     options.min_replicas_max_lag = Options().min_replicas_max_lag;
   }
-  // Half of it is for the replicas, and half for the disk.
+  // Set close_timeout to twice shutdown-timeout. Redis' directive limits the wait for replicas, and
+  // a closing node spends only half of close_timeout on that wait, and the rest on the disk.
   options.close_timeout =
       2 * absl::Seconds(std::clamp<int64_t>(Number("shutdown-timeout"), 1, 1800));
   return options;

@@ -17,8 +17,8 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr char kVotersNote[] = "#known-servers";  // HOST:PORT ... NAME ...
-constexpr char kMasterNote[] = "#last-master";    // HOST:PORT
+constexpr char kVotersNote[] = "#known-servers";  // Followed by HOST:PORT ... NAME ...
+constexpr char kMasterNote[] = "#last-master";    // Followed by HOST:PORT.
 
 std::string LineOf(Words words) {
   for (std::string& word : words) {
@@ -29,8 +29,8 @@ std::string LineOf(Words words) {
   return absl::StrJoin(words, " ");
 }
 
-// In one spelling. A monitor's name comes before its option, so that the lines of a
-// monitor have a prefix in common: {"monitor", NAME, OPTION, ...}.
+// Returns the key of `line`, which is its words in canonical spelling. A line about a monitored
+// master becomes {"monitor", NAME, OPTION, ...}, so that all lines about one master share a prefix.
 Words KeyOf(absl::string_view line) {
   Words words = SplitWords(std::string(absl::StripAsciiWhitespace(line))).value_or(Words{});
   if (words.empty()) return {""};
@@ -45,9 +45,9 @@ Words KeyOf(absl::string_view line) {
   return words;
 }
 
-// Removes the lines whose key begins with `key`, and returns whether there were any.
-// `words`, if any, take the place of the last; but they go to the end if an include
-// after it could override them.
+// Removes the lines whose key begins with `key`, and returns true if there were any. If `words` is
+// not empty, it replaces the last removed line. The new line goes to the end of the file instead if
+// no line was removed, or if a later include could override the new line.
 bool Put(std::string& text, const Words& key, const Words& words = {}) {
   const std::string end = text.ends_with("\r\n") ? "\r\n" : "\n";
   if (text.ends_with('\n')) text.pop_back();
@@ -71,7 +71,8 @@ bool Put(std::string& text, const Words& key, const Words& words = {}) {
 
 bool Has(std::string text, const Words& key) { return Put(text, key); }
 
-// `T` is Config or SentinelConfig, and `more` are for its Read.
+// Parses `source` as the next startup would. `T` is Config or SentinelConfig. The arguments `more`
+// are passed to T::Read().
 template <typename T>
 absl::StatusOr<T> ReadBack(const ConfigSource& source, auto... more) {
   Faults faults;
@@ -81,7 +82,8 @@ absl::StatusOr<T> ReadBack(const ConfigSource& source, auto... more) {
   return faults.status().ok() ? config : faults.status();
 }
 
-// The new lines, by name, of the users that differ. No words: the user is gone.
+// Returns the new configuration line of each user that differs between `from` and `to`, by user
+// name. The line is empty for a deleted user.
 std::map<std::string, Words> ChangedUsers(const acl::UserMap& from, const acl::UserMap& to) {
   std::map<std::string, Words> changed;
   for (const auto& [name, user] : from) {
@@ -106,7 +108,7 @@ std::map<std::string, std::string> OptionsOf(const MonitorConfig& monitor) {
           {"client-reconfig-script", monitor.client_reconfig_script}};
 }
 
-// The keys of the lines for its replicas and sentinels.
+// Returns the keys (see KeyOf) of the known-replica and known-sentinel lines of `monitor`.
 std::set<Words> KnownOf(const MonitorConfig& monitor) {
   std::set<Words> keys;
   for (const Endpoint& at : monitor.servers) {
@@ -118,7 +120,8 @@ std::set<Words> KnownOf(const MonitorConfig& monitor) {
   return keys;
 }
 
-// Redis refuses a file with a host name unless it has this line.
+// Adds `sentinel resolve-hostnames yes` if `host` is a host name. Redis refuses a file that has a
+// host name but lacks this line.
 void AllowHost(std::string& text, const std::string& host) {
   if (Endpoint{host}.has_host_name())
     Put(text, {"sentinel", "resolve-hostnames"}, {"sentinel", "resolve-hostnames", "yes"});
@@ -145,7 +148,8 @@ void PutOptions(std::string& text, const MonitorConfig& old, const MonitorConfig
   }
 }
 
-// `old` has no servers if the monitor is new.
+// Updates the lines of one monitored master from `old` to `now`. `old.servers` is empty if the
+// master is new.
 void PutMonitor(std::string& text, const MonitorConfig& old, const MonitorConfig& now) {
   const std::string& name = now.name;
   const Endpoint& master = now.servers[0];

@@ -1,7 +1,7 @@
-// The new text of a redis.conf or sentinel.conf. Pure.
+// Functions that compute the new text of a redis.conf or sentinel.conf. They write no files.
 //
-// Only lines whose value has changed are touched, and never included files. Each
-// result has been read back as the next start will read it.
+// Only lines whose value has changed are edited, and included files are never edited. Each function
+// verifies its result by parsing the text in the same way as the next startup will.
 #ifndef VIGIL_REDIS_CONFIG_REWRITE_H_
 #define VIGIL_REDIS_CONFIG_REWRITE_H_
 
@@ -16,7 +16,7 @@
 
 namespace vigil::redis {
 
-// All that a start reads.
+// All the configuration input that a server reads at startup.
 struct ConfigSource {
   ConfigFile file;
   ReadFiles read = {};
@@ -25,33 +25,39 @@ struct ConfigSource {
 };
 using Rewriter = std::function<absl::StatusOr<std::string>(ConfigSource)>;
 
-// With the users of `present`, and its directives that were `set_by_command`.
+// Returns the file's text, updated with the users of `present` and with the directives in
+// `present.set_by_command`.
 absl::StatusOr<std::string> RewriteConfig(const Config& present, ConfigSource source);
 
-// With the id and the monitors of `present`.
-// A monitor of an included file or of the command line gets only its options.
+// Returns the file's text, updated with the sentinel id and the monitored masters of `present`. If
+// a master is declared in an included file or on the command line, only its options are written.
 absl::StatusOr<std::string> RewriteMonitors(const SentinelConfig& present, ConfigSource source);
 
-// With the values that `present` has for `options`, which are names of its Globals().
+// Returns the file's text, updated with the values that `present` has for `options`. Each element
+// of `options` must be a key of `present.Globals()`.
 absl::StatusOr<std::string> RewriteGlobals(const SentinelConfig& present,
                                            const std::vector<std::string>& options,
                                            ConfigSource source);
 
-// Returns the text as it is, if the next start would have the monitor `name` as `present`
-// has it, or lack it likewise. Its address counts only if it `is_new`: later it is a seed.
+// Checks that the next startup would configure the monitored master `name` as `present` does, or
+// that both lack that master. If so, returns the file's text unchanged. The master's address is
+// compared only if `is_new` is true, because later the address is only a seed for discovery.
 absl::StatusOr<std::string> CheckMonitorSaved(const SentinelConfig& present,
                                               const std::string& name, bool is_new,
                                               const ConfigSource& source);
 
-// What the file of a server says about its group, in comments. Addresses are "host:port".
+// The facts about its group that a server records as comments in its configuration file. Addresses
+// have the form "host:port".
 struct KnownServers {
-  std::vector<std::string> voters = {};  // addresses, that of the server itself first
-  std::vector<std::string> names = {};   // of its present and former peers
-  // The address in `replicaof`, if no operator has chosen it.
+  // The addresses of the voters. The server's own address comes first.
+  std::vector<std::string> voters = {};
+  std::vector<std::string> names = {};  // The names of the server's current and former peers.
+  // The address in `replicaof` if the server wrote that line itself, and no operator chose it.
   std::string last_master = {};
   friend bool operator==(const KnownServers&, const KnownServers&) = default;
 };
-// With `master` as replicaof, and `known` where NotedServers reads it.
+// Returns the file's text with `replicaof` set to `master`, and with `known` recorded in the
+// comments that NotedServers() parses.
 absl::StatusOr<std::string> RewriteRole(const std::optional<Endpoint>& master,
                                         const KnownServers& known, ConfigSource source);
 KnownServers NotedServers(const std::string& text);

@@ -11,7 +11,7 @@ namespace {
 
 struct InertSentinelDirective {
   std::string_view name;
-  size_t values;  // after the name
+  size_t values;  // The number of words that follow the name.
   const char* why;
 };
 constexpr char kEpochs[] = "the servers vote, and keep the epochs";
@@ -59,7 +59,8 @@ absl::Status SetGlobal(const std::string& option, const std::string& value,
   return absl::OkStatus();
 }
 
-// `words` follow `sentinel`. kNotFound: they are no directive.
+// Applies one line to `config`. `words` are the words after `sentinel`. Returns kNotFound if the
+// words are not a known directive.
 absl::Status TakeSentinelLine(const std::string& option, const std::vector<std::string>& words,
                               SentinelConfig& config) {
   for (const auto& [name, values, why] : kInertSentinelDirectives) {

@@ -1,4 +1,4 @@
-// SentinelConfig: the lines of sentinel.conf that begin with `sentinel`. Pure.
+// SentinelConfig holds the settings from the lines of sentinel.conf that begin with `sentinel`.
 #ifndef VIGIL_REDIS_CONFIG_SENTINEL_CONFIG_H_
 #define VIGIL_REDIS_CONFIG_SENTINEL_CONFIG_H_
 
@@ -14,10 +14,10 @@
 
 namespace vigil::redis {
 
-// One monitored master. The defaults are Redis'.
+// The settings for one monitored master. The default values are the same as in Redis.
 struct MonitorConfig {
   std::string name = {};
-  // The one of `monitor`, and then each `known-replica`.
+  // The address from the `monitor` line, followed by the address from each `known-replica` line.
   std::vector<Endpoint> servers = {};
   int quorum = 1;
   absl::Duration down_after = absl::Seconds(30);
@@ -26,35 +26,37 @@ struct MonitorConfig {
   std::string auth_pass = {};
   std::string notification_script = {};
   std::string client_reconfig_script = {};
-  std::map<std::string, Endpoint> sentinels = {};  // each `known-sentinel`, by its id
+  // The address from each `known-sentinel` line, by sentinel id.
+  std::map<std::string, Endpoint> sentinels = {};
 
-  // The arguments of `monitor`. Errors are in the words of SENTINEL MONITOR.
+  // Parses the arguments of `sentinel monitor`. Errors have the texts of Redis' SENTINEL MONITOR.
   static absl::StatusOr<MonitorConfig> Of(const std::string& name, const std::string& host,
                                           const std::string& port, const std::string& quorum);
 
-  // An option of SENTINEL SET, in lower case.
+  // Sets an option of SENTINEL SET. `option` must be in lower case. Errors:
   //   kNotFound         there is no such option
-  //   kInvalidArgument  the value is not allowed; the message says what is
+  //   kInvalidArgument  the value is not allowed; the message lists the allowed values
   absl::Status Set(const std::string& option, const std::string& value);
 
   friend bool operator==(const MonitorConfig&, const MonitorConfig&) = default;
 };
 
 struct SentinelConfig {
-  std::string id;  // empty: none was given
+  std::string id;  // The value of `sentinel myid`. Empty if none was given.
   Endpoint announce;
   bool deny_scripts_reconfig = true;
   std::vector<MonitorConfig> monitors;
-  // "sentinel current-epoch: why", for each directive that has no effect.
+  // A note such as "sentinel current-epoch: <reason>" for each given directive that has no effect.
   std::vector<std::string> without_effect;
 
-  // Skips the other lines. Their order does not matter.
+  // Parses the `sentinel` lines and ignores all other lines. A master's options may come before its
+  // `monitor` line.
   static absl::StatusOr<SentinelConfig> Read(const ConfigLines& lines);
 
   // Returns the options of SENTINEL CONFIG by name, with the values that are in force.
   std::map<std::string, std::string> Globals() const;
-  // Sets one of Globals(). Unlike Read, it refuses a value that would have no effect.
-  // The errors are those of MonitorConfig::Set.
+  // Sets one of the options that Globals() returns. Unlike Read(), refuses a value that would have
+  // no effect. Returns the same errors as MonitorConfig::Set().
   absl::Status Set(const std::string& option, const std::string& value);
 };
 

@@ -71,7 +71,8 @@ void Call::RunAdmitted() {
     });
   }
   command.run(*this);
-  // Or an EXEC or a script would keep a copy of each value that it wrote and read.
+  // Free the value copies that the transaction made for this command's reads. Otherwise an EXEC or
+  // a script would keep a copy of each value that it wrote and then read.
   if (context_.data != nullptr) ReleaseViews(data());
 }
 
@@ -112,7 +113,8 @@ void Call::OnLookup(std::string_view key, bool hit) {
   if (context_.tracker != 0) service().tracking().Remember(context_.tracker, key);
   service().statistics().Add(hit ? Counter::kKeyspaceHits : Counter::kKeyspaceMisses);
   if (hit || !Wants(EventClass::kMiss)) return;
-  // A read has no record in the log.
+  // Publish "keymiss" only to this port's subscribers, because a read writes no log record that
+  // could carry the event to other nodes.
   ForEachMessage(EncodeEvent(EventClass::kMiss, "keymiss", database(), key),
                  service().options()->notify_keyspace_events,
                  [&](std::string_view channel, std::string_view message) {
@@ -124,12 +126,13 @@ void Call::Notify(EventClass type, std::string_view event, std::string_view key,
   if (type == EventClass::kNew ? !Wants(type) : !service().wants_events()) return;
   if ((IsOfDataType(type) || event == "expire") && absent_.erase(key) != 0)
     Notify(EventClass::kNew, "new", key, database);
-  // It fails only if the record is full. The write then stands without its event.
+  // Ignore a failure, which means that the transaction's log record is full. The write then takes
+  // effect without its notification.
   Publish(kEventChannel, EncodeEvent(type, event, database, key)).IgnoreError();
 }
 
 absl::Status Call::PublishLocally(std::string_view channel, std::string_view message) {
-  // As much as the log would take of one transaction.
+  // Limit the total size of a transaction's local messages, as the log would for replicated ones.
   size_t& bytes = context_.effects.local_message_bytes;
   bytes += 2 * sizeof(std::string) + channel.size() + message.size();
   if (bytes > 2 * service().limits().max_value_bytes + (128 << 10))
@@ -149,7 +152,8 @@ bool Call::MayRun(const RedisCommand& other, Arguments words, bool reads_any_key
 }
 
 void Call::Deny(const acl::Denial& denial, Reply& out) {
-  constexpr size_t kLoggedMax = 16;  // a script can be refused without end
+  // Record only the first few denials for ACL LOG, because a script can cause any number of them.
+  constexpr size_t kLoggedMax = 16;
   auto& denials = context_.effects.denials;
   if (denials.size() < kLoggedMax)
     denials.emplace_back(denial.reason, denial.object.substr(0, LoggedDenial::kNameBytesMax));
@@ -180,7 +184,8 @@ void Call::RunNested(const RedisCommand& nested, Arguments words, Reply& out) {
   Stopwatch stopwatch;
   Call(context_, nested, words, out).RunAdmitted();
   service().statistics().AddCall(nested, stopwatch.Lap(), out.Since(begin).starts_with('-'));
-  // More would disconnect the monitors anyway.
+  // Buffer the command's line for MONITOR, up to a total size at which the MONITOR clients would be
+  // disconnected anyway.
   constexpr size_t kMonitorBytesMax = 64 << 20;
   std::string& lines = context_.effects.monitor_lines;
   if (service().clients().monitored() && lines.size() < kMonitorBytesMax)

@@ -1,16 +1,17 @@
-// Call: what a command is written against: its arguments, its reply, and the data.
+// A Call gives the implementation of a command access to its arguments, its reply and the data.
 //
 //   void Exists(Call& call) {
 //     call.reply.Integer(call.Inspect(call[1]).has_value());
 //   }
 //
-// A data command (command_table.h) is written once, and runs alone, in EXEC or in a
-// script, always within a vigil::Transaction. So it may run again, with its reply
-// taken back, and on any thread; and it must use neither the session nor the node.
+// A data command (see command_table.h) always runs within a vigil::Transaction. The same code
+// serves a single command, EXEC and scripts. The transaction may run on any thread. It may also be
+// retried, in which case the earlier reply is discarded. So a data command must use neither the
+// session nor the node.
 //
-// Any other command runs once, on the thread of its session, which serves other
-// clients, too: it must not wait (Session::Defer, Session::Offload). In EXEC it runs
-// after the transaction.
+// Any other command runs once, on the thread of its session. That thread also serves other clients,
+// so the command must not block (see Session::Defer and Session::Offload). In EXEC such a command
+// runs after the transaction.
 #ifndef VIGIL_REDIS_DISPATCH_CALL_H_
 #define VIGIL_REDIS_DISPATCH_CALL_H_
 
@@ -53,45 +54,51 @@ inline constexpr std::string_view kOutOfMemoryError =
     "OOM command not allowed when used memory > 'maxmemory'.";
 inline constexpr std::string_view kMasterDownError =
     "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
-// The reply to INFO where Call::AbortToShowNode cannot help.
+// A script's INFO is served by rerunning the script with a snapshot of the node's status (see
+// Call::AbortToShowNode). This is the error if the script cannot be rerun.
 inline constexpr std::string_view kNodeNotShownError =
     "ERR INFO cannot be called in a script that a replica has forwarded, after another function in "
     "MULTI, or by a function that does not spell out its name";
 
-// Redis' error for a status of the node: "READONLY You can't write ...".
+// Converts an error of the node to Redis' error reply, such as "READONLY You can't write ...".
 std::string ErrorOf(const absl::Status& status);
-// For a read that was not as fresh as CLIENT FRESHNESS asks for.
+// Returns the error reply for a read that could not be as fresh as CLIENT FRESHNESS requires.
 std::string StaleError(const absl::Status& status);
 std::string WrongArityError(std::string_view command);
 std::string SubcommandError(std::string_view command, std::string_view subcommand);
 
-// What the commands of one transaction share.
+// The state that the commands of one transaction share.
 struct Context {
   Service& service;
-  Session* session = nullptr;  // null within a transaction
+  Session* session = nullptr;  // Null within a transaction.
   int database = 0;
-  uint64_t tracker = 0;                        // the client that caches what is read; 0: none
-  std::shared_ptr<const acl::User> user = {};  // null: one with all rights
-  uint64_t no_loop = 0;   // the client that is not told of these writes; 0: none
-  bool no_touch = false;  // CLIENT NO-TOUCH
+  uint64_t tracker = 0;  // The id of the client whose reads are tracked (CLIENT TRACKING), or 0.
+  std::shared_ptr<const acl::User> user = {};  // Null if the user has all permissions.
+  // The id of the client that gets no invalidations for these writes (NOLOOP), or 0.
+  uint64_t no_loop = 0;
+  bool no_touch = false;  // True under CLIENT NO-TOUCH.
   Transaction* data = nullptr;
-  // Not OK: why this transaction is read-only although its commands may write.
+  // If not OK, the reason why this transaction is read-only although its commands may write.
   absl::Status refusal = {};
-  const ShownNode* shown = nullptr;  // from just before the transaction
+  const ShownNode* shown = nullptr;  // The node's status from just before the transaction, or null.
   bool forwarded = false;
-  bool stale = false;  // it must not serve its data; set only with kAllKeys
+  // True if the server must not serve its data because the data is stale. Set only for commands
+  // with the flag kAllKeys.
+  bool stale = false;
 
-  // What a run of the transaction leaves to be done once it has counted.
+  // The outcome of one attempt of the transaction, and the work to do after it commits.
   struct Effects {
-    std::string abort_error;   // not empty: it is undone
-    bool needs_shown = false;  // that is why: it runs again, with Context::shown
+    std::string abort_error;  // If not empty, the transaction is rolled back with this error.
+    // True if the transaction was aborted in order to rerun it with Context::shown set.
+    bool needs_shown = false;
     bool published = false;
     bool popped = false;
-    bool repeatable = true;  // no function has run, whose variables cannot be undone
+    // False once a Lua function has run, because changes to its variables cannot be undone.
+    bool repeatable = true;
     std::vector<std::pair<std::string, std::string>> local_messages;
     size_t local_message_bytes = 0;
     std::string monitor_lines;
-    // What scripts were refused, for ACL LOG.
+    // The accesses that the ACL denied to scripts. They are recorded in ACL LOG.
     std::vector<std::pair<acl::Denial::Reason, std::string>> denials;
     struct Block {
       absl::Duration timeout;
@@ -100,7 +107,8 @@ struct Context {
     };
     std::optional<Block> block;
 
-    // Of a command that is neither a script nor blocking.
+    // Returns true if nothing was aborted or published. The effects that only scripts and blocking
+    // commands can have are not checked.
     bool empty() const { return abort_error.empty() && !published && local_messages.empty(); }
   };
   Effects effects = {};
@@ -112,37 +120,40 @@ class Call {
       : command(called), arguments(words), reply(out), context_(context) {}
 
   const RedisCommand& command;
-  const Arguments arguments;  // [0] is the name
+  const Arguments arguments;  // arguments[0] is the name of the command.
   Reply& reply;
 
-  // Runs the command, perhaps again. Above maxmemory, one that is kDenyOom aborts.
+  // Runs the command. May be called more than once. Above maxmemory, a command with the flag
+  // kDenyOom aborts the transaction.
   void Run();
 
   size_t size() const { return arguments.size(); }
   std::string_view operator[](size_t i) const { return arguments[i]; }
 
   Service& service() const { return context_.service; }
-  // REQUIRES: neither in_transaction() nor kPure.
+  // REQUIRES: in_transaction() is false, and the command does not have the flag kPure.
   Session& session() const { return *context_.session; }
 
   bool in_transaction() const { return context_.data != nullptr; }
-  // Never within a transaction.
+  // Returns true if the client has subscriptions. Always false within a transaction.
   bool from_subscriber() const;
-  // For a command that is kShowsNode: null, unless a script has called it.
+  // Returns the node's status for a kShowsNode command that a script has called, and otherwise
+  // null.
   const ShownNode* shown() const { return context_.shown; }
 
-  // Aborts the transaction if it lacks shown(), and can run again with that. Says whether it did.
+  // If shown() is null and the transaction can be repeated, aborts the transaction so that it
+  // reruns with shown() set. Returns true if the transaction was aborted.
   bool AbortToShowNode();
   void ForbidRepeat() { context_.effects.repeatable = false; }
 
   int database() const { return context_.database; }
-  // A script that selects a database selects the former one when it ends.
+  // Selects a database. A script that calls SELECT restores the previous database when it ends.
   void Select(int database) { context_.database = database; }
 
-  // --- These reply with the error if they return nullopt or false.
+  // --- Parsing and checking. A function that returns nullopt or false has replied with the error.
 
   std::optional<int64_t> Integer(size_t i, std::string_view error = kNotAnIntegerError);
-  // The number of a database that exists.
+  // Parses argument `i` as the number of an existing database.
   std::optional<int> Database(size_t i);
   bool Check(const absl::Status& status) {
     if (!status.ok()) reply.Error(ErrorOf(status));
@@ -156,33 +167,37 @@ class Call {
   // --- For data commands.
 
   Transaction& data() const { return *context_.data; }
-  // Not OK: why a command that is kMayWrite runs read-only.
+  // If not OK, the result is the reason why a kMayWrite command is running read-only.
   const absl::Status& refusal() const { return context_.refusal; }
   bool stale() const { return context_.stale; }
-  // Argument `i` as the key of a handle: call.data().Hash(call.Key(1)). If the command is
-  // kReadOnly, each call counts as a hit or a miss, and for tracking.
+  // Returns argument `i` as a key name for a handle, as in call.data().Hash(call.Key(1)). If the
+  // command is kReadOnly, each call counts as a keyspace hit or miss, and as a read for CLIENT
+  // TRACKING.
   KeyName Key(size_t i) {
     if (command.has(kReadOnly)) Inspect(arguments[i]);
     return {arguments[i], {database()}};
   }
-  // For a kBlocking command that has found nothing, and replies as it must in EXEC. If the
-  // client may wait, that reply is dropped, and the command runs again when one of its keys
-  // has changed: with `again` as its arguments, unless that is empty.
+  // Asks to block the client. A kBlocking command calls Block() when it finds no data, and also
+  // writes the reply that it must give within EXEC. If the client may wait, that reply is dropped,
+  // and the command runs again when one of its keys changes. If `again` is not empty, it replaces
+  // the arguments of the later runs.
   void Block(absl::Duration timeout, std::vector<std::string> again = {}) {
     context_.effects.block = {timeout, std::move(again)};
   }
-  // A key of any type in the selected database. Both count as a hit or a miss if the
-  // command is kReadOnly. The view ends with the command.
+  // These two functions look up a key of any type in the selected database. Both count as a
+  // keyspace hit or miss if the command is kReadOnly. The ValueView is valid until the command
+  // returns.
   std::optional<ValueView> Get(std::string_view key);
   std::optional<KeyInfo> Inspect(std::string_view key);
 
-  // A keyspace notification, if they are on. One of a data type is preceded by `new`
-  // if this command has made the key.
+  // Publishes a keyspace notification, if notifications are enabled. If this command has created
+  // the key, a type-specific event is preceded by the event `new`.
   void Notify(EventClass type, std::string_view event, std::string_view key) {
     Notify(type, event, key, database());
   }
   void Notify(EventClass type, std::string_view event, std::string_view key, int database);
-  // To the subscribers of all nodes; where writes are refused, of this one.
+  // Publishes a message to the subscribers of all nodes. If this node refuses writes, only this
+  // node's subscribers get the message.
   absl::Status Publish(std::string_view channel, std::string_view message);
 
   // Undoes the whole transaction, also the other commands of its EXEC or script.
@@ -192,14 +207,15 @@ class Call {
     context_.effects.needs_shown = false;
   }
 
-  // As CheckRights, for the client's user.
+  // Returns true if the ACL lets the client's user run `other` with `words`. See CheckRights().
   bool MayRun(const RedisCommand& other, Arguments words, bool reads_any_key = false) const;
 
-  // Runs a command of a script in this transaction, and writes its reply, perhaps
-  // an error, to `out`. Refuses what is kNoScript, or neither a data command nor
-  // kPure or kShowsNode; what the user may not do; and what is kWrite, if this node
-  // takes no writes.
-  // REQUIRES: this command is kAllKeys; `nested` is from CommandTable::Resolve.
+  // Runs a command that a script has called, within this transaction, and writes the reply or error
+  // to `out`. The command is refused if:
+  //   - it is kNoScript, or is neither a data command nor kPure nor kShowsNode;
+  //   - the user lacks the permission; or
+  //   - it is kWrite, and this node accepts no writes.
+  // REQUIRES: this command is kAllKeys, and `nested` was returned by CommandTable::Resolve.
   void RunNested(const RedisCommand& nested, Arguments words, Reply& out);
 
  private:
@@ -210,10 +226,12 @@ class Call {
   absl::Status PublishLocally(std::string_view channel, std::string_view message);
 
   Context& context_;
-  std::set<std::string_view> absent_;  // of its keys, if `new` is wanted
+  // The command's keys that did not exist before it ran. Filled only if the event `new` is enabled.
+  std::set<std::string_view> absent_;
 };
 
-// For a function that parses or checks: these reply with `error`, and return its failure.
+// Shorthands for parsing and checking functions. Both reply with `error`, and return the value by
+// which the caller reports failure.
 inline std::nullopt_t Refuse(Call& call, std::string_view error) {
   call.reply.Error(error);
   return std::nullopt;

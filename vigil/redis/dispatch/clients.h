@@ -1,5 +1,5 @@
-// Clients: the sessions of one port, and what concerns them all: MONITOR,
-// CLIENT PAUSE, and who must leave when the port is full.
+// Clients is the registry of the sessions of one port. It implements the features that involve all
+// clients: MONITOR, CLIENT PAUSE, and the eviction of clients when the port is full.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_REDIS_DISPATCH_CLIENTS_H_
@@ -28,44 +28,50 @@ inline constexpr std::string_view kMaxClientsError = "ERR max number of clients 
 
 class Clients {
  public:
-  // With the next id, or with a reserved one.
+  // Registers a client and returns its mailbox. The client gets the next free id, unless a reserved
+  // `id` is given.
   std::shared_ptr<Mailbox> Add(Peer peer, std::optional<uint64_t> id = {});
-  // Keeps this id, and all lower ones, for clients that come from another service.
+  // Reserves `id` and all lower ids for clients that are handed over from another service.
   void ReserveId(uint64_t id);
   void Remove(Mailbox& mailbox);
-  // Without those that were evicted.
+  // Returns the number of clients, not counting evicted clients.
   size_t size() const;
-  // Null if there is none.
+  // Returns the client with the given id, or null if there is no such client.
   std::shared_ptr<Mailbox> Find(int64_t id) const;
-  // In the order of their ids.
+  // Returns all clients, ordered by id.
   std::vector<std::shared_ptr<Mailbox>> List() const;
 
-  // A *stranger* has not yet sent a command as an authenticated client.
+  // These two functions maintain the set of unauthenticated clients. A client stays in the set
+  // until it has sent a command as an authenticated client.
   void AddStranger(const Mailbox& mailbox);
   void RemoveStranger(const Mailbox& mailbox);
-  // Ends the oldest stranger of the host that has the most, so that a flood from one
-  // host displaces only itself. False if there are no more than `spared` strangers.
+  // Disconnects the oldest unauthenticated client of the host that has the most such clients. So a
+  // flood from one host only displaces that host's connections. Does nothing and returns false if
+  // there are at most `spared` unauthenticated clients.
   bool EvictStranger(size_t spared = 0);
   // Returns when the oldest unauthenticated client connected, or InfiniteFuture if there is none.
   absl::Time OldestPendingLogin() const;
-  // How many of the evicted still have their connection.
+  // Returns the number of evicted clients whose connection is still open.
   size_t evicting() const;
 
-  // Makes each session look at its deadlines again.
+  // Wakes every session, so that each session rechecks its deadlines.
   void WakeAll() const;
 
   void SetMonitor(Mailbox& mailbox, bool on);
   bool monitored() const { return monitored_; }
   void TellMonitors(std::string_view lines, size_t max_output_bytes);
 
-  // Holds back writes, or all commands. A pause only ever gets longer or stricter.
+  // Pauses writes, or all commands if `all` is true. A call can make an existing pause longer or
+  // stricter, but never shorter or weaker.
   void Pause(absl::Time now, absl::Time until, bool all);
   void Unpause();
-  // The end of the pause for such a command; in the past if there is none.
+  // Returns when the pause ends for write commands, or for other commands if `writes` is false.
+  // Returns a time in the past if such commands are not paused.
   absl::Time PausedUntil(bool writes) const {
     return absl::FromUnixMillis(writes || pause_all_ ? pause_end_ms_.load() : 0);
   }
-  // Cheap while there is no pause, so that each command can ask.
+  // Returns true if write commands (or other commands, if `writes` is false) are paused at `now`.
+  // Cheap enough to call for every command.
   bool IsPaused(bool writes, absl::Time now) const {
     return pause_end_ms_ != 0 && PausedUntil(writes) > now;
   }
@@ -75,19 +81,20 @@ class Clients {
   std::atomic<int64_t> pause_end_ms_ = 0;
   std::atomic<bool> pause_all_ = false;
 
-  mutable Mutex mutex_;  // also for changes of the above
+  mutable Mutex mutex_;  // Also serializes changes of the atomics above.
   std::map<uint64_t, std::shared_ptr<Mailbox>> by_id_ ABSL_GUARDED_BY(mutex_);
   std::set<Mailbox*> monitors_ ABSL_GUARDED_BY(mutex_);
-  // Ids, by host. No set is empty.
+  // The ids of the unauthenticated clients, by host. No set is empty.
   std::map<std::string, std::set<uint64_t>> strangers_ ABSL_GUARDED_BY(mutex_);
   std::set<uint64_t> evicted_ ABSL_GUARDED_BY(mutex_);
   uint64_t last_id_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
-// What CLIENT LIST shows of a client.
+// Returns the client's line in CLIENT LIST.
 std::string ClientLine(const Mailbox& client, absl::Time now);
 
-// What MONITOR shows of a command, encoded. `source` is an address, or "lua".
+// Returns the RESP-encoded line that MONITOR shows for a command. `source` is the client's address,
+// or "lua".
 std::string MonitorLine(int database, std::string_view source, const RedisCommand& command,
                         Arguments arguments);
 

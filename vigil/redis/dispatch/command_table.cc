@@ -10,13 +10,14 @@
 namespace vigil::redis {
 namespace {
 
-// Redis quotes no more than this of a command that it does not know.
+// Redis quotes at most this many bytes of an unknown command in its error reply.
 constexpr size_t kQuotedBytesMax = 128;
 
-// Long enough for a command that is renamed to a hash.
+// The longest command name. It is generous because operators rename commands to long random
+// strings.
 constexpr size_t kCommandNameBytesMax = 256;
 
-// As printf's "%.*s" shows it, which is how Redis does.
+// Truncates `word` to `size` bytes or at its first null byte, as Redis does with printf's "%.*s".
 std::string_view Shortened(std::string_view word, size_t size) {
   return word.substr(0, std::min(size, word.find('\0')));
 }

@@ -1,5 +1,5 @@
-// CommandTable: what a port understands. One entry says how a command is checked,
-// how it is run, and what COMMAND answers about it.
+// A CommandTable lists the commands that a port supports. Each entry says how the command is
+// validated, how it is run, and what COMMAND reports about it.
 //
 //   table.Add("string", {{"get", 2, kReadOnly | kFast, Get, {1, 1, 1}}});
 //   table.Add("connection", {{"client|id", 2, kNoScript, ClientId}});
@@ -7,7 +7,7 @@
 //
 // key_spec.h shows every way to say which arguments are keys.
 //
-// Thread-safety: filled before the port opens, and constant from then on.
+// Thread-safety: the table is filled before the port opens, and is read-only afterwards.
 #ifndef VIGIL_REDIS_DISPATCH_COMMAND_TABLE_H_
 #define VIGIL_REDIS_DISPATCH_COMMAND_TABLE_H_
 
@@ -33,40 +33,43 @@ namespace vigil::redis {
 class Call;
 
 enum CommandFlag : uint32_t {
-  // A command with one of these three is a *data command*, unless it is kRecipe: it runs
-  // in a transaction (call.h).
+  // A command with one of the next three flags is a *data command*, unless it also has kRecipe. A
+  // data command runs in a transaction (see call.h).
   kWrite = 1 << 0,
   kReadOnly = 1 << 1,
-  // Where writes are refused it runs all the same, read-only: EVAL, PUBLISH.
+  // The command may write. If the node refuses writes, the command still runs, but read-only.
+  // Examples are EVAL and PUBLISH.
   kMayWrite = 1 << 2,
-  // It uses keys that its KeySpec does not name, or whole databases.
+  // The command uses whole databases, or keys that its KeySpec does not name.
   kAllKeys = 1 << 3,
-  // No data command, but it may run within a transaction: it uses neither the
-  // session nor the node, and has no effect other than Call::Select.
+  // The command is not a data command, but may run within a transaction. It uses neither the
+  // session nor the node, and has no side effect other than Call::Select.
   kPure = 1 << 4,
-  // Neither, but a script may call it: it then knows the node by Call::shown.
+  // The command is neither a data command nor kPure, but a script may call it. In a script, the
+  // command gets the node's status from Call::shown().
   kShowsNode = 1 << 30,
-  // It calls a recipe or a cache on the node (recipes/recipe_call.h). Unless it is kNoMulti, it
-  // runs within the transaction of an EXEC. It then has a `cache_key`, or its first argument
-  // names a queue.
+  // The command calls a recipe (lock, queue or rate limiter) or a cache on the node; see
+  // recipes/recipe_call.h. Unless the command is kNoMulti, EXEC runs it within the transaction. The
+  // command must then have a `cache_key`, or name a queue in its first argument.
   kRecipe = 1 << 29,
-  // With kRecipe: it asks for a quorum even in a group whose mode has none, and is refused there.
+  // Used with kRecipe. By default the command waits until a quorum has its write. A group that may
+  // fail over without a majority then refuses the command, instead of weakening that guarantee.
   kNeedsQuorum = 1 << 27,
-  kIsData = 1 << 28,  // set by the table
+  kIsData = 1 << 28,  // Marks a data command. The table sets this flag.
 
-  kNoAuth = 1 << 5,      // allowed before AUTH
-  kNoScript = 1 << 6,    // refused in scripts
-  kNoMulti = 1 << 7,     // refused after MULTI
-  kNotQueued = 1 << 8,   // runs at once after MULTI
-  kSubscribed = 1 << 9,  // allowed to a subscriber in RESP2
-  kAdmin = 1 << 10,      // not shown by MONITOR
-  kSensitive = 1 << 11,  // MONITOR and SLOWLOG do not show its arguments
+  kNoAuth = 1 << 5,      // Allowed before AUTH.
+  kNoScript = 1 << 6,    // Refused in scripts.
+  kNoMulti = 1 << 7,     // Refused after MULTI.
+  kNotQueued = 1 << 8,   // Runs immediately after MULTI, instead of being queued.
+  kSubscribed = 1 << 9,  // Allowed on a RESP2 connection that has subscriptions.
+  kAdmin = 1 << 10,      // An administrative command, which MONITOR does not show.
+  kSensitive = 1 << 11,  // MONITOR and SLOWLOG hide the command's arguments.
   kSkipSlowLog = 1 << 12,
-  kStale = 1 << 16,     // allowed on a replica that must not serve stale data
-  kBlocking = 1 << 21,  // it may call Call::Block
-  kDenyOom = 1 << 13,   // it may add data, so it is refused above maxmemory
+  kStale = 1 << 16,     // Allowed on a replica that must not serve its stale data.
+  kBlocking = 1 << 21,  // The command may call Call::Block.
+  kDenyOom = 1 << 13,   // The command may add data, so it is refused above maxmemory.
 
-  // These inform the readers of COMMAND, and some imply a category.
+  // The remaining flags are mainly reported by COMMAND. Some of them imply an ACL category.
   kPubSub = 1 << 14,
   kLoading = 1 << 15,
   kFast = 1 << 17,
@@ -77,31 +80,32 @@ enum CommandFlag : uint32_t {
 };
 
 struct RedisCommand {
-  std::string name;  // in lower case; "config|get" for a subcommand
-  int arity = 0;     // with the name; -N: at least N
+  std::string name;  // In lower case. A subcommand has a name such as "config|get".
+  int arity = 0;     // The number of words, including the name. -N means at least N.
   uint32_t flags = 0;
   // Writes exactly one reply, or defers it. Called on many threads at once.
   std::function<void(Call&)> run = {};
   KeySpec keys = {};
-  // If set, it changes the words of a call so that the master can run them (forwarding.h),
-  // or returns false.
+  // Optional. Rewrites the words of a call so that the master can run the call (see forwarding.h).
+  // Returns false if the call cannot be forwarded.
   std::function<bool(Call&, std::vector<std::string>&)> make_portable = {};
-  // If set, it tells whether a call of this kMayWrite command is sure to write nothing, so that
-  // CLIENT PAUSE WRITE need not hold it back. It is asked outside of any transaction.
+  // Optional, for a kMayWrite command. Returns true if the call is certain to write nothing, so
+  // that CLIENT PAUSE WRITE need not delay the call. Called outside of any transaction.
   std::function<bool(Call&)> only_reads = {};
-  // If set, it returns what a call invalidates, which the transaction of an EXEC must declare.
+  // Optional. Returns the cache key that a call invalidates. The transaction of an EXEC must
+  // declare that key in advance.
   CacheKey (*cache_key)(Arguments) = nullptr;
 
-  // Set by the table.
+  // The table sets the remaining fields.
   std::string_view category = {};
-  acl::Categories categories = 0;  // with those that the flags imply
-  size_t number = 0;               // its place in CommandTable::all()
+  acl::Categories categories = 0;  // Includes the categories that the flags imply.
+  size_t number = 0;               // The command's index in CommandTable::all().
   std::vector<const RedisCommand*> subcommands = {};
 
   bool has(uint32_t any) const { return (flags & any) != 0; }
   bool is_data() const { return has(kIsData); }
   bool is_subcommand() const { return name.find('|') != std::string::npos; }
-  // Those that `keys` names.
+  // Calls `visit` with each argument that `keys` identifies as a key.
   template <typename Visit>
   void ForEachKey(Arguments arguments, Visit visit) const {
     keys.fixed.ForEach(arguments, visit);
@@ -113,12 +117,12 @@ struct RedisCommand {
   }
 };
 
-// Why some words call no command.
+// The reason why CommandTable::Resolve() found no command to run.
 struct Unresolved {
-  enum class Kind { kUnknown, kWrongArity, kRefused };  // the last: see RefuseAll
+  enum class Kind { kUnknown, kWrongArity, kRefused };  // For kRefused, see RefuseAll().
 
   Kind kind = Kind::kUnknown;
-  std::string error = {};  // Redis' reply
+  std::string error = {};  // The error reply, as Redis words it.
 };
 
 class CommandTable {
@@ -127,33 +131,36 @@ class CommandTable {
   CommandTable(const CommandTable&) = delete;
   CommandTable& operator=(const CommandTable&) = delete;
 
-  // `category` is Redis' ACL category without the @ ("keyspace", "string", "hash",
-  // "list", "set", "sortedset", "stream", "geo", "hyperloglog"), several with spaces
-  // between them (SORT has "set sortedset list"), or empty; a literal.
-  // A command replaces an earlier one of its name. The first
-  // subcommand also adds its container, and a HELP that lists the subcommands.
+  // Adds `commands`. `category` is a string literal with their ACL category, without the @, such as
+  // "keyspace", "string" or "sortedset". It may be empty, or list several categories separated by
+  // spaces (SORT has "set sortedset list").
+  //
+  // A command replaces an earlier command of the same name. Adding the first subcommand also adds
+  // the parent command, and a HELP subcommand that lists the subcommands.
   void Add(std::string_view category, std::initializer_list<RedisCommand> commands);
-  // Commands of Redis that are not here. Their error ends with `why`. `names` are
-  // separated by spaces. Both are literals.
+  // Declares Redis commands that this table lacks. Calling one gives an error that ends with `why`.
+  // `names` are separated by spaces. Both arguments must be string literals.
   void AddMissing(std::string_view names, std::string_view why);
-  // For a table that stays empty: the reply to every command; a literal.
+  // Sets the error with which an empty table answers every command. `error` must be a string
+  // literal.
   void RefuseAll(std::string_view error) { refusal_ = error; }
   bool IsMissing(std::string_view name) const { return missing_.contains(name); }
 
-  // Obeys Config::renamings, once the table is filled. Find and Resolve then know a command
-  // only by its new name, if that is not empty. Rights go by the old one.
+  // Applies the `rename-command` lines of Config::renamings. Call Rename() after the table is
+  // filled. Find() and Resolve() then know a command only by its new name, and an empty new name
+  // disables the command. ACL rules still use the old name.
   absl::Status Rename(const ConfigLines& renamings);
-  // Old and new names in turn.
+  // Returns the renamings as a list in which each old name is followed by its new name.
   const std::deque<std::string>& renamed() const { return renamed_; }
 
-  // By its full name in any case; null if there is none.
+  // Looks up a command by its full name, ignoring case. Returns null if there is no such command.
   const RedisCommand* Find(std::string_view name) const;
-  // The command or subcommand that `arguments` call. If there is none, or the
-  // number of arguments is wrong: null, and `why` is set.
+  // Returns the command or subcommand that `arguments` call. If there is no such command, or the
+  // number of arguments is wrong, sets `why` and returns null.
   // REQUIRES: `arguments` is not empty.
   const RedisCommand* Resolve(Arguments arguments, Unresolved& why) const;
 
-  // With containers and subcommands.
+  // Returns all entries, including subcommands and their parent commands.
   const std::deque<RedisCommand>& all() const { return commands_; }
 
  private:

@@ -17,24 +17,29 @@
 namespace vigil::redis {
 namespace {
 
-// Another format of the two messages below needs another name.
+// The name of the procedure (a registered transaction) that runs forwarded commands on the master.
+// Change the name whenever the format of the request or of the answer changes.
 constexpr std::string_view kForwardingProcedure = "__vigil__:redis-2";
-// The code with which the procedure returns Context::Effects::abort_error.
+// The status code by which the master reports that a command aborted the transaction. The status
+// message is the error reply for the client.
 constexpr absl::StatusCode kUndoneCode = absl::StatusCode::kOutOfRange;
 
-// The master refuses it, and with its answer the replica catches up for the next attempt.
+// The version that is sent for a watched key that has already changed. The master then aborts the
+// transaction, and its answer makes the replica catch up before the client's next attempt.
 constexpr uint64_t kNoSuchVersion = UINT64_MAX;
 
 struct ForwardedJob {
   int database = 0;
   bool resp3 = false;
   size_t reply_bytes_max = 0;
-  std::vector<std::tuple<std::string, int, uint64_t>> watched = {};  // key, database, version
+  // The name, database and version of each watched key.
+  std::vector<std::tuple<std::string, int, uint64_t>> watched = {};
   std::vector<std::vector<std::string>> commands = {};
-  // For the commands of scripts, which the replica cannot check.
-  std::string rights = {};  // empty: all
+  // The remaining fields let the master check the commands that scripts call. The replica cannot
+  // check those commands in advance.
+  std::string rights = {};  // The user's ACL rules. Empty if the user has all permissions.
   std::deque<std::string> renamed = {};
-  std::string user = {};  // for the text of a refusal
+  std::string user = {};  // The user's name, for error messages.
 
   static auto Members(auto& self) {
     return std::tie(self.database, self.resp3, self.reply_bytes_max, self.watched, self.commands,
@@ -48,7 +53,7 @@ auto AnswerMembers(OwnedRun& job) {
                   effects.denials);
 }
 
-// About as much as the result of a procedure may have.
+// Returns the approximate size limit of a procedure's result.
 size_t ResultBytesMax(const Service& service) {
   return service.limits().max_value_bytes + (128 << 10);
 }
@@ -58,13 +63,14 @@ uint64_t VersionIn(Transaction& data, const KeyName& key) {
   return info ? info->version : 0;
 }
 
-// Returns a point of the log at which the keys had these versions; nullopt: this node
-// cannot read its data.
+// Adds the watched keys and their versions to `request`. Returns a log position at which the keys
+// had these versions, or nullopt if this node cannot read its data.
 std::optional<ReadPoint> AddWatched(OwnedRun& job, ForwardedJob& request) {
   const std::vector<WatchedKey>& watched = job.queue.watched();
   if (watched.empty()) return ReadPoint{};
   Node& node = *job.context.service.node();
-  // First, so that it lies between WATCH and the proof that nothing has changed since.
+  // Take the log position first, so that it lies between WATCH and the check that no key has
+  // changed.
   const auto point = node.Read(
       Freshness::Local(), [] {}, absl::ZeroDuration());
   const auto add = [&](Transaction& data) {
@@ -80,12 +86,13 @@ std::optional<ReadPoint> AddWatched(OwnedRun& job, ForwardedJob& request) {
   return *point;
 }
 
-// Returns false if the command needs the state of this port.
+// Adds a command to `request`. Returns false if the command needs this port's state, and so cannot
+// be forwarded.
 bool AddCommand(Context& context, const RedisCommand& command, Arguments arguments,
                 ForwardedJob& request) {
-  if (command.has(kPubSub) || (command.has(kPure) && command.has(kNoScript)))
-    return false;  // PUBLISH counts its subscribers; PUBSUB, SCRIPT
-  // Its reads must be remembered here.
+  // Do not forward PUBLISH, PUBSUB or SCRIPT, which use this port's subscribers or script cache.
+  if (command.has(kPubSub) || (command.has(kPure) && command.has(kNoScript))) return false;
+  // Do not forward reads under CLIENT TRACKING, because this port must record the keys read.
   if (context.tracker != 0 && command.has(kReadOnly | kMayWrite)) return false;
   std::vector<std::string>& words =
       request.commands.emplace_back(arguments.begin(), arguments.end());
@@ -137,7 +144,8 @@ std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack, absl::Duration tim
 std::optional<RunResult> TakeAnswer(OwnedRun& job, const absl::StatusOr<CallResult>& called) {
   const absl::Status& status = called.status();
   const Reason reason = ReasonOf(status);
-  // Update does not send the replies, so it may still have room.
+  // Let the caller fall back to running the job on this replica (Node::Update) if the master cannot
+  // run it, or if it is too large. The fallback does not send replies over the network.
   if (absl::IsUnimplemented(status) || reason == Reason::kTooLarge) return std::nullopt;
   if (status.code() == kUndoneCode) return RunResult{std::string(status.message())};
   job.context.effects = {};

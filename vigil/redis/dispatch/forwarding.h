@@ -1,11 +1,11 @@
-// How the commands of a replica's clients run on the master: as one procedure, which every
-// port registers on its node.
+// Forwards the commands of a replica's clients to the master. The commands travel as a call of one
+// procedure (a named transaction), which every port registers on its node.
 //
 //   replica   commands, versions of watched keys ─▶ Async::Call ─▶ replies, effects
 //   master                       RunForwarded: CommandQueue::RunWithin
 //
-// The client's rights are those that it has on the replica, and travel with its commands.
-// Whatever cannot run there is left to RunWaiting (runner.h).
+// The client's ACL permissions on the replica apply, and are sent with the commands. If the master
+// cannot run the commands, the replica falls back to RunWaiting (runner.h).
 #ifndef VIGIL_REDIS_DISPATCH_FORWARDING_H_
 #define VIGIL_REDIS_DISPATCH_FORWARDING_H_
 
@@ -22,19 +22,22 @@ namespace vigil::redis {
 
 // --- On the replica.
 
-// Returns what to cancel if the client leaves: a pop that still waits for a master must not take
-// an element for nobody. nullopt: nothing was sent, and `done` is not called.
+// Sends `job` to the master, and calls `done` with the answer. Returns nullopt, and never calls
+// `done`, if nothing was sent. Otherwise returns an operation that the caller must cancel if the
+// client disconnects, so that a pending pop does not remove an element that nobody will receive.
+// Cancelling has no effect on a job that cannot pop.
 std::optional<AsyncOperation> Forward(OwnedRun& job, Ack ack, absl::Duration timeout,
                                       Async::Done<CallResult> done);
-// Leaves `job` as if it had run here. nullopt: the master could not run it, and applied nothing.
+// Stores the master's answer in `job`, as if the job had run locally. Returns nullopt if the master
+// could not run the job and applied nothing.
 std::optional<RunResult> TakeAnswer(OwnedRun& job, const absl::StatusOr<CallResult>& called);
 
 // --- On the master.
 
-// Does nothing if another port of the node serves them already.
+// Registers the procedure on the node. Does nothing if another port of the node has registered it.
 // REQUIRES: the table of `service` is filled.
 Subscription ServeReplicas(Service& service);
-// The procedure. `request` may be any bytes.
+// Implements the procedure. `request` is validated, so arbitrary bytes are safe.
 absl::StatusOr<std::string> RunForwarded(Service& service, Transaction& data,
                                          std::string_view request);
 

@@ -7,8 +7,9 @@
 namespace vigil::redis {
 namespace {
 
-// Operands are skipped, or a group named "streams" would pass for the keyword. One
-// list serves all commands, since each refuses the options of the others.
+// Returns the number of operands that follow `option`. The search must skip operands, or it would
+// mistake a consumer group named "streams" for the keyword. One list serves all commands, because
+// each command rejects the options of the other commands.
 int OperandsOf(std::string_view option) {
   constexpr std::pair<std::string_view, int> kOptions[] = {
       {"block", 1}, {"by", 1},    {"count", 1}, {"db", 1},       {"get", 1},
@@ -33,7 +34,7 @@ KeySpec::Found KeySpec::Find(Arguments arguments) const {
     if (last >= size) return {};
     return {.keys = {from + 1, last, counted_step}};
   }
-  Found found;  // Of an option that is repeated, the last counts.
+  Found found;  // If an option is repeated, its last occurrence wins.
   for (int i = from; i + 1 < size; i += 1 + OperandsOf(at(i))) {
     const std::string_view option = at(i), operand = at(i + 1);
     if (search == Search::kStreams) {

@@ -1,5 +1,5 @@
-// KeySpec: which arguments of a command are keys. A command locks these keys and
-// can use no others, unless it is kAllKeys.
+// A KeySpec says which arguments of a command are keys. A command locks these keys, and cannot use
+// other keys unless it has the flag kAllKeys.
 //
 //   {1, 1, 1}                  GET key
 //   {1, -1, 2}                 MSET key value [key value ...]
@@ -14,8 +14,8 @@
 //   KeySpec::Copy()            COPY source destination [DB database]
 //   KeySpec::Move()            MOVE key database
 //
-// Any arguments are safe. Malformed ones yield fewer keys, so a command must refuse
-// a bad numkeys or an unknown option before it looks at the keys that follow.
+// A KeySpec is safe to use on any arguments. Malformed arguments yield fewer keys. So a command
+// must reject a bad numkeys or an unknown option before it accesses the keys that follow.
 #ifndef VIGIL_REDIS_DISPATCH_KEY_SPEC_H_
 #define VIGIL_REDIS_DISPATCH_KEY_SPEC_H_
 
@@ -26,9 +26,9 @@
 
 namespace vigil::redis {
 
-// Positions among the arguments. A negative `last` counts from the end.
+// A range of argument indexes. A negative `last` counts from the end.
 struct KeyRange {
-  int first = 0;  // 0: none
+  int first = 0;  // 0 means that the range is empty.
   int last = 0;
   int step = 0;
 
@@ -43,12 +43,14 @@ struct KeyRange {
 };
 
 struct KeySpec {
-  // How to find what the fixed positions do not tell.
+  // The ways to find keys and databases that are not at fixed argument indexes.
   enum class Search { kNone, kCounted, kStreams, kStore, kSort, kCopy, kMove };
   struct Found {
     KeyRange keys = {};
-    bool all_keys = false;  // a pattern makes names of keys from the data
-    // The last fixed key is also used in this database, which may not exist.
+    // True if any key may be used, because a SORT pattern derives key names from the data.
+    bool all_keys = false;
+    // A second database in which the last fixed key is used (COPY, MOVE). The database may not
+    // exist.
     std::optional<int64_t> database = {};
   };
 
@@ -75,7 +77,7 @@ struct KeySpec {
   static constexpr KeySpec Copy() { return {{1, 2, 1}, Search::kCopy, 3}; }
   static constexpr KeySpec Move() { return {{1, 1, 1}, Search::kMove, 2}; }
 
-  // Redis' `movablekeys`: there may be keys besides the fixed ones.
+  // Returns true if the command may have keys outside `fixed`. Redis calls this `movablekeys`.
   bool movable() const {
     return search != Search::kNone && search != Search::kCopy && search != Search::kMove;
   }
@@ -83,7 +85,7 @@ struct KeySpec {
 
   KeyRange fixed;
   Search search = Search::kNone;
-  int from = 0;  // the argument at which the search begins
+  int from = 0;  // The index of the argument at which the search begins.
   int counted_step = 1;
 };
 

@@ -20,8 +20,10 @@ void ReadyClients::Exclusively(absl::FunctionRef<void()> work) {
 
 void ReadyClients::ServeAll() {
   const MutexLock turn(turn_mutex_);
-  // One that is served makes others ready: the next in its queue, and those who wait for what
-  // it has moved. Other newcomers do not count, or a busy application could keep us here.
+  // Unblocking a client can make more clients ready: the next client in the same wait queue, and
+  // the clients that wait for an element that was moved. So the queue is recounted after each
+  // success. Other arrivals do not extend the loop, or a busy application could keep this thread
+  // here forever.
   for (size_t left = size(); left > 0;) left = Pop().Serve() ? size() : left - 1;
   const MutexLock lock(mutex_);
   any_ = !ready_.empty();

@@ -1,8 +1,9 @@
-// ReadyClients: the blocked clients whose keys have changed (Redis' ready keys). Each session
-// serves them before its next command, whichever thread they belong to. So a command that is
-// sent after a write, or behind it in a pipeline, finds them served.
+// ReadyClients is the queue of blocked clients whose keys have changed (Redis' "ready keys").
+// Before each command, a session serves all queued clients, including the clients of other threads.
+// So the clients that a write unblocks are served before any later command, even in the same
+// pipeline.
 //
-// Thread-safety: thread-safe. One thread serves at a time, and the others wait for it.
+// Thread-safety: thread-safe. One thread serves the queue at a time, and other threads wait.
 #ifndef VIGIL_REDIS_DISPATCH_READY_CLIENTS_H_
 #define VIGIL_REDIS_DISPATCH_READY_CLIENTS_H_
 
@@ -19,23 +20,24 @@ class ReadyClients {
  public:
   class Waiter {
    public:
-    // Returns whether it has stopped waiting.
+    // Retries the blocked command. Returns true if the client is no longer blocked.
     virtual bool Serve() = 0;
 
    protected:
     ~Waiter() = default;
   };
 
-  // May be called under the node's locks.
+  // Queues `waiter`. May be called while the node's locks are held.
   void Add(Waiter& waiter);
-  // REQUIRES: within Exclusively.
+  // REQUIRES: the caller is running inside Exclusively().
   void Remove(Waiter& waiter);
-  // Runs `work` while nobody is served.
+  // Runs `work` while no thread is serving clients.
   void Exclusively(absl::FunctionRef<void()> work);
 
-  // Also true while the last one is being served.
+  // Returns true if a client is queued, or if the last client is still being served.
   bool any() const { return any_; }
-  // REQUIRES: not within a transaction.
+  // Serves all queued clients.
+  // REQUIRES: the caller is not within a transaction.
   void Serve() {
     if (any()) ServeAll();
   }
@@ -46,8 +48,8 @@ class ReadyClients {
   Waiter& Pop();
 
   std::atomic<bool> any_ = false;
-  Mutex turn_mutex_;  // taken before the node's locks
-  Mutex mutex_;       // taken after them
+  Mutex turn_mutex_;  // Acquired before the node's locks.
+  Mutex mutex_;       // Acquired after the node's locks.
   std::deque<Waiter*> ready_ ABSL_GUARDED_BY(mutex_);
 };
 

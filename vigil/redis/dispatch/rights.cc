@@ -7,8 +7,9 @@
 namespace vigil::redis {
 namespace {
 
-// With any subcommands. A server lacks SENTINEL, and a sentinel PUBLISH. Version 0.4 had
-// the LOAD commands, so ACL files may name them.
+// Commands that ACL rules may name, with any subcommand, even if the table lacks them. SENTINEL is
+// listed because a server lacks it, and PUBLISH because a sentinel lacks it. Version 0.4 had the
+// LOAD commands, so ACL files may name them.
 constexpr std::string_view kForeignCommands =
     "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget "
     "armset arnext arop arring arscan arseek arset asking client|capa client|import-source cluster "
@@ -38,9 +39,12 @@ acl::AccessRequest RequestOf(const RedisCommand& command, Arguments arguments) {
   return request;
 }
 
-// Vigil's servers and sentinels ask by REPLCONF, but their users were made for Redis. A
-// sentinel's user may send REPLICAOF, which serves in its place. For WITNESS and OFFER nothing
-// else serves: like REPLICAOF, one moves the master, and the other sends masterauth to a host.
+// Checks the permission for REPLCONF. A user who may run REPLICAOF may also run REPLCONF INFO and
+// REPLCONF SENTINEL. Vigil's sentinels need these subcommands, but ACL users written for Redis
+// Sentinel are granted REPLICAOF and not REPLCONF.
+//
+// REPLCONF WITNESS and OFFER always need the permission for REPLICAOF, because they are as
+// powerful: WITNESS lets the caller start a failover, and OFFER sends masterauth to another host.
 std::optional<acl::Denial> CheckReplConf(const acl::User& user, acl::AccessRequest request) {
   const std::optional<acl::Denial> own = user.Check(request);
   const bool secret = Is(request.first_argument, "witness") || Is(request.first_argument, "offer");

@@ -1,5 +1,4 @@
-// The one check of rights. It serves a client's commands, those of EXEC and of scripts, and
-// ACL DRYRUN.
+// The ACL permission check. The same check serves single commands, EXEC, scripts and ACL DRYRUN.
 #ifndef VIGIL_REDIS_DISPATCH_RIGHTS_H_
 #define VIGIL_REDIS_DISPATCH_RIGHTS_H_
 
@@ -12,22 +11,24 @@
 
 namespace vigil::redis {
 
-// nullopt: `user` may. The denial refers to `command` and `arguments`.
-// `reads_any_key`: also keys that the arguments do not name.
+// Returns nullopt if `user` may run the command. A returned denial points into `command` and
+// `arguments`. `reads_any_key` is true if the command also reads keys that its arguments do not
+// name.
 std::optional<acl::Denial> CheckRights(const acl::User& user, const RedisCommand& command,
                                        Arguments arguments, bool reads_any_key = false);
 
-// Redis' words for a denial.
+// The phrases that Redis uses for one kind of denial.
 struct DenialWords {
-  std::string_view reason;  // in ACL LOG
+  std::string_view reason;  // The "reason" field of ACL LOG.
   std::string_view in_exec;
 };
 const DenialWords& WordsFor(acl::Denial::Reason reason);
-// Only with `names_object` does it tell the key or channel.
+// Returns the error text for `denial`. The text names the denied key or channel only if
+// `names_object` is true.
 std::string DenialText(const acl::Denial& denial, const acl::User& user, bool names_object = false);
 
-// Rules may name the commands of `table`, and those of Redis and Valkey that Vigil lacks.
-// `table` outlives the result.
+// Returns a Dialect in which ACL rules may name the commands of `table`, and also the Redis and
+// Valkey commands that Vigil lacks. `table` must outlive the result.
 acl::Dialect DialectOf(const CommandTable& table, bool all_channels = false);
 
 }  // namespace vigil::redis

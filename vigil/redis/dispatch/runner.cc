@@ -16,7 +16,7 @@
 namespace vigil::redis {
 namespace {
 
-// The body of a transaction, which begins each run afresh.
+// The body of a transaction. It resets the database and the effects in `context` for each attempt.
 // REQUIRES: `context` has no effects yet.
 class TransactionBody {
  public:
@@ -51,18 +51,23 @@ class TransactionBody {
   mutable bool has_run_ = false;
 };
 
-// A server that takes no writes runs a script until it tries one, as in Redis. But a client that
-// asks for a quorum may act on the answer. So it gets none from a master without its quorum, nor
-// from a former master that still has its unconfirmed writes.
+// Returns true if a kMayWrite command may run read-only after the node has refused to write. As in
+// Redis, such a server runs a script until the script tries to write.
+//
+// The exception is a client that requires quorum writes, and so must not see data that a failover
+// can still undo. Its script is refused on a master that has lost its quorum, and on a replica that
+// has no link to its master.
 bool MayRunAsRead(Reason refusal, Ack ack, Context& context) {
-  // A stale server shows a script none of its data.
+  // Always allow it if the node follows a Redis master, or refuses to serve its stale data. In the
+  // second case the script cannot read any key.
   if (refusal == Reason::kExternalReplica || context.stale) return true;
   if (refusal == Reason::kNotMaster) return !IsQuorum(ack) || !context.service.IsStale(SteadyNow());
   return !IsQuorum(ack) && (refusal == Reason::kNoReplicas || refusal == Reason::kNoQuorum);
 }
 
-// Returns `failure`, unless the transaction was undone for want of Context::shown. Few
-// scripts call INFO, and the status costs too much to ask for it before each.
+// If the transaction was aborted because a script called INFO, stores the node's status in
+// `context.shown` and calls `run` again. Otherwise returns `failure`. The status is too expensive
+// to fetch before every script.
 template <typename Run>
 [[gnu::noinline]] auto AgainIfNodeNotShown(RunResult failure, Context& context, Run run)
     -> decltype(run()) {
@@ -74,8 +79,8 @@ template <typename Run>
   return run();
 }
 
-// Unlike those of a pipeline, the replies of a transaction are all in memory before
-// the first is sent. There is always room for the largest value.
+// Returns the size limit for the replies of one transaction. Unlike a pipeline, a transaction holds
+// all its replies in memory before sending any. The limit always leaves room for the largest value.
 size_t ReplyBytesMax(const Service& service) {
   const size_t max_memory = service.node()->admin().GetOptions().max_memory;
   if (max_memory == 0) return SIZE_MAX;
@@ -87,8 +92,9 @@ size_t ReplyBytesMax(const Service& service) {
 TransactOptions OptionsFor(const Plan& plan, const Service& service) {
   TransactOptions options{.all_keys = (plan.flags & kAllKeys) != 0};
   if (!options.all_keys) return options;
-  // A script that its time limit ends is no reason for a failover. To end it, and
-  // to free its memory, takes a moment.
+  // Raise `busy_after`, the time after which a transaction counts as hung and can trigger a
+  // failover, above the script time limit. The extra second allows for stopping the script and
+  // freeing its memory.
   options.busy_after = std::max<absl::Duration>(
       options.busy_after, service.options()->script_time_limit + absl::Seconds(1));
   return options;
@@ -104,7 +110,8 @@ RunResult RunResult::Failed(const absl::Status& status) {
 RunResult RunResult::PoppedBefore(const absl::Status& status, const Plan& plan) {
   const std::optional<Receipt> receipt = ReceiptOf(status);
   const bool alone = plan.has_one_write();
-  // Without a word from the master, the pop may be only a replica's proposal.
+  // Deliver the elements only if the master has reported the pop. Otherwise the pop may have
+  // happened only in a replica's tentative run.
   const bool delivers = receipt || (alone && UnconfirmedResultOf(status));
   if (RunResult failed = Failed(status); !failed.outcome_unknown || !delivers) return failed;
   return {.applied = {.receipt = receipt.value_or(Receipt{}),
@@ -173,8 +180,9 @@ std::optional<RunResult> RunNow(Context& context, const Plan& plan, const RunMod
 
 RunResult RunWaiting(Context& context, const Plan& plan, Ack ack, absl::Duration timeout,
                      absl::FunctionRef<void()> body) {
-  context.effects = {};   // of an attempt that could not wait
-  context.stale = false;  // what counts is the master's data
+  context.effects = {};  // Discard the effects of the earlier attempt by RunNow().
+  // Allow reads of stale data, because the master validates them before it commits the transaction.
+  context.stale = false;
   const Tracking::TransactionScope scope(context.no_loop);
   const TransactionBody run(context, body);
   TransactOptions options = OptionsFor(plan, context.service);
@@ -194,7 +202,7 @@ RunResult RunFresh(Context& context, const Plan& plan, const Freshness& freshnes
   const auto read = [&, database = context.database] {
     context.database = database;
     context.effects = {};
-    result = RunNow(context, plan, {}, body).value();  // only a write may wait
+    result = RunNow(context, plan, {}, body).value();  // RunNow() returns nullopt only for writes.
   };
   const auto point = context.service.node()->Read(freshness, read, timeout);
   return point.ok() ? result : RunResult{StaleError(point.status())};
@@ -257,8 +265,9 @@ void CommandQueue::RunWithin(Context& context, int protocol, size_t reply_bytes_
       std::any_of(watched_.begin(), watched_.end(),
                   [&](const WatchedKey& key) { return context.data->Changed(key); });
   if (watched_key_changed()) return;
-  // A lone command is applied, and its client is disconnected, as in Redis. If it were undone,
-  // one large element would fail the pop of each waiter.
+  // If a single command's reply exceeds the output limit, the command is still applied and its
+  // client is disconnected, as in Redis. If the command were rolled back, one large element would
+  // make the pop of every blocked client fail.
   const size_t disconnects_above = entries_.size() == 1 ? reply_bytes_max : SIZE_MAX;
   reply_bytes_max = std::min(reply_bytes_max, ReplyBytesMax(context.service));
   Reply reply(results_.replies, protocol, reply_bytes_max);

@@ -1,9 +1,9 @@
-// How data commands become a transaction of the node.
+// Runs data commands as a transaction of the node.
 //
-//   Node::Transact, on the session's thread ─▶ applied, or refused: the usual case
-//     ├─ a replica that forwards ─▶ the master runs them (forwarding.h)
-//     ├─ back-pressure, or the master cannot ─▶ Node::Update, on a worker
-//     └─ writes are refused, but it only *may* write ─▶ Transact, read-only
+//   Node::Transact, on the session's thread ─▶ applied or refused (the usual case)
+//     ├─ this is a replica that forwards writes ─▶ the master runs the commands (forwarding.h)
+//     ├─ back-pressure, or the master cannot run them ─▶ Node::Update, on a worker thread
+//     └─ writes are refused, but the commands are only kMayWrite ─▶ Transact, read-only
 #ifndef VIGIL_REDIS_DISPATCH_RUNNER_H_
 #define VIGIL_REDIS_DISPATCH_RUNNER_H_
 
@@ -25,13 +25,15 @@
 
 namespace vigil::redis {
 
-// What a transaction must declare. It refers to the arguments of its commands.
+// The keys and flags that a transaction must declare before it runs. The keys point into the
+// arguments of the commands.
 struct Plan {
   std::vector<KeyName> keys;
-  uint32_t flags = 0;  // of all its commands
-  size_t writes = 0;   // commands that are kWrite
+  uint32_t flags = 0;  // The union of the flags of all commands.
+  size_t writes = 0;   // The number of commands with the flag kWrite.
 
-  // Few commands need to ask `node` for its number of databases.
+  // Adds the keys and flags of a command. `node` is asked for its number of databases only by the
+  // few commands that name a second database.
   void Add(const RedisCommand& command, Arguments arguments, int database, Node& node);
   void Clear() {
     keys.clear();
@@ -42,18 +44,22 @@ struct Plan {
 };
 
 struct RunResult {
-  std::string error = {};  // not empty: the reply, in place of the body's
+  std::string error = {};  // If not empty, this error replaces the replies of the commands.
   CommitResult applied = {};
-  bool outcome_unknown = false;  // of an error
-  bool one_write = false;        // Plan::has_one_write
-  bool needs_shown = false;      // of an error; as in Context::Effects
+  bool outcome_unknown = false;  // True if the transaction may have been applied despite `error`.
+  bool one_write = false;        // The result of Plan::has_one_write().
+  // True if the transaction failed because a script called INFO. It must then be rerun with a
+  // snapshot of the node's status (Context::shown).
+  bool needs_shown = false;
 
   static RunResult Failed(const absl::Status& status);
-  // Of commands that have popped elements, and then ended with `status`.
+  // Returns the result for commands that popped elements and then failed with `status`. If the
+  // master applied the pop and only its durability is unknown, the result is not an error, so that
+  // the client can still receive the elements.
   static RunResult PoppedBefore(const absl::Status& status, const Plan& plan);
 };
 
-// Whether it runs within the transaction of an EXEC, and not after it.
+// Returns true if EXEC runs `command` within its transaction, rather than after the transaction.
 inline bool RunsWithin(const RedisCommand& command) {
   return command.has(kIsData | kPure) || (command.has(kRecipe) && !command.has(kNoMulti));
 }
@@ -61,41 +67,47 @@ TransactOptions OptionsFor(const Plan& plan, const Service& service);
 
 struct RunMode {
   Ack ack = Ack::kMemory;
-  bool forward = false;       // RedisServerOptions::forward_writes
-  bool manual_flush = false;  // as in TransactInLoop
+  bool forward = false;  // The value of RedisServerOptions::forward_writes.
+  // True if the caller will persist the log itself. See HookedNode::TransactInLoop.
+  bool manual_flush = false;
 };
 
-// `body` runs the commands, perhaps more than once; it begins by taking back its
-// replies. RunNow never waits, and returns nullopt if only RunWaiting can do it.
+// These functions call `body` in a transaction. `body` runs the commands. It may be called more
+// than once, so it must first discard the replies of its previous call. RunNow() never blocks. It
+// returns nullopt if the transaction has to wait, which RunWaiting() can do.
 std::optional<RunResult> RunNow(Context& context, const Plan& plan, const RunMode& mode,
                                 absl::FunctionRef<void()> body);
 RunResult RunWaiting(Context& context, const Plan& plan, Ack ack, absl::Duration timeout,
                      absl::FunctionRef<void()> body);
-// For commands that write nothing. It waits until this node's data are so fresh.
+// Runs read-only commands after waiting until this node's data satisfies `freshness`.
 RunResult RunFresh(Context& context, const Plan& plan, const Freshness& freshness,
                    absl::Duration timeout, absl::FunctionRef<void()> body);
 
-// Commands that outlast the input: those between MULTI and EXEC, or one that waits.
+// A CommandQueue holds copies of commands that must outlive the input buffer: the commands between
+// MULTI and EXEC, or a single command that has to wait.
+//
 // Thread-safety: thread-compatible.
 class CommandQueue {
  public:
   struct Entry {
     const RedisCommand* command;
-    std::string_view bytes = {};                   // in the queue's arena
-    std::vector<std::string_view> arguments = {};  // in `bytes`
-    std::string refusal = {};                      // not empty: its reply, and it does not run
-    // A kRecipe has one of these two.
-    std::string queue_key = {};  // in the protected database
+    std::string_view bytes = {};                   // All arguments, stored in the queue's arena.
+    std::vector<std::string_view> arguments = {};  // Views into `bytes`.
+    // If not empty, the command does not run, and this error is its reply.
+    std::string refusal = {};
+    // A kRecipe command has either a `queue_key` or a `cache_key`.
+    std::string queue_key = {};  // The key under which the job queue is stored.
     std::optional<CacheKey> cache_key = {};
 
     bool runs_within() const { return refusal.empty() && RunsWithin(*command); }
   };
-  // What RunWithin leaves for Finish.
+  // The results that RunWithin() stores for Finish().
   struct Results {
     bool watched_key_changed = false;
     int first_database = 0;
     std::string replies = {};
-    // For each command that has run: the database after it, its nanoseconds, the size of its reply.
+    // For each command that has run: the database that was selected afterwards, the duration in
+    // nanoseconds, and the size of the reply.
     std::vector<std::tuple<int, int64_t, size_t>> commands = {};
 
     static auto Members(auto& self) {
@@ -103,7 +115,8 @@ class CommandQueue {
     }
   };
 
-  // Whether the queue outlives the transaction, which then need not copy its values.
+  // kBorrowed means that the queue outlives the transaction, so the transaction need not copy the
+  // values in the arguments.
   enum class Values { kCopied, kBorrowed };
 
   void Add(const RedisCommand& command, Arguments arguments);
@@ -116,22 +129,24 @@ class CommandQueue {
   const std::vector<WatchedKey>& watched() const { return watched_; }
 
   Plan MakePlan(int database, Node& node) const;
-  // The body of the transaction: runs the commands that can run within it, unless
-  // a watched key has changed. It is undone if their replies take more than
-  // `reply_bytes_max`, or more than the node's max_memory.
+  // The body of the transaction. Runs the commands that can run within a transaction, unless a
+  // watched key has changed. Aborts the transaction if the replies exceed `reply_bytes_max` or the
+  // node's max_memory.
   void RunWithin(Context& context, int protocol, size_t reply_bytes_max, Values values);
   bool watched_key_changed() const { return results_.watched_key_changed; }
   Results& results() { return results_; }
   bool HasAllResults() const;
-  // Afterwards: runs the other commands, and writes the replies of all in order.
-  // Tells `done` of each command, with its database, its time and its reply.
+  // Finish() is called after the transaction. It runs the remaining commands, and writes the
+  // replies of all commands in order. It calls `done` with each command's database, duration and
+  // reply.
   using Done = absl::FunctionRef<void(const RedisCommand&, Arguments, int database,
                                       int64_t nanoseconds, std::string_view)>;
   void Finish(Context& context, Reply& reply, Done done);
 
  private:
-  // Its blocks grow, and large ones go back to the system when they are freed. The heap would
-  // keep many blocks of a megabyte, just when the log needs as much again for the disk.
+  // Stores the arguments. An arena is used because its large blocks return to the operating system
+  // when freed. Separate heap allocations would stay in the process, and raise its peak memory
+  // while the log writes a large transaction to disk.
   std::shared_ptr<std::pmr::monotonic_buffer_resource> arena_;
   std::vector<Entry> entries_;
   std::vector<WatchedKey> watched_;
@@ -140,7 +155,7 @@ class CommandQueue {
   Results results_;
 };
 
-// A transaction that owns its commands, so that it can wait, or go to a worker.
+// A transaction that owns its commands, so that it can wait or move to a worker thread.
 struct OwnedRun {
   CommandQueue queue = {};
   Context context;

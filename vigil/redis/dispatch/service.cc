@@ -120,7 +120,9 @@ NodeStatus Service::ShownStatus() const {
     status.role = {.epoch = status.role.epoch};
     status.linked = false;
   }
-  // A chained server still names the replica that it follows while its link is down.
+  // Show the `replicaof` address as the master if no master is known, or if this server is chained
+  // (it follows another replica). A server that has a `replicaof`, but no link and no membership
+  // yet, is treated as chained too.
   status.chained |=
       !status.linked && status.kind == MemberKind::kNewcomer && !standby_.master.empty();
   if (status.role.master.empty() || (status.chained && !standby_.master.empty()))
@@ -141,7 +143,7 @@ bool Service::IsStale(absl::Time now) {
   if (refusal_ == Reason::kNotMaster) return true;
   if (node_ == nullptr) return false;
   const bool is_master = node_->role().role == NodeRole::kMaster;
-  // The status costs too much to ask for it with each command.
+  // The status is too expensive to fetch for every command, so the result is cached for 100 ms.
   if (const int64_t tick = absl::ToUnixMillis(now) / 100;
       tick != linked_tick_ || (is_master && !linked_)) {
     if (is_master) {
@@ -168,7 +170,7 @@ void Service::Log(LogSeverity severity, std::string_view line) const {
   try {
     if (present->logger) present->logger(severity, line);
   } catch (...) {
-    // As with Options::logger, the line is dropped.
+    // If the logger throws, the line is dropped, as with Options::logger.
   }
 }
 

@@ -1,12 +1,12 @@
-// Service: all that the sessions of one port share. It knows no sockets.
+// A Service holds all the state that the sessions of one port share. It does not use sockets.
 //
-//   auto service = std::make_unique<Service>(nullptr, options);  // a sentinel's
+//   auto service = std::make_unique<Service>(nullptr, options);  // a sentinel has no node
 //   AddConnectionCommands(service->commands());                  // commands/groups.h
 //   service->commands().Add("", {{"sentinel|myid", 2, kAdmin, MyId}});
 //   auto server = Serve(std::move(service));                     // net/server.h
 //
 // Thread-safety: thread-safe, once the table is filled.
-// Lifetime: the node outlives it, and it outlives its sessions.
+// Lifetime: the node must outlive the service, and the service must outlive its sessions.
 #ifndef VIGIL_REDIS_DISPATCH_SERVICE_H_
 #define VIGIL_REDIS_DISPATCH_SERVICE_H_
 
@@ -39,10 +39,10 @@
 
 namespace vigil::redis {
 
-// The version whose commands these are. Clients decide by it what they send.
+// The Redis version that Vigil reports. Clients use the version to decide which commands to send.
 inline constexpr std::string_view kRedisVersion = "7.4.0";
 
-// The node as of one moment, for a transaction, which cannot ask it.
+// A snapshot of the node's status for INFO in a script. A transaction cannot query the node itself.
 struct ShownNode {
   NodeStatus status;
   std::optional<RedisFollowerStatus> following;
@@ -50,14 +50,15 @@ struct ShownNode {
 
 class Service {
  public:
-  // Of the node. The first two are its group's, and may change at any time.
+  // The limits of the node. `databases` and `max_value_bytes` are set by the node's group, and may
+  // change at any time.
   struct Limits {
     int databases = 1;
     size_t max_value_bytes = 0;
     bool has_disk = false;
   };
 
-  // Without a node it is a sentinel's port, and its table has no data commands.
+  // `node` is null for a sentinel's port. The command table must then have no data commands.
   Service(Node* node, const RedisServerOptions& options);
 
   Node* node() const { return node_; }
@@ -70,57 +71,63 @@ class Service {
   ReadyClients& ready_clients() { return ready_clients_; }
   Channels& channels() { return channels_; }
   Tracking& tracking() { return tracking_; }
-  // For calls that wait, so that the threads that serve clients never do.
+  // Returns the thread pool for blocking calls. The threads that serve clients must never block.
   Executor& workers() { return workers_; }
 
-  // Once the port is open, `port` and `tls_port` are those that it got.
+  // Returns the current options. Once the port is open, `port` and `tls_port` are the numbers that
+  // were actually bound.
   std::shared_ptr<const RedisServerOptions> options() const;
-  // Calls `change` on a copy, under a lock. If the copy is valid, it holds for each
-  // session from its next command on. Where the port listens does not change.
+  // Calls `change` on a copy of the options, under a lock. If the changed options are valid, each
+  // session uses them from its next command on. The listening addresses cannot be changed.
   absl::Status ChangeOptions(absl::FunctionRef<void(RedisServerOptions&)> change);
-  // Rises with each change.
+  // Returns a number that increases with each change of the options.
   uint64_t options_version() const { return options_version_; }
   bool wants_events() const { return wants_events_; }
 
-  // Until this is called, there is only the default user. Clients whose user is gone are
-  // disconnected, and so are subscribers of channels that they have lost.
+  // Replaces the ACL users. Before the first call, only the default user exists. A client is
+  // disconnected if its user was deleted, or may no longer use a channel to which it is subscribed.
   void SetUsers(acl::UserMap users);
 
-  // From now on no client is accepted and no command begins. Each connection ends
-  // when it has its replies; but with kHandOff, one that can move to another service waits for that.
+  // After Drain(), no client is accepted and no command starts. Each connection closes once its
+  // replies are sent. With kHandOff, a connection that can move to another service stays open
+  // instead.
   enum class Connections { kClose, kHandOff };
   void Drain(Connections connections = Connections::kClose);
   bool hands_off() const { return hands_off_; }
   bool draining() const { return draining_; }
 
-  // What the program that owns the process knows, and the node does not.
+  // Replication state that the hosting program knows, but the node does not.
   struct Standby {
-    std::string master = {};  // the address of its `replicaof`
-    // Of all writes. kNotMaster: the server is about to follow `master`, whatever its node is.
+    std::string master = {};  // The address in the server's `replicaof`.
+    // The reason for refusing all writes, or kNone. kNotMaster means that the server is about to
+    // follow `master`, whatever role its node has.
     Reason refusal = Reason::kNone;
-    std::string explanation = {};  // of that, for an operator
+    std::string explanation = {};  // Explains `refusal` to an operator.
     // Fields for the section Replication of INFO.
     std::vector<std::pair<std::string, std::string>> info = {};
   };
   void SetStandby(Standby standby);
   Reason refusal() const { return refusal_; }
   Standby standby() const;
-  // The node's, with the role that clients are to see.
+  // Returns the node's status, adjusted to the role that clients should see.
   NodeStatus ShownStatus() const;
 
-  // Whether the node is a replica without a link to its master, as of a moment ago.
+  // Returns true if the node is a replica without a link to its master. The result may be up to 100
+  // ms old.
   bool IsStale(absl::Time now);
 
-  // If the node may follow a Redis: set before the first client. It outlives the service.
+  // Must be set before the first client connects, if the node may follow a Redis server. The
+  // follower must outlive the service.
   RedisFollower* follower = nullptr;
-  // Of the master of a store that follows a Redis. To clients it is a replica of that.
+  // Returns the follower's status if this node is the master of a group that follows a Redis
+  // server, and otherwise nullopt. Clients see such a node as a replica of the Redis server.
   std::optional<RedisFollowerStatus> Following() const;
 
-  // Makes new connections use these files, or says why they cannot. The server sets it
-  // before its first client, if it has a TLS port.
+  // Loads new TLS certificates and keys for future connections, or returns why they are unusable. A
+  // server with a TLS port sets this function before it accepts the first client.
   std::function<absl::Status(const TlsOptions&)> load_tls;
 
-  // kInvalidArgument if no write of this node could ever reach `ack`.
+  // Returns kInvalidArgument if `ack` requires a write to disk, and the node has no data directory.
   absl::Status CheckAck(Ack ack) const;
   void Log(LogSeverity severity, std::string_view line) const;
 
@@ -128,7 +135,7 @@ class Service {
   Node* const node_;
   const bool has_disk_;
 
-  Mutex change_mutex_;  // one change of options at a time
+  Mutex change_mutex_;  // Serializes changes of the options.
   mutable Mutex options_mutex_;
   std::shared_ptr<const RedisServerOptions> options_ ABSL_GUARDED_BY(options_mutex_);
   Standby standby_ ABSL_GUARDED_BY(options_mutex_);
@@ -138,7 +145,7 @@ class Service {
   std::atomic<bool> draining_ = false;
   std::atomic<bool> hands_off_ = false;
   std::atomic<bool> linked_ = false;
-  std::atomic<int64_t> linked_tick_ = 0;  // when that was asked
+  std::atomic<int64_t> linked_tick_ = 0;  // When `linked_` was updated, in units of 100 ms.
 
   CommandTable commands_;
   Statistics statistics_;
@@ -147,8 +154,8 @@ class Service {
   ReadyClients ready_clients_;
   Channels channels_;
   Tracking tracking_;
-  // The last, since its tasks use the others. So many clients at once can wait for
-  // the master, or under back-pressure; each client has one task at most.
+  // Declared last, because its tasks use the other members. `threads_max` limits how many clients
+  // can be in a blocking call at once, such as a wait for the master or for back-pressure to end.
   Executor workers_{{.thread = "vigil-redis-job", .threads_max = 64}};
 };
 

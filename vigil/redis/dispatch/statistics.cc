@@ -9,13 +9,13 @@
 namespace vigil::redis {
 namespace {
 
-// Scripts can invent codes without end.
+// At most this many distinct error codes are counted, because scripts can invent any number.
 constexpr size_t kErrorCodesMax = 128;
 constexpr size_t kErrorCodeBytesMax = 32;
 
 }  // namespace
 
-// Redis keeps 32 arguments of 128 bytes in its slow log.
+// Like Redis' slow log, keeps at most 32 arguments of at most 128 bytes each.
 std::vector<std::string> Abridged(const RedisCommand& command, Arguments arguments) {
   constexpr size_t kCountMax = 32, kBytesMax = 128;
   std::vector<std::string> words;

@@ -1,6 +1,6 @@
-// Statistics: what INFO and SLOWLOG tell about a port.
+// Statistics collects the figures that INFO and SLOWLOG report about a port.
 //
-// Thread-safety: thread-safe. Threads count in stripes of their own.
+// Thread-safety: thread-safe. Each thread updates its own row of counters, which avoids contention.
 #ifndef VIGIL_REDIS_DISPATCH_STATISTICS_H_
 #define VIGIL_REDIS_DISPATCH_STATISTICS_H_
 
@@ -51,54 +51,56 @@ enum class Counter {
   kDeniedKey,
   kDeniedChannel,
   kInputLimitDisconnections,
-  kOutputLimitDisconnections,  // the last
+  kOutputLimitDisconnections,  // Must stay last: Statistics::kCounters depends on it.
 };
 
 struct CommandCounts {
-  // Bucket i has the calls that took less than 1024 << i nanoseconds, and are in no earlier one.
-  // The last also has all that took longer than that, a second.
+  // Bucket i counts the calls that took less than 1024 << i nanoseconds and fit no earlier bucket.
+  // The last bucket, whose bound is about a second, also counts all slower calls.
   static constexpr size_t kBuckets = 21;
 
   std::array<uint64_t, kBuckets> buckets = {};
   uint64_t calls = 0;
   uint64_t nanoseconds = 0;
-  uint64_t rejected = 0;  // refused before it ran
-  uint64_t failed = 0;    // ran, and replied with an error
+  uint64_t rejected = 0;  // Calls that were refused before they ran.
+  uint64_t failed = 0;    // Calls that ran and replied with an error.
 };
 
 struct SlowCommand {
   uint64_t id = 0;
   absl::Time at;
   absl::Duration took;
-  std::vector<std::string> arguments;  // shortened, as in Redis
+  std::vector<std::string> arguments;  // Shortened by Abridged().
   std::string client_address;
   std::string client_name;
 };
 
-// For SlowCommand::arguments.
+// Returns `arguments` for the slow log: shortened as in Redis, and with secrets redacted.
 std::vector<std::string> Abridged(const RedisCommand& command, Arguments arguments);
 
 class Statistics {
  public:
-  // A table has fewer entries, subcommands included. Further ones are not counted.
+  // An upper bound on the entries of a command table, including subcommands. Entries beyond the
+  // bound get no statistics.
   static constexpr size_t kCommandsMax = 512;
 
   void Add(Counter counter, uint64_t amount = 1);
   void AddCall(const RedisCommand& command, int64_t nanoseconds, bool failed);
   void AddRejection(const RedisCommand& command);
-  // `reply` begins with '-'.
+  // Counts an error reply. `reply` is RESP-encoded, so it begins with '-'.
   void AddError(std::string_view reply);
 
   uint64_t Get(Counter counter) const;
   CommandCounts Get(const RedisCommand& command) const;
-  // By code: "ERR", "NOAUTH".
+  // Returns the number of error replies for each error code, such as "ERR" or "NOAUTH".
   std::map<std::string, uint64_t> errors() const;
   SlowLog<SlowCommand>& slow_log() { return slow_log_; }
 
-  void Reset();  // all but the slow log
+  void Reset();  // Resets everything except the slow log.
 
  private:
-  // First a cell for each Counter; then these, for each command.
+  // A cell is one counter in a Row. A row starts with one cell for each Counter, followed by these
+  // fields for each command.
   enum Field {
     kNanoseconds,
     kRejected,
@@ -111,10 +113,11 @@ class Statistics {
   static size_t CellOf(const RedisCommand& command, Field field) {
     return kCounters + command.number * kFields + field;
   }
-  // As in StripedCounters, but only threads that count have a row: it takes 96 KiB.
+  // The counters of one thread, as in StripedCounters. A row takes 96 KiB, so it is allocated only
+  // when its thread first counts something.
   using Row = std::array<std::atomic<uint64_t>, kCells>;
 
-  // Each pair is a cell, and what is added to it.
+  // Each pair is the index of a cell and the amount to add to that cell.
   void Count(std::initializer_list<std::pair<size_t, uint64_t>> amounts);
   Row* NewRow(size_t slot);
   uint64_t Sum(size_t cell) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -122,7 +125,8 @@ class Statistics {
   std::array<std::atomic<Row*>, kThreadSlots + 1> by_slot_{};
   mutable Mutex mutex_;
   std::forward_list<Row> rows_ ABSL_GUARDED_BY(mutex_);
-  // The sums at the last Reset(), which cannot write the rows of other threads.
+  // The sums at the last Reset(). Sum() subtracts them, because Reset() must not write to the rows
+  // of other threads.
   std::array<uint64_t, kCells> reset_ ABSL_GUARDED_BY(mutex_) = {};
   std::map<std::string, uint64_t> errors_ ABSL_GUARDED_BY(mutex_);
   SlowLog<SlowCommand> slow_log_;

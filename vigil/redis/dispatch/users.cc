@@ -56,7 +56,8 @@ bool Users::Renew(Login& login) const {
 }
 
 void Users::AddDenial(LoggedDenial entry, size_t length_max) {
-  // As far back as Redis looks.
+  // As in Redis, merge `entry` with a matching entry among the newest 10, if that entry is at most
+  // a minute old.
   constexpr size_t kRecentCount = 10;
   constexpr absl::Duration kRecentTime = absl::Minutes(1);
   entry.object = entry.object.substr(0, LoggedDenial::kNameBytesMax);

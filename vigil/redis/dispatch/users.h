@@ -1,6 +1,7 @@
-// Users: those of one port, and what they were refused. Login: which of them a client is.
+// Users holds the ACL users of one port, and the log of denied accesses. A Login records which user
+// a client is logged in as.
 //
-// A user is never changed, but replaced. So a client checks its commands without a lock.
+// A user object is immutable, and a change replaces it. So checking a command needs no lock.
 #ifndef VIGIL_REDIS_DISPATCH_USERS_H_
 #define VIGIL_REDIS_DISPATCH_USERS_H_
 
@@ -21,32 +22,33 @@
 
 namespace vigil::redis {
 
-// Those that `options` declare, or that are in their acl_file.
+// Returns the users that are declared in `options.users` or in `options.acl_file`.
 absl::StatusOr<acl::UserMap> LoadUsers(const RedisServerOptions& options,
                                        const acl::Dialect& dialect);
 
 struct Login {
   std::shared_ptr<const acl::User> user = {};
-  uint64_t version = 0;  // of Users, as of which `user` is
+  uint64_t version = 0;  // The version of Users from which `user` was taken.
   bool authenticated = false;
 
-  // One that has not authenticated is the default user.
+  // Returns true if the client must still send AUTH. It need not if the default user, as which it
+  // acts until then, is enabled and has no password.
   bool needs_auth() const { return !authenticated && !(user->on() && user->nopass()); }
 };
 
 // An entry of ACL LOG.
 struct LoggedDenial {
-  // A longer object or user is cut.
+  // `object` and `user` are truncated to this length.
   static constexpr size_t kNameBytesMax = 1024;
 
-  std::string_view reason;        // a literal: "command", "key", "channel", "auth"
-  std::string_view context = {};  // a literal: "toplevel", "multi", "lua"
+  std::string_view reason;        // One of the literals "command", "key", "channel", "auth".
+  std::string_view context = {};  // One of the literals "toplevel", "multi", "lua".
   std::string object;
   std::string user;
   absl::Time at = {};
-  std::string client = {};  // its line of CLIENT LIST
+  std::string client = {};  // The client's line in CLIENT LIST.
   int64_t count = 1;
-  // AddDenial sets these two.
+  // Users::AddDenial() sets `id` and `first_at`.
   int64_t id = 0;
   absl::Time first_at = {};
 };
@@ -59,24 +61,27 @@ class Users {
   acl::UserMap all() const;
   void Replace(acl::UserMap users);
 
-  // Its user is null if there is none of this name.
+  // Returns an unauthenticated login for the user `name`. Login::user is null if there is no such
+  // user.
   Login Find(std::string_view name) const;
-  // That of a new connection.
+  // Returns the login that a new connection starts with.
   Login Anonymous() const;
   bool IsCurrent(const Login& login) const { return login.version == version_; }
-  // Takes the user's present rights. False: it was deleted, even if its name is back.
+  // Updates `login` to the user's current permissions. Returns false if the user was deleted, even
+  // if a user of the same name has been created since.
   bool Renew(Login& login) const;
 
-  // It replaces a recent entry that is alike, and adds that one's count.
+  // Adds `entry` to ACL LOG. If a recent entry describes the same denial, the two entries are
+  // merged and their counts are added.
   void AddDenial(LoggedDenial entry, size_t length_max);
-  std::deque<LoggedDenial> denials() const;  // the newest first
+  std::deque<LoggedDenial> denials() const;  // Returns ACL LOG, newest entry first.
   void ResetDenials();
 
  private:
-  std::atomic<uint64_t> version_ = 0;  // changes under the lock
+  std::atomic<uint64_t> version_ = 0;  // Changed only while `mutex_` is held.
   mutable Mutex mutex_;
   acl::UserMap users_ ABSL_GUARDED_BY(mutex_);
-  // The version that each user first was in.
+  // The value of `version_` at which each user was created, by user name.
   std::map<std::string, uint64_t> created_ ABSL_GUARDED_BY(mutex_);
   std::deque<LoggedDenial> log_ ABSL_GUARDED_BY(mutex_);
   int64_t next_denial_id_ ABSL_GUARDED_BY(mutex_) = 0;

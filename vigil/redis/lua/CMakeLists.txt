@@ -1,4 +1,4 @@
-# vigil_scripts: the commands for scripts, or those of a build without them. VIGIL_LUA_TARGETS are
+# vigil_scripts: the scripting commands, or stubs in a build without Lua. VIGIL_LUA_TARGETS are
 # the parts of vigil::redis that are made here, and VIGIL_LUA_OBJECT is Lua itself.
 if(NOT VIGIL_BUILD_LUA)
   vigil_library(vigil_scripts SOURCES commands_absent.cc library_commands.cc LINK vigil_redis_parts)
@@ -18,8 +18,8 @@ if(NOT (VIGIL_LUA_INCLUDE AND VIGIL_LUA_ARCHIVE AND VIGIL_LUA_CJSON_ARCHIVE
     "To build without EVAL, set VIGIL_BUILD_LUA=OFF.")
 endif()
 
-# They become one object of vigil::redis, in which these names lead to sandbox/string_table.cc.
-# Lua's shared library does not let them be replaced.
+# The Lua archives are merged into one object of vigil::redis, with the symbols below redirected to
+# sandbox/string_table.cc. Lua's shared library would not allow these symbols to be replaced.
 set(replaced _Z12luaS_newlstrP9lua_StatePKcm stdin stdout stderr)
 list(TRANSFORM replaced PREPEND --wrap=)
 set(archives ${VIGIL_LUA_ARCHIVE} ${VIGIL_LUA_CJSON_ARCHIVE} ${VIGIL_LUA_BITOP_ARCHIVE})
@@ -29,7 +29,7 @@ add_custom_command(OUTPUT ${object}
   DEPENDS ${archives}
   VERBATIM)
 
-# The interpreter alone.
+# The interpreter, without the Redis commands.
 vigil_library(vigil_lua SOURCES *.cc sandbox/*.cc
   EXCEPT "(commands|commands_absent|/catalog|/transaction_host)\\.cc$"
   LINK vigil_resp vigil_base absl::cleanup OpenSSL::Crypto)

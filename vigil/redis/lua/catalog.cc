@@ -12,7 +12,9 @@
 namespace vigil::redis {
 namespace {
 
-// Not the version, which can come twice: within a transaction, or after a failover.
+// Returns the checksum at the end of the value that stores all libraries. Refresh() detects changes
+// by this checksum rather than by the key's version, because two values can have the same version
+// within a transaction or after a failover.
 std::string ChecksumOfLibraries(Transaction& data) {
   const auto [name, database] = rdb::kLibrariesKey;
   const std::string_view value = data.Find(name, {database}).value_or(ValueView{}).data;
@@ -57,7 +59,8 @@ absl::Status Catalog::Assume(const rdb::Libraries& kept, const rdb::Libraries& a
   };
   for (const auto& [name, source] : kept) {
     const absl::Status status = add(name, source);
-    if (absl::IsAborted(status)) return status;  // it may run the next time
+    // Fail if the load was killed or exceeded a limit, so that the next command tries it again.
+    if (absl::IsAborted(status)) return status;
     if (status.ok()) continue;
     host.Log(lua::Host::LogLevel::kWarning,
              absl::StrCat("The library of functions ", name, " does not load: ", status.message()));
@@ -82,7 +85,7 @@ absl::Status Catalog::Append(Transaction& data, const std::string& name, std::st
     functions.try_emplace(lower, Entry{&*library, &function});
   }
   if (absl::Status s = rdb::AppendLibrary(data, source); !s.ok()) return {s.code(), ErrorOf(s)};
-  checksum_.reset();  // in case that memory runs out in between
+  checksum_.reset();  // Forces a refresh if one of the next lines runs out of memory.
   libraries_[name] = std::move(library);
   functions_.merge(functions);
   checksum_ = ChecksumOfLibraries(data);

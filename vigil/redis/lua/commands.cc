@@ -29,7 +29,8 @@ constexpr size_t kScriptCacheBytes = 64 << 20;
 constexpr size_t kShaDigits = 40;
 constexpr std::string_view kNoScriptError = "NOSCRIPT No matching script. Please use EVAL.";
 
-// Thread-safe. One interpreter is enough, since a script locks all keys.
+// Implements EVAL, EVALSHA and SCRIPT. Thread-safe. One interpreter is enough, because a script
+// locks all keys and so only one script runs at a time.
 class Scripting {
  public:
   void Eval(Call& call) {
@@ -47,7 +48,8 @@ class Scripting {
     Run(call, *script, *keys);
   }
 
-  // Each port has its own cache, so the master gets the source.
+  // Prepares a command for forwarding to the master. EVALSHA becomes EVAL with the script's source,
+  // because each server has its own script cache.
   bool MakePortable(Call& call, std::vector<std::string>& words) {
     if (!call.command.name.starts_with("evalsha")) return KeyCountOf(call) && FindOrCompile(call);
     const auto script = FindBySha(call[1]);
@@ -89,8 +91,9 @@ class Scripting {
     call.reply.Ok();
   }
 
-  // Also a script that has written: unlike in Redis, it can be undone.
-  // Without the lock, which that script holds: Interpreter::Kill is thread-safe.
+  // Implements SCRIPT KILL. Unlike Redis, it also kills a script that has written, because the
+  // writes can be rolled back. Does not take mutex_, which the running script holds.
+  // Interpreter::Kill is thread-safe.
   void Kill(Call& call) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (interpreter_.Kill()) return call.reply.Ok();
     call.reply.Error("NOTBUSY No scripts in execution right now.");
@@ -110,7 +113,7 @@ class Scripting {
     return cache_.Find(sha);
   }
 
-  // These two reply with the error if they return null.
+  // On failure, FindOrCompile() and Compile() reply with the error and return null.
   std::shared_ptr<const Script> FindOrCompile(Call& eval) {
     const auto script = cache_.Find(lua::Sha1Hex(eval[1]));
     return script ? script : Compile(eval, eval[1], ScriptCache::Origin::kEval);
@@ -143,7 +146,7 @@ class Scripting {
   }
 
   ScriptCache cache_{kScriptCacheBytes};
-  // Its holder never waits for a transaction, so it may be taken within one.
+  // This mutex may be taken inside a transaction, because its holder never waits for a transaction.
   Mutex mutex_;
   lua::Interpreter interpreter_ ABSL_GUARDED_BY(mutex_){
       static_cast<uint32_t>(absl::GetCurrentTimeNanos())};
@@ -159,7 +162,8 @@ void AddScriptCommands(CommandTable& table) {
     return [scripting, method](Call& call) { (*scripting.*method)(call); };
   };
   constexpr KeySpec kKeys = KeySpec::Counted(2);
-  // In EXEC these keep their order with EVALSHA. Running again does no harm.
+  // Flags for the commands that use the script cache. kPure makes EXEC run them in order with
+  // EVALSHA. They are safe to repeat if the transaction is retried.
   constexpr uint32_t kCache = kNoScript | kPure;
   table.Add(
       "scripting",

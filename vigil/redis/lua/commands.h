@@ -1,4 +1,4 @@
-// EVAL, EVALSHA, their _RO forms, and SCRIPT; FCALL, FCALL_RO and FUNCTION.
+// The scripting commands: EVAL, EVALSHA, FCALL, their _RO variants, SCRIPT and FUNCTION.
 #ifndef VIGIL_REDIS_LUA_COMMANDS_H_
 #define VIGIL_REDIS_LUA_COMMANDS_H_
 
@@ -15,18 +15,20 @@ namespace vigil::redis {
 inline constexpr uint32_t kRunsScript =
     kAllKeys | kNoScript | kStale | kSkipMonitor | kNoMandatoryKeys;
 
-// The table owns their interpreter and cache. In a build without Lua, it learns
-// that they are missing.
+// These functions add the commands to `table`, which then owns their interpreter and cache. A build
+// without Lua registers the commands that need Lua as missing.
 void AddScriptCommands(CommandTable& table);
 void AddFunctionCommands(CommandTable& table);
 
-// Whether libraries may be added to those that are kept. If not, it has replied.
+// Returns true if the libraries `added` may join the libraries `kept`. Otherwise replies with an
+// error and returns false.
 using CheckLibraries =
     std::function<bool(Call&, const rdb::Libraries& kept, const rdb::Libraries& added)>;
-// FUNCTION LOAD at a cost that does not grow with the other libraries. It replies, unless it
-// returns false, as it does for a name that is taken. Then nothing was done.
+// The fast path of FUNCTION LOAD, whose cost does not depend on the other libraries. Returns true
+// if it has replied. Returns false without any effect if it cannot handle the call, for example
+// because the name is taken.
 using LoadNewLibrary = std::function<bool(Call&, const std::string& name, std::string_view source)>;
-// The part of AddFunctionCommands that needs no Lua. Both functions may be null.
+// Adds the FUNCTION subcommands that need no Lua. `check` and `load_new` may be null.
 void AddLibraryCommands(CommandTable& table, const CheckLibraries& check,
                         const LoadNewLibrary& load_new = nullptr);
 

@@ -1,4 +1,4 @@
-// In place of commands.cc and function_commands.cc, in a build without Lua.
+// This file replaces commands.cc and function_commands.cc in a build without Lua.
 #include "vigil/redis/dispatch/call.h"
 #include "vigil/redis/lua/commands.h"
 #include "vigil/redis/resp/text.h"
@@ -14,7 +14,8 @@ void AddScriptCommands(CommandTable& table) {
   table.AddMissing("eval evalsha eval_ro evalsha_ro script", kNoLua);
 }
 
-// The libraries of a file, a master or a Redis are kept all the same, and passed on.
+// Adds the FUNCTION subcommands that manage stored libraries, but makes LOAD and RESTORE fail. Even
+// without Lua, a store can get libraries from an RDB file or by replication.
 void AddFunctionCommands(CommandTable& table) {
   table.AddMissing("fcall fcall_ro", kNoLua);
   AddLibraryCommands(table, [](Call& call, const auto&, const auto&) {

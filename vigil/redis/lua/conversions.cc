@@ -12,13 +12,13 @@
 namespace vigil::redis::lua {
 namespace {
 
-// Each level takes C stack, and a table may contain itself.
+// Nesting is limited, because each level uses C stack and a table may contain itself.
 constexpr int kMaxReplyDepth = 1000;
 constexpr int kSlotsPerLevel = 6;
 
 std::string_view UpToZero(std::string_view text) { return text.substr(0, text.find('\0')); }
 
-// Removes `size` bytes and the CR LF behind them.
+// Consumes and returns `size` bytes of `input`, and skips the CR LF that follows them.
 std::string_view TakeBytes(std::string_view& input, size_t size) {
   const std::string_view bytes = input.substr(0, size);
   input = input.substr(size + 2);
@@ -79,7 +79,7 @@ void PushNext(lua_State* L, std::string_view& input) {
       Push(L, line);
       return PushTagged(L, "big_number");
     case '=': {
-      const std::string_view text = TakeBytes(input, number);  // "txt:..."
+      const std::string_view text = TakeBytes(input, number);  // The format is "txt:...".
       Push(L, text.substr(4));
       PushTagged(L, "string");
       Push(L, text.substr(0, 3));
@@ -107,7 +107,7 @@ class ValueWriter {
     } else if (lua_type(L_, value) == LUA_TSTRING) {
       reply_.Bulk(ToString(L_, value));
     } else if (lua_type(L_, value) == LUA_TNUMBER) {
-      // Out of range it is what Redis' cast gives on x86-64.
+      // A number that is out of range becomes INT64_MIN, as in Redis on x86-64.
       const double number = lua_tonumber(L_, value);
       reply_.Integer(std::fabs(number) < 0x1p63 ? static_cast<int64_t>(number) : INT64_MIN);
     } else if (lua_isboolean(L_, value) && script_protocol_ == 3) {
@@ -123,7 +123,8 @@ class ValueWriter {
   bool stopped_collector() const { return stopped_collector_; }
 
  private:
-  // Returns false unless the table stands for a single value.
+  // Writes a table that represents a single value, such as {ok = ...}. Returns false for any other
+  // table.
   bool WriteScalar(int table) {
     if (PushField(L_, table, "err", LUA_TSTRING)) {
       reply_.Error(ErrorText(ToString(L_, -1)));
@@ -152,7 +153,8 @@ class ValueWriter {
       return WriteArray(table, depth);
     }
     const int entries = table + 1;
-    // Or an entry of a weak table could vanish after it has been counted.
+    // Stop the garbage collector, which could remove an entry of a weak table after the entry has
+    // been counted.
     lua_gc(L_, LUA_GCSTOP, 0);
     stopped_collector_ = true;
     size_t size = 0;
@@ -176,7 +178,7 @@ class ValueWriter {
     }
   }
 
-  // An array ends before its first nil.
+  // Writes the table's elements from index 1 up to the first nil as an array.
   void WriteArray(int table, int depth) {
     int size = 0;
     for (;; ++size) {

@@ -49,12 +49,12 @@ void WriteLibrary(const std::string& name, const lua::Library& library, bool wit
   if (with_code) reply.Field("library_code", library.source);
 }
 
-// What FUNCTION STATS tells.
+// The contents of the reply to FUNCTION STATS.
 struct FunctionStats {
   size_t libraries = 0;
   size_t functions = 0;
   const Call* running = nullptr;
-  std::string_view name = {};  // of that function
+  std::string_view name = {};  // The name of the running function.
   absl::Time began = {};
 
   void Write(Reply& reply) const {
@@ -78,8 +78,9 @@ struct FunctionStats {
   }
 };
 
-// Thread-safe. It shares no interpreter with EVAL, whose scripts must not cost the
-// libraries their local variables.
+// Implements the function commands. Thread-safe. Functions have their own interpreter, because an
+// EVAL script can cause its Lua state to be replaced, which would reset the libraries' local
+// variables.
 class Functions {
  public:
   bool Check(Call& call, const rdb::Libraries& kept, const rdb::Libraries& added) {
@@ -105,7 +106,9 @@ class Functions {
     if (found == nullptr) return call.reply.Error("ERR Function not found");
     const auto keys = KeyCountOf(call, "ERR Bad number of keys provided");
     if (!keys) return;
-    // Before it runs: a second run would find the library's variables changed.
+    // If the function may call INFO, restart the transaction now, before the function runs. INFO
+    // needs the node's status, which must be fetched outside the transaction. A later restart would
+    // run the function twice, and changes to the library's Lua variables cannot be rolled back.
     const auto is_info = [](std::string_view word) { return Is(word, "info"); };
     if ((found->library->names_info || std::ranges::any_of(call.arguments, is_info)) &&
         call.AbortToShowNode())
@@ -115,7 +118,7 @@ class Functions {
     Show({catalog_.libraries().size(), catalog_.function_count(), &call, function.name,
           SteadyNow()});
     const absl::Cleanup end = [this] { Show({}); };
-    // The analysis cannot tell that the lambda runs under the lock.
+    // Thread-safety analysis cannot see that the lambda runs under the lock.
     const auto run = [&](lua::Words names, lua::Words rest) ABSL_NO_THREAD_SAFETY_ANALYSIS {
       return interpreter_.Run(*found->library, function.name, names, rest, host.limits(), host,
                               call.reply);
@@ -149,7 +152,8 @@ class Functions {
     for (const auto& [name, library] : listed) WriteLibrary(name, *library, with_code, call.reply);
   }
 
-  // No data command, because it must not wait for the function that it shows.
+  // FUNCTION STATS is not run inside a transaction, because it must not wait for the running
+  // function that it reports.
   void Stats(Call& call) {
     {
       const MutexLock lock(shown_mutex_);
@@ -170,14 +174,15 @@ class Functions {
     return (flags & lua::kNoWrites) != 0;
   }
 
-  // As SCRIPT KILL, and like that without the lock.
+  // Works like SCRIPT KILL. Does not take mutex_, which the running function holds.
   void Kill(Call& call) ABSL_NO_THREAD_SAFETY_ANALYSIS {
     if (interpreter_.Kill()) return call.reply.Ok();
     call.reply.Error("NOTBUSY No scripts in execution right now.");
   }
 
  private:
-  // Shows `look` the present catalog, in a transaction of its own. False: it has replied an error.
+  // Refreshes the catalog in a separate transaction, and passes the catalog to `look`. On failure,
+  // replies with an error and returns false.
   bool Consult(Call& call, absl::FunctionRef<void(const Catalog&)> look) {
     absl::Status refreshed;
     const auto body = [&](Transaction& data) {
@@ -197,7 +202,7 @@ class Functions {
     shown_ = stats;
   }
 
-  // Its holder never waits for a transaction, so it may be taken within one.
+  // This mutex may be taken inside a transaction, because its holder never waits for a transaction.
   Mutex mutex_;
   lua::Interpreter interpreter_ ABSL_GUARDED_BY(mutex_){
       static_cast<uint32_t>(absl::GetCurrentTimeNanos())};

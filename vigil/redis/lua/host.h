@@ -1,4 +1,4 @@
-// Host: the server, as a script sees it.
+// Host: the interface through which a script uses the server.
 #ifndef VIGIL_REDIS_LUA_HOST_H_
 #define VIGIL_REDIS_LUA_HOST_H_
 
@@ -18,9 +18,9 @@ class Host {
 
   virtual ~Host() = default;
 
-  // redis.call: writes exactly one reply. `command` is not empty.
+  // Implements redis.call. Writes exactly one reply. REQUIRES: `command` is not empty.
   virtual void Call(Words command, Reply& reply) = 0;
-  // Whether the user has the right. nullopt: there is no such command.
+  // Returns whether the user's ACL allows `command`, or nullopt if there is no such command.
   virtual std::optional<bool> MayCall(Words command) = 0;
   virtual void Log(LogLevel level, std::string_view message) = 0;
 };

@@ -34,7 +34,7 @@ void PushWords(lua_State* L, Words words) {
   }
 }
 
-// The text of the error at index 1.
+// Returns the text of the error value at stack index 1.
 std::string MessageOfError(lua_State* L) {
   if (lua_istable(L, 1)) {
     const bool has_text =
@@ -47,7 +47,8 @@ std::string MessageOfError(lua_State* L) {
   return absl::StrCat("ERR ", lua_isstring(L, 1) ? lua_tostring(L, 1) : luaL_typename(L, 1));
 }
 
-// Pushes the table of its callbacks. REQUIRES: the stack is empty.
+// Pushes the table of the library's callbacks, loading the library if necessary.
+// REQUIRES: the stack is empty.
 absl::Status PushLibrary(lua_State* L, const Library& library, std::vector<Function>& registered) {
   lua_getfield(L, LUA_REGISTRYINDEX, library.id.c_str());
   if (lua_istable(L, -1)) return absl::OkStatus();
@@ -67,13 +68,14 @@ absl::Status PushLibrary(lua_State* L, const Library& library, std::vector<Funct
   return absl::OkStatus();
 }
 
-// The message handler: returns the text of the reply, while the frames that
-// tell the line still exist. Its upvalue is the script's name.
+// The message handler for lua_pcall. It builds the error reply while the stack frames, which
+// provide the line number, still exist. Its upvalue is the script's name.
 int DescribeError(lua_State* L) {
   std::string text = MessageOfError(L);
   if (text.ends_with("stack overflow")) Sandbox::Of(L).ReportViolation();
   lua_Debug frame{};
-  // Few levels: after tail calls there may be billions.
+  // Append the source line of the innermost Lua frame. Search only a few stack levels, because tail
+  // calls can create billions of them.
   for (int level = 1; level <= 4 && lua_getstack(L, level, &frame); ++level) {
     lua_getinfo(L, "Sl", &frame);
     if (frame.currentline <= 0) continue;
@@ -95,7 +97,7 @@ absl::Status OverrunError(Overrun overrun, const std::string& name, const Limits
       what = absl::StrCat("exceeded its time limit of ", absl::ToInt64Milliseconds(limits.time),
                           " ms (lua-time-limit).");
       break;
-    case Overrun::kNone:  // malloc has failed
+    case Overrun::kNone:  // No limit was exceeded, so malloc itself has failed.
     case Overrun::kMemory:
       what = absl::StrCat("exceeded its memory limit of ", limits.memory_bytes, " bytes.");
       break;

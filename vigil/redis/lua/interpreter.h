@@ -1,10 +1,11 @@
-// Interpreter: runs scripts and functions, one at a time, and knows no server but a Host.
+// Interpreter: runs scripts and functions, one at a time. It reaches the server only through a
+// Host.
 //
-// It keeps its Sandbox, with the compiled scripts, for as long as that is small
-// and unchanged. Otherwise the next script gets a new one, and a library runs again
-// before its next function does.
+// The interpreter reuses its Sandbox, including the compiled scripts, while the sandbox is small
+// and unmodified. Otherwise the next script gets a new sandbox, and each library is reloaded before
+// one of its functions runs.
 //
-// Thread-safety: thread-compatible, but for Kill().
+// Thread-safety: thread-compatible, except that Kill() is thread-safe.
 #ifndef VIGIL_REDIS_LUA_INTERPRETER_H_
 #define VIGIL_REDIS_LUA_INTERPRETER_H_
 
@@ -27,34 +28,36 @@ namespace vigil::redis::lua {
 
 class Interpreter {
  public:
-  // What is to become of a script's writes. As in Redis they stay after an
-  // ordinary error; but not if a limit or the sandbox has ended the script.
+  // Says what the caller must do with a script's writes. As in Redis, the writes are kept after an
+  // ordinary error. They are undone if a limit or a sandbox violation ended the script.
   enum class Writes { kKeep, kUndo };
 
   // `seed` is for math.random.
   explicit Interpreter(uint32_t seed) : seeds_(seed) {}
 
-  // Compiles the script. The message of an error is the reply.
+  // Compiles the script. An error's message is the text of the reply to the client.
   absl::Status Load(const Script& script, const Limits& limits);
 
-  // Writes exactly one reply.
+  // Runs the script, and writes exactly one reply.
   [[nodiscard]] Writes Run(const Script& script, Words keys, Words arguments, const Limits& limits,
                            Host& host, Reply& reply);
 
-  // Runs the library, and sets its functions. Errors: as above; kAborted after an overrun.
+  // Runs the library's top-level code, and sets library.functions. An error's message is the text
+  // of the reply. Returns kAborted if the code exceeded a limit or was killed.
   absl::Status Load(const std::string& name, Library& library, const Limits& limits, Host& host);
   [[nodiscard]] Writes Run(const Library& library, const std::string& function, Words keys,
                            Words arguments, const Limits& limits, Host& host, Reply& reply);
 
-  // Ends the script that is running, if there is one. From any thread.
+  // Kills the running script, and returns false if there is none. May be called on any thread.
   bool Kill() { return kill_switch_.Kill(); }
 
  private:
   using Body = absl::FunctionRef<absl::Status(lua_State*)>;
 
-  // Calls what `push` has put on the stack: a function, and its arguments.
+  // Calls the Lua function that `push` puts on the stack, with the arguments that follow the
+  // function.
   Writes Call(const std::string& name, const Limits& limits, Host& host, Reply& reply, Body push);
-  // kAborted: there was an overrun.
+  // Runs `body` in the sandbox. Returns kAborted if `body` exceeded a limit or was killed.
   absl::Status InSandbox(const std::string& name, const Limits& limits, Body body);
 
   KillSwitch kill_switch_;

@@ -14,13 +14,14 @@
 namespace vigil::redis::lua {
 namespace {
 
-// In Lua's memory, because a library can keep redis.register_function for later.
+// The state of redis.register_function. It lives on Lua's heap, because a library can keep a
+// reference to that function after loading.
 struct Registration {
-  std::vector<Function>* functions;  // null: the library has ended
-  size_t bytes = 0;                  // that those take, beside Lua's heap
+  std::vector<Function>* functions;  // Null once the library has finished loading.
+  size_t bytes = 0;                  // The memory that `functions` uses outside Lua's heap.
 };
 
-// Of the table on top of the stack.
+// Returns the flags that are named in the table on top of the stack.
 uint32_t ReadFunctionFlags(lua_State* L) {
   uint32_t flags = 0;
   for (int i = 1; lua_rawgeti(L, -1, i), !lua_isnil(L, -1); ++i) {
@@ -34,7 +35,7 @@ uint32_t ReadFunctionFlags(lua_State* L) {
   return flags;
 }
 
-// Both forms of the arguments leave the callback at index 2.
+// ReadNamedArguments() and ReadPositionalArguments() both leave the callback at stack index 2.
 Function ReadNamedArguments(lua_State* L) {
   Expect(L, lua_istable(L, 1),
          "calling redis.register_function with a single argument is only applicable to Lua table "
@@ -79,7 +80,7 @@ Function ReadPositionalArguments(lua_State* L) {
   return {std::string(ToString(L, 1))};
 }
 
-// Its upvalues are the Registration and the table of callbacks.
+// Implements redis.register_function. The upvalues are the Registration and the table of callbacks.
 int RegisterFunction(lua_State* L) {
   auto& to = *static_cast<Registration*>(lua_touserdata(L, lua_upvalueindex(1)));
   const int callbacks = lua_upvalueindex(2);
@@ -98,7 +99,7 @@ int RegisterFunction(lua_State* L) {
   return 0;
 }
 
-// Replaces redis.register_function, on top of the stack, by the globals of a library.
+// Pops redis.register_function, and pushes the globals that a library sees while it loads.
 void PushLibraryGlobals(lua_State* L) {
   const int register_function = lua_gettop(L);
   lua_getglobal(L, "redis");
@@ -136,7 +137,8 @@ bool RunLibrary(lua_State* L, std::vector<Function>& functions) {
   const bool ran = lua_pcall(L, 0, 0, 0) == 0;
   registration->functions = nullptr;
   if (ran) {
-    // Its functions have inherited these globals, which now lead to those of all scripts.
+    // The library's functions keep `globals` as their environment. From now on, that table forwards
+    // to the normal script globals.
     lua_getmetatable(L, LUA_GLOBALSINDEX);
     lua_setmetatable(L, globals);
     lua_pushvalue(L, callbacks);

@@ -1,4 +1,4 @@
-// Library: a source text of FUNCTION LOAD, and the functions that it registers when it runs.
+// Library: the source text given to FUNCTION LOAD, and the functions that the source registers.
 #ifndef VIGIL_REDIS_LUA_LIBRARY_H_
 #define VIGIL_REDIS_LUA_LIBRARY_H_
 
@@ -13,21 +13,24 @@ namespace vigil::redis::lua {
 struct Function {
   std::string name;
   std::optional<std::string> description = {};
-  uint32_t flags = 0;  // of ScriptFlag
+  uint32_t flags = 0;  // A bit mask of ScriptFlag values.
 };
 
 struct Library {
-  std::string id;  // its local variables last as long as this stays the same
+  // The key under which the interpreter caches the loaded library. With a new id the source runs
+  // again, which resets the library's Lua variables.
+  std::string id;
   std::string source;
-  bool names_info = false;  // it may call that command
+  bool names_info = false;  // True if the source mentions the INFO command.
   std::vector<Function> functions = {};
 };
 
-// Runs the compiled library on top of the stack, and adds to `functions`. Replaces it by a
-// table of the callbacks by name, or else by the error and returns false.
+// Runs the compiled library on top of the stack, and appends the registered functions to
+// `functions`. Replaces the top of the stack with a table that maps names to callbacks. On failure,
+// leaves the error there instead and returns false.
 //
-// As in Redis it sees no global but a small `redis` meanwhile. So it registers the same
-// functions on each node, and whenever it runs again.
+// As in Redis, the only global during this run is a reduced `redis` table. The library therefore
+// registers the same functions on every node and on every run.
 bool RunLibrary(lua_State* L, std::vector<Function>& functions);
 
 }  // namespace vigil::redis::lua

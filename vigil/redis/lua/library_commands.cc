@@ -1,4 +1,5 @@
-// FUNCTION LOAD, RESTORE, DELETE, FLUSH and DUMP. They keep sources, and need no Lua.
+// FUNCTION LOAD, RESTORE, DELETE, FLUSH and DUMP. These commands only manage stored source texts,
+// and need no Lua.
 #include <optional>
 #include <span>
 #include <string>
@@ -12,7 +13,8 @@
 namespace vigil::redis {
 namespace {
 
-// The functions that take a Call reply with the error if they return nullopt or false.
+// Returns the library's name from the first line of `source`, "#!lua name=NAME". On failure,
+// replies with an error and returns nullopt.
 std::optional<std::string> ReadLibraryName(Call& call, std::string_view source) {
   constexpr std::string_view kInvalid = "ERR Invalid library metadata";
   constexpr std::string_view kOption = "name=";
@@ -32,12 +34,14 @@ std::optional<std::string> ReadLibraryName(Call& call, std::string_view source) 
   if (!lua::IsFunctionName(*name)) return Refuse(call, Concat({"ERR ", lua::kFunctionNameRule}));
   if (const std::string engine = words->front().substr(2); !Is(engine, "lua"))
     return Refuse(call, "ERR Engine '" + engine + "' not found");
-  // The name is written with escapes.
+  // Reject a name that rdb::LibraryName(), which names the stored libraries, would read
+  // differently. That happens if the name contains escape sequences.
   if (*name != rdb::LibraryName(source)) return Refuse(call, kInvalid);
   return name;
 }
 
-// Of `kept` and `added`, the latter wins.
+// Stores both sets of libraries. A library in `added` replaces one of the same name in `kept`. On
+// failure, replies with an error and returns false.
 bool StoreLibraries(Call& call, rdb::Libraries kept, rdb::Libraries added,
                     const CheckLibraries& check) {
   std::erase_if(kept, [&](auto& each) { return added.contains(each.first); });
@@ -105,7 +109,8 @@ void FunctionDump(Call& call) {
 
 void AddLibraryCommands(CommandTable& table, const CheckLibraries& check,
                         const LoadNewLibrary& load_new) {
-  // Their key is none of their arguments.
+  // These commands need kAllKeys, because the key that holds the libraries is not among their
+  // arguments.
   constexpr uint32_t kFlags = kAllKeys | kNoScript;
   table.Add("scripting", {{"function|delete", 3, kFlags | kWrite, FunctionDelete},
                           {"function|dump", 2, kFlags | kReadOnly, FunctionDump},

@@ -7,7 +7,8 @@
 
 namespace vigil::redis::lua {
 
-// 40 digits in lower case. Empty if OpenSSL fails; kNoSha1 tells the user.
+// Returns the digest as 40 lower-case hex digits. Returns an empty string if OpenSSL fails. kNoSha1
+// is the error message for that case.
 std::string Sha1Hex(std::string_view bytes);
 
 inline constexpr char kNoSha1[] =

@@ -27,7 +27,8 @@ int ReturnError(lua_State* L, std::string_view message) {
   return 1;
 }
 
-// The arguments as a command. If they are none, it pushes the error.
+// Returns the Lua arguments as the words of a command. If the arguments are invalid, pushes an
+// error and returns an empty vector.
 std::vector<std::string_view> CommandOfArguments(lua_State* L) {
   std::vector<std::string_view> command(lua_gettop(L));
   if (command.empty()) {
@@ -35,7 +36,9 @@ std::vector<std::string_view> CommandOfArguments(lua_State* L) {
   }
   size_t bytes = 0;
   for (int i = 1; std::string_view & word : command) {
-    if (lua_type(L, i) == LUA_TNUMBER) {  // Lua's own format loses digits; -0 is 0
+    // Convert numbers with FormatDouble, because Lua's own formatting loses digits. Adding 0.0
+    // turns -0 into 0.
+    if (lua_type(L, i) == LUA_TNUMBER) {
       Push(L, FormatDouble(lua_tonumber(L, i) + 0.0));
       lua_replace(L, i);
     } else if (lua_type(L, i) != LUA_TSTRING) {
@@ -45,11 +48,13 @@ std::vector<std::string_view> CommandOfArguments(lua_State* L) {
     word = ToString(L, i++);
     bytes += word.size();
   }
-  Budget::Of(L).Check(L, bytes);  // one string may be passed many times
+  // Check the arguments' total size against the memory limit, because a script can pass the same
+  // large string many times.
+  Budget::Of(L).Check(L, bytes);
   return command;
 }
 
-// Pushes the reply, and returns whether it is an error.
+// Executes the command and pushes its reply. Returns true if the reply is an error.
 bool CallFails(lua_State* L) {
   const std::vector<std::string_view> command = CommandOfArguments(L);
   if (command.empty()) return true;
@@ -60,11 +65,14 @@ bool CallFails(lua_State* L) {
   try {
     context.host->Call(command, reply);
   } catch (const std::bad_alloc&) {
-    // Lua would catch it, and let the script go on after half a command.
+    // End the script. Otherwise Lua would catch the exception, and the script could continue after
+    // a partly executed command.
     budget.RaiseOutOfMemory(L);
   }
-  budget.Check(L, encoded.size());  // a reply beyond the limit is incomplete
-  lua_settop(L, 0);                 // the arguments may have filled the stack
+  // End the script if the reply exceeds the memory limit. Such a reply is truncated, and must not
+  // be parsed.
+  budget.Check(L, encoded.size());
+  lua_settop(L, 0);  // Drop the arguments, which may fill the Lua stack.
   PushReply(L, encoded);
   return encoded.front() == '-';
 }

@@ -1,4 +1,4 @@
-// The table `redis` of scripts.
+// The `redis` table that Lua scripts use: redis.call, redis.log and so on.
 #ifndef VIGIL_REDIS_LUA_REDIS_LIBRARY_H_
 #define VIGIL_REDIS_LUA_REDIS_LIBRARY_H_
 
@@ -8,13 +8,13 @@
 
 namespace vigil::redis::lua {
 
-// Of the script that is running.
+// The state of the running script.
 struct RedisContext {
   Host* host = nullptr;
-  int protocol = 2;  // redis.setresp
+  int protocol = 2;  // The RESP version, as set by redis.setresp.
 };
 
-// Pushes the table. `context` outlives the state.
+// Pushes the `redis` table. REQUIRES: `context` outlives the Lua state.
 void OpenRedis(lua_State* L, RedisContext& context);
 
 }  // namespace vigil::redis::lua

@@ -1,4 +1,4 @@
-// Script: a source text, its name, and what its first line declares.
+// Script: the source of a Lua script, its SHA-1, and the flags that its shebang line declares.
 #ifndef VIGIL_REDIS_LUA_SCRIPT_H_
 #define VIGIL_REDIS_LUA_SCRIPT_H_
 
@@ -14,7 +14,8 @@
 
 namespace vigil::redis::lua {
 
-// What a script or a function declares. Flags without a name here concern only Redis Cluster.
+// The flags that a script or a function can declare. The flags 8 and 16 have no enumerator, because
+// they concern only Redis Cluster.
 enum ScriptFlag : uint32_t { kNoWrites = 1, kAllowOom = 2, kAllowStale = 4 };
 inline constexpr std::pair<uint32_t, std::string_view> kScriptFlags[] = {
     {kNoWrites, "no-writes"},
@@ -23,7 +24,7 @@ inline constexpr std::pair<uint32_t, std::string_view> kScriptFlags[] = {
     {8, "no-cluster"},
     {16, "allow-cross-slot-keys"}};
 
-// Also of a library.
+// Returns true if `name` is a valid name for a function or a library.
 inline bool IsFunctionName(std::string_view name) {
   return !name.empty() &&
          std::ranges::all_of(name, [](char c) { return absl::ascii_isalnum(c) || c == '_'; });
@@ -33,14 +34,14 @@ inline constexpr std::string_view kFunctionNameRule =
     "character long";
 
 struct Script {
-  // Reads a line such as "#!lua flags=no-writes". Does not compile. The message
-  // of an error is the reply.
+  // Parses the optional shebang line, such as "#!lua flags=no-writes". Does not compile the script.
+  // An error's message is the text of the reply to the client.
   static absl::StatusOr<Script> Parse(std::string_view source);
 
   std::string sha;
-  std::string body = {};               // with an empty line in place of the shebang
-  std::optional<uint32_t> flags = {};  // nullopt: it has no shebang
-  std::string shebang = {};            // followed by `body`, it is the source
+  std::string body = {};               // The source, with its shebang line left empty.
+  std::optional<uint32_t> flags = {};  // nullopt if the script has no shebang.
+  std::string shebang = {};            // shebang + body is the original source.
 };
 
 }  // namespace vigil::redis::lua

@@ -6,7 +6,8 @@ namespace vigil::redis::lua {
 namespace {
 
 size_t CachedBytes(const Script& script) {
-  return script.shebang.size() + script.body.size() + 400;  // with its name, and its two entries
+  // The constant accounts for the script's SHA-1 and its entries in the two maps.
+  return script.shebang.size() + script.body.size() + 400;
 }
 
 }  // namespace

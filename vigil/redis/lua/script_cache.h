@@ -1,8 +1,8 @@
-// ScriptCache: the scripts that EVALSHA finds, by their SHA-1.
+// ScriptCache: maps SHA-1 digests to scripts, for EVALSHA.
 //
-// Unlike that of Redis 7.0 it is bounded, or a client that builds a new script
-// for each call would fill the memory. The oldest scripts of EVAL go first, then
-// those of SCRIPT LOAD. Clients send a script again when they get NOSCRIPT.
+// Unlike in Redis 7.0, the cache is bounded, so that a client that builds a new script for each
+// call cannot exhaust memory. Scripts from EVAL are evicted before scripts from SCRIPT LOAD, oldest
+// first. Clients resend a script when they receive NOSCRIPT.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_REDIS_LUA_SCRIPT_CACHE_H_
@@ -26,16 +26,16 @@ class ScriptCache {
  public:
   enum class Origin { kEval, kLoad };
 
-  // It always keeps the newest script, however large.
+  // The newest script is always kept, even if it exceeds `bytes_max`.
   explicit ScriptCache(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   void Add(std::shared_ptr<const Script> script, Origin origin);
-  // Null if there is none. REQUIRES: `sha` is in lower case.
+  // Returns null if the script is not cached. REQUIRES: `sha` is in lower case.
   std::shared_ptr<const Script> Find(const std::string& sha) const;
   void Clear();
 
  private:
-  using Rank = std::pair<Origin, uint64_t>;  // the least is evicted first
+  using Rank = std::pair<Origin, uint64_t>;  // The lowest rank is evicted first.
   using Scripts = std::map<Rank, std::shared_ptr<const Script>>;
 
   void Erase(Scripts::iterator entry) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -35,7 +35,7 @@ void TransactionHost::Run(
   const Arguments words = eval_.arguments.subspan(3);
   const size_t begin = eval_.reply.size();
   if (script(words.first(keys), words.subspan(keys)) == lua::Interpreter::Writes::kUndo) {
-    const std::string_view line = eval_.reply.Since(begin);  // "-...\r\n"
+    const std::string_view line = eval_.reply.Since(begin);  // An error reply: "-...\r\n".
     eval_.Abort(std::string(line.substr(1, line.size() - 3)));
   }
   CountLastError(eval_.reply.Since(begin));
@@ -46,7 +46,8 @@ bool TransactionHost::Admit(std::optional<uint32_t> flags) {
   if (eval_.stale() && !has(lua::kAllowStale)) return Reject(eval_, kMasterDownError);
   read_only_ = eval_.command.has(kReadOnly) || has(lua::kNoWrites);
   deny_oom_ = !has(lua::kAllowOom) && OverMemoryLimit(eval_.data());
-  // Flags declare what the script does, so it is refused as a whole.
+  // A script that declares flags without no-writes counts as a write, and is refused up front if
+  // writing is not possible.
   if (!flags || has(lua::kNoWrites)) return true;
   if (read_only_) {
     return Reject(eval_, "ERR Can not execute a script with write flag using *_ro command.");
@@ -73,12 +74,14 @@ void TransactionHost::Dispatch(Arguments arguments, Reply& reply) {
   if (eval_.stale() && !command->has(kStale))
     return reply.Error("ERR Can not execute the command on a stale replica");
   if (deny_oom_ && command->has(kDenyOom)) return reply.Error(kOutOfMemoryError);
-  // As in Redis, a script that has begun to write is not stopped halfway.
+  // After the script's first write, stop refusing commands for lack of memory. As in Redis, this
+  // keeps a script from being stopped halfway.
   if (command->has(kWrite)) deny_oom_ = false;
   eval_.RunNested(*command, arguments, reply);
 }
 
-// Unless the script passes it on as its own reply, which the session counts.
+// Adds last_error_ to the error statistics, unless the script returns that error as its own reply.
+// The session already counts the script's reply.
 void TransactionHost::CountLastError(std::string_view script_reply) {
   if (!last_error_.empty() && !script_reply.starts_with(last_error_))
     eval_.service().statistics().AddError(last_error_);
@@ -92,7 +95,7 @@ std::optional<bool> TransactionHost::MayCall(lua::Words words) {
 }
 
 void TransactionHost::Log(LogLevel level, std::string_view message) {
-  if (level < LogLevel::kNotice) return;  // Redis' default loglevel
+  if (level < LogLevel::kNotice) return;  // "notice" is Redis' default loglevel.
   eval_.service().Log(level == LogLevel::kWarning ? LogSeverity::kWarning : LogSeverity::kNotice,
                       message);
 }

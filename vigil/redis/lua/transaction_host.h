@@ -20,8 +20,8 @@ class TransactionHost final : public lua::Host {
 
   lua::Limits limits() const;
 
-  // Calls `script` with the keys and the other arguments, unless its `flags` forbid that now.
-  // nullopt: it declares none, not even by a bare shebang.
+  // Calls `script` with the keys and the remaining arguments. Replies with an error instead if a
+  // script with these `flags` may not run now. `flags` is nullopt for a script without a shebang.
   void Run(std::optional<uint32_t> flags, size_t keys,
            absl::FunctionRef<lua::Interpreter::Writes(lua::Words, lua::Words)> script);
 
@@ -38,10 +38,11 @@ class TransactionHost final : public lua::Host {
   const int database_;
   bool read_only_ = true;
   bool deny_oom_ = false;
-  std::string last_error_;  // not counted yet
+  std::string last_error_;  // The last command error, not yet added to the statistics.
 };
 
-// Argument 2 of EVAL or FCALL. Replies with the error if it returns nullopt.
+// Parses the numkeys argument of EVAL or FCALL. On failure, replies with an error and returns
+// nullopt.
 std::optional<size_t> KeyCountOf(Call& call, std::string_view error = kNotAnIntegerError);
 
 }  // namespace vigil::redis

@@ -1,5 +1,5 @@
-// The parts of asio that the port uses, in a namespace of their own: the
-// application may have another version of it, whose inline functions differ.
+// Includes the parts of asio that the port uses, under a private namespace name. The application
+// may link another version of asio, whose inline functions would otherwise clash with ours.
 #ifndef VIGIL_REDIS_NET_ASIO_H_
 #define VIGIL_REDIS_NET_ASIO_H_
 
@@ -17,7 +17,7 @@
 
 namespace vigil::redis {
 
-// With the executor's own type, no call is indirect.
+// Naming the concrete executor type avoids the indirect calls of asio's type-erased default.
 using Socket =
     asio::basic_stream_socket<asio::generic::stream_protocol, asio::io_context::executor_type>;
 using Timer = asio::basic_waitable_timer<std::chrono::steady_clock,

@@ -11,8 +11,8 @@
 
 namespace vigil::redis {
 
-// Moves bytes between a socket and its Session. At most one read, one write and one
-// timer are under way, and each keeps the connection alive.
+// Moves bytes between a socket and its Session. At most one read, one write and one timer wait are
+// in flight. Each of these operations keeps the connection object alive.
 class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
  public:
   explicit Connection(EventLoop& loop) : loop_(loop), socket_(loop.io_), timer_(loop.io_) {}
@@ -39,9 +39,10 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
     Step();
   }
 
-  // Takes the socket from asio, which cancels the read and the write. False: it cannot move.
+  // Takes the socket away from asio, which cancels the pending read and write. Returns false if the
+  // connection cannot move to another server.
   bool Detach() {
-    // Half of a TLS record that was being written would stay in asio's buffers.
+    // A TLS connection cannot move during a write: part of a record would stay in asio's buffers.
     if (!session_->CanHandOff() || handshake_deadline_ || (tls_ && writing_)) return false;
     asio::error_code error;
     detached_ = Descriptor(socket_.release(error));
@@ -49,9 +50,11 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
     return !error;
   }
 
-  // REQUIRES: Detach(), and all that it has cancelled has ended.
+  // Returns the connection in a form that another server can adopt, or nullopt if it cannot move.
+  // REQUIRES: Detach() has succeeded, and the handlers of the cancelled operations have run.
   std::optional<MovedClient> Move() {
-    // Only a read that still lacked bytes shows that asio's buffers have none.
+    // Move a TLS connection only if Detach() cancelled a read that was waiting for input. Otherwise
+    // asio's TLS buffers may hold bytes, which would be lost.
     if (!session_->CanHandOff() || (tls_ && !read_cancelled_)) return std::nullopt;
     std::shared_ptr<SSL> tls;
     if (tls_) {
@@ -96,7 +99,8 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
     });
   }
 
-  // An exception, for lack of memory, ends only this connection.
+  // Runs `work` if the socket is open. An exception, such as bad_alloc, closes only this
+  // connection.
   template <typename Work>
   void IfOpen(Work work) {
     if (!socket_.is_open()) return;
@@ -112,7 +116,7 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
   void Step() {
     IfOpen([this] {
       const absl::Time now = SteadyNow();
-      session_->Run(now);  // also during the handshake: it may have been killed
+      session_->Run(now);  // Also runs during the TLS handshake, to notice a killed session.
       if (session_->done()) return Close();
       if (handshake_deadline_) {
         if (*handshake_deadline_ <= now) return Close();
@@ -145,8 +149,9 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
     });
   }
 
-  // asio tries each read at once, and its wait for readiness costs a system call, too. Now
-  // the client has hardly seen its reply; after the others' turns it has often sent more.
+  // Starts a read after the other ready connections have run. The delay saves system calls: an
+  // immediate read would usually find nothing, because the client has only just been sent its
+  // reply.
   void ReadAfterTurn() {
     reading_ = true;
     asio::post(loop_.io_, [this, self = shared_from_this()] { IfOpen([this] { Read(); }); });
@@ -192,8 +197,8 @@ class EventLoop::Connection : public std::enable_shared_from_this<Connection> {
     }
   }
 
-  // A deadline that moves away, as the idle one does with each command, leaves the
-  // timer alone: a Step() too many does no harm.
+  // Schedules a Step() at or before `deadline`. The timer is not reset when the deadline moves
+  // later, as the idle deadline does with each command. An extra Step() is harmless.
   void WakeAt(absl::Time deadline, absl::Time now) {
     if (deadline >= timer_at_) return;
     timer_at_ = deadline;

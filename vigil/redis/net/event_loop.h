@@ -1,6 +1,6 @@
-// EventLoop: one thread, and the connections that it serves. A connection stays on
-// its loop, which runs its commands, too: a request is read, run and answered
-// without a change of threads.
+// An EventLoop is one thread and the connections that the thread serves. A connection stays on one
+// loop, which also runs the connection's commands. So a request is read, executed and answered
+// without switching threads.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_REDIS_NET_EVENT_LOOP_H_
@@ -26,17 +26,18 @@ namespace vigil::redis {
 
 class EventLoop {
  public:
-  // Throws std::system_error if the process lacks descriptors.
+  // Throws std::system_error if the process is out of file descriptors.
   explicit EventLoop(Service& service) : service_(service) {}
   ~EventLoop() { Stop(); }
 
   absl::Status Start();
-  // Waits until nothing else is scheduled on io(). Returns the connections whose sessions can be
-  // handed off, and closes the others.
+  // Stops the loop, and waits for its thread to finish the pending handlers. Returns the
+  // connections that can be handed to another server, and closes the others.
   std::vector<MovedClient> Stop();
 
   asio::io_context& io() { return io_; }
-  // `tls` is null for a plain connection. REQUIRES: not stopped.
+  // Starts serving a connection. `tls` is null for a connection without TLS.
+  // REQUIRES: Stop() has not been called.
   void Adopt(AcceptedSocket socket, std::shared_ptr<asio::ssl::context> tls,
              std::unique_ptr<LoginBudget::Share> login = nullptr);
   void Adopt(MovedClient client);
@@ -47,8 +48,9 @@ class EventLoop {
   Service& service_;
   asio::io_context io_{1};
   asio::executor_work_guard<asio::io_context::executor_type> work_{io_.get_executor()};
-  const Timer opens_reactor_{io_};  // now, while the failure can be reported
-  // For the loop's thread only.
+  // Makes asio open its epoll descriptor in the constructor, where a failure can be reported.
+  const Timer opens_reactor_{io_};
+  // The members from here to `stopping_` are used only on the loop's thread.
   AckBatch acks_{service_,
                  [this](std::function<void()> task) { asio::post(io_, std::move(task)); }};
   std::unordered_set<std::shared_ptr<Connection>> connections_;

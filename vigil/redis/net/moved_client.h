@@ -1,5 +1,5 @@
-// MovedClient: an open connection between two servers. The first has ended, and the second has
-// not begun. What the client sends meanwhile waits in the socket.
+// A MovedClient is an open client connection that is being handed from a stopped server to a server
+// that has not started yet. Anything that the client sends meanwhile waits in the socket.
 #ifndef VIGIL_REDIS_NET_MOVED_CLIENT_H_
 #define VIGIL_REDIS_NET_MOVED_CLIENT_H_
 
@@ -8,13 +8,13 @@
 #include "vigil/redis/net/sockets.h"
 #include "vigil/redis/session/handoff.h"
 
-struct ssl_st;  // OpenSSL's SSL
+struct ssl_st;  // The struct behind OpenSSL's type SSL.
 
 namespace vigil::redis {
 
 struct MovedClient {
   AcceptedSocket socket;
-  std::shared_ptr<ssl_st> tls;  // null for a plain connection
+  std::shared_ptr<ssl_st> tls;  // Null for a connection without TLS.
   Handoff session;
 };
 

@@ -35,7 +35,7 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
   try {
     Tls context(Tls::tls_server);
     context.set_options(Tls::no_sslv3 | Tls::no_tlsv1 | Tls::no_tlsv1_1);
-    // Or OpenSSL would ask for a pass phrase on the application's terminal.
+    // Supply an empty pass phrase, so that OpenSSL never prompts on the application's terminal.
     context.set_password_callback([](size_t, Tls::password_purpose) { return std::string(); });
     if (!tls.certificate_file.empty()) {
       context.use_certificate_chain_file(tls.certificate_file);
@@ -59,7 +59,7 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
     }
     if (!tls.ca_directory.empty()) context.add_verify_path(tls.ca_directory);
     context.set_verify_mode(asio::ssl::verify_peer | asio::ssl::verify_fail_if_no_peer_cert);
-    // Without one, a client that resumes its session is refused.
+    // Set a session id context, without which OpenSSL refuses a client that resumes a TLS session.
     constexpr unsigned char kSessionContext[] = "vigil";
     SSL_CTX_set_session_id_context(context.native_handle(), kSessionContext,
                                    sizeof kSessionContext);
@@ -70,7 +70,7 @@ absl::StatusOr<asio::ssl::context> MakeTlsContext(const TlsOptions& tls) {
   }
 }
 
-// The context for new connections. Thread-safe.
+// Holds the TLS context for new connections, which can be replaced at run time. Thread-safe.
 class RenewableTls {
  public:
   absl::Status Load(const TlsOptions& options) {
@@ -90,25 +90,30 @@ class RenewableTls {
   std::shared_ptr<asio::ssl::context> context_ ABSL_GUARDED_BY(mutex_);
 };
 
-// Whether a connection that has just got its descriptor may keep it. The descriptors
-// are the application's, so this looks at those that are free now, whoever has the
-// others. Clients leave a reserve. Many strangers leave twice as much, so that they
-// keep no client out of another port of this process.
+// Returns true if a newly accepted connection may keep its file descriptor. May evict
+// unauthenticated clients to make room.
+//
+// The decision depends on how many descriptors are free in the whole process, which keeps a reserve
+// for the application. Below the reserve, a connection is accepted only in place of an
+// unauthenticated client. Below twice the reserve, such a client is evicted if there are many, so
+// that they cannot lock clients out of another port of this process.
 bool MakeRoom(Clients& clients) {
   const size_t reserve = DescriptorReserve();
-  // So many may be a pool of real clients that is just connecting.
+  // While the reserve is intact, spare this many unauthenticated clients. They may be a connection
+  // pool that is just connecting.
   constexpr size_t kFewStrangers = 64;
   const size_t free = FreeDescriptors(2 * reserve);
   if (free < reserve) {
     if (!clients.EvictStranger()) return false;
-    clients.EvictStranger();  // wins back what the application has taken since
+    // Evict a second client, so that the number of free descriptors grows back towards the reserve.
+    clients.EvictStranger();
     return true;
   }
   if (free < 2 * reserve) clients.EvictStranger(kFewStrangers);
   return true;
 }
 
-// Accepts on the first loop, and deals the connections out to all in turn.
+// Accepts connections on the first event loop, and distributes them round-robin over all loops.
 class AsioServer {
  public:
   AsioServer(std::unique_ptr<Service> service, std::shared_ptr<const PortSockets> sockets,
@@ -120,7 +125,7 @@ class AsioServer {
     asio::post(loops_[0]->io(), [this] {
       for (Listener& listener : listeners_) {
         asio::error_code ignored;
-        listener.socket.release(ignored);  // `sockets_` closes it
+        listener.socket.release(ignored);  // `sockets_` owns and closes the descriptor.
         listener.pause.cancel();
       }
     });
@@ -133,7 +138,8 @@ class AsioServer {
 
   // Throws if the process lacks descriptors or memory.
   absl::Status Open(const RedisServerOptions& options) {
-    // Its first use registers its end, which at exit() must come after that of this server.
+    // OpenSSL registers its atexit cleanup on first use. Initialize OpenSSL now, so that exit()
+    // runs the cleanup only after destroying this server.
     OPENSSL_init_ssl(0, nullptr);
     if (options.tls_port) {
       if (absl::Status s = tls_.Load(options.tls); !s.ok()) return s;
@@ -205,9 +211,10 @@ class AsioServer {
       listener.pause.expires_after(std::chrono::milliseconds(milliseconds));
       listener.pause.async_wait(again);
     };
-    // Then the loop's clients have their turn.
+    // After this many accepts, the loop's existing clients get a turn.
     constexpr int kAcceptedAtOnce = 64;
-    // An evicted client has its descriptor until its own loop has run.
+    // Accepting pauses at this many pending evictions, because an evicted client keeps its
+    // descriptor until its own loop has run.
     constexpr size_t kEvictingMax = 8;
     for (int i = 0; i < kAcceptedAtOnce; ++i) {
       if (service_->clients().evicting() >= kEvictingMax) return pause(1);
@@ -240,7 +247,8 @@ class AsioServer {
     return now < flooded_until_ && service_->clients().EvictStranger();
   }
 
-  // Without a session, which would hold the descriptor; so also without TLS.
+  // Refuses a client without creating a session, which would keep the descriptor open. There is no
+  // TLS handshake either, so a TLS client gets no error reply.
   void Refuse(const Descriptor& socket, bool tls) {
     const std::string reply = Concat({"-", kMaxClientsError, "\r\n"});
     if (!tls) send(socket.get(), reply.data(), reply.size(), MSG_NOSIGNAL);
@@ -249,7 +257,7 @@ class AsioServer {
                       " file descriptors are free. Raise ulimit -n"));
   }
 
-  // Strangers must not be able to fill the log.
+  // Logs at most one warning a minute, so that unauthenticated clients cannot flood the log.
   void Warn(const std::string& line) {
     const MonoTime now = SystemClock().Mono();
     if (now < next_warning_) return;
@@ -257,7 +265,7 @@ class AsioServer {
     service_->Log(LogSeverity::kWarning, line);
   }
 
-  RenewableTls tls_;  // outlives the service's workers
+  RenewableTls tls_;  // Declared first, so that it outlives the service's workers.
   const std::unique_ptr<Service> service_;
   const Subscription replicas_ = ServeReplicas(*service_);
   std::shared_ptr<const PortSockets> sockets_;
@@ -272,8 +280,9 @@ class AsioServer {
   int tls_port_ = 0;
 };
 
-// A forked child has none of the threads, and shares the sockets with its parent: it
-// must leave all as it is. Not by ForkDetector, which a shared libvigil hides.
+// Makes an AsioServer safe across fork(). A child process has none of the threads and shares the
+// sockets with its parent, so the child must not touch or destroy the server. The fork is detected
+// with getpid(), because a shared libvigil does not export ForkDetector.
 class ForkSafeServer final : public RedisServer {
  public:
   explicit ForkSafeServer(std::unique_ptr<AsioServer> server)
@@ -296,8 +305,9 @@ class ForkSafeServer final : public RedisServer {
   }
 
  private:
-  // Sessions refer to the node in many ways. So they all end, and a server without a node
-  // takes the sockets over. If that fails, they are closed.
+  // Called when the node closes. Sessions refer to the node in many ways, so all sessions end. A
+  // new server without a node then inherits the listening sockets, and refuses every command. If
+  // that server fails to start, the sockets are closed.
   void LeaveNode() {
     const MutexLock lock(mutex_);
     RedisServerOptions options = *server_->service().options();
@@ -316,7 +326,7 @@ class ForkSafeServer final : public RedisServer {
   const pid_t process_ = getpid();
   Mutex mutex_;
   std::unique_ptr<AsioServer> server_ ABSL_GUARDED_BY(mutex_);
-  Subscription on_close_;  // last: its end waits for LeaveNode()
+  Subscription on_close_;  // Declared last, because its destructor waits for LeaveNode().
 };
 
 }  // namespace

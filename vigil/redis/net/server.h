@@ -1,4 +1,4 @@
-// Opens the port of a Service, whatever its table holds.
+// Opens the network port of a Service. The service may have any set of commands.
 #ifndef VIGIL_REDIS_NET_SERVER_H_
 #define VIGIL_REDIS_NET_SERVER_H_
 
@@ -13,12 +13,12 @@
 
 namespace vigil::redis {
 
-// As RedisServer::Start, with the options of `service`. The server owns the service.
-// It opens its sockets, unless they are given: between two servers that use the same
-// ones, new clients wait and are not refused.
+// Like RedisServer::Start, but uses the options of `service`. The server owns the service. If
+// `sockets` is null, the server opens its own listening sockets. If successive servers share
+// `sockets`, a client that connects between the two servers waits instead of being refused.
 //
-// Two servers can also share `moved`, which outlives both. A server begins with the clients that
-// it finds there. At its end it leaves there those that Service::Drain has kept.
+// Successive servers can also share `moved`, which must outlive both. A server adopts the clients
+// in `moved` when it starts. When it stops, it adds the clients that Service::Drain has kept open.
 absl::StatusOr<std::unique_ptr<RedisServer>> Serve(
     std::unique_ptr<Service> service, std::shared_ptr<const PortSockets> sockets = nullptr,
     std::vector<MovedClient>* moved = nullptr);

@@ -64,7 +64,7 @@ absl::Status ListenError(const std::string& where, const absl::Status& why) {
       absl::StrCat("cannot listen for Redis clients on ", where, ": ", why.message()));
 }
 
-// As in Redis, an address is of IPv4 or of IPv6, never of both.
+// As in Redis, a socket listens on either IPv4 or IPv6, never on both.
 absl::StatusOr<std::vector<Descriptor>> ListenAsRedis(const std::string& host, int port) {
   const std::string name = host == "*" ? "0.0.0.0" : host == "::*" ? "::" : host;
   const bool v6 = name.find(':') != std::string::npos;
@@ -75,7 +75,7 @@ absl::StatusOr<std::vector<Descriptor>> ListenAsRedis(const std::string& host, i
 
 absl::Status ListenOnAll(const std::vector<std::string>& hosts, int port, bool tls,
                          std::vector<ListeningSocket>& sockets) {
-  absl::Status outcome;  // the last error, until there is a socket
+  absl::Status outcome;  // The last error. It is returned if no socket could be opened.
   const size_t before = sockets.size();
   for (const std::string& each : hosts) {
     const bool optional = each.starts_with('-');
@@ -135,7 +135,8 @@ absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening, absl::Durati
   const bool is_unix = local.any.sa_family == AF_UNIX;
   if (!is_unix) SetOption(socket, IPPROTO_TCP, TCP_NODELAY, 1);
   if (!is_unix && keepalive > absl::ZeroDuration()) {
-    // As in Redis, three probes end a dead connection after twice the time.
+    // As in Redis, three unanswered probes close a dead connection after twice the `keepalive`
+    // time.
     const int seconds = static_cast<int>(absl::ToInt64Seconds(keepalive));
     SetOption(socket, SOL_SOCKET, SO_KEEPALIVE, 1);
     SetOption(socket, IPPROTO_TCP, TCP_KEEPIDLE, std::max(seconds, 1));
@@ -156,7 +157,9 @@ absl::StatusOr<std::pair<AcceptedSocket, Descriptor>> ConnectLocally() {
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
     return absl::ErrnoToStatus(errno, "socketpair");
   Descriptor own(ends[0]), clients(ends[1]);
-  CloseOnFork(own.get());  // or the client would not see the end of its connection
+  // Close the server's end in forked children. A copy there would keep the client from seeing the
+  // connection close.
+  CloseOnFork(own.get());
   const Peer peer{.address = "in-process:0",
                   .local_address = "in-process:0",
                   .descriptor = own.get(),

@@ -1,4 +1,4 @@
-// The sockets of a port, as the system has them: listening, and accepting.
+// The system calls that open a port's listening sockets and accept connections.
 #ifndef VIGIL_REDIS_NET_SOCKETS_H_
 #define VIGIL_REDIS_NET_SOCKETS_H_
 
@@ -18,20 +18,21 @@ namespace vigil::redis {
 
 struct ListeningSocket {
   Descriptor descriptor;
-  int port = 0;  // 0: a Unix socket
+  int port = 0;  // 0 for a Unix socket.
   bool tls = false;
-  // It is a pipe, with the descriptors of connections that another has accepted.
+  // True if `descriptor` is a pipe that delivers the descriptors of connections that another part
+  // of this process has accepted.
   bool relay = false;
 };
 
 struct PortSockets {
-  // All that `options` name, or none. The file of a Unix socket that a dead process
-  // left is replaced.
+  // Opens all sockets that `options` name. If one fails, none stays open. A Unix socket file that a
+  // dead process left behind is replaced.
   static absl::StatusOr<std::shared_ptr<PortSockets>> Open(const RedisServerOptions& options);
   ~PortSockets();
 
   std::vector<ListeningSocket> all;
-  std::string file;  // of the Unix socket; removed with this object
+  std::string file;  // The path of the Unix socket. The destructor removes the file.
 };
 
 struct AcceptedSocket {
@@ -40,12 +41,12 @@ struct AcceptedSocket {
   Peer peer;
 };
 
-// Does not wait: nullopt if no client does. An error means that the process or the
-// system lacks descriptors or memory.
+// Accepts a connection without blocking. Returns nullopt if no client is waiting. An error means
+// that the process or the system is out of descriptors or memory.
 absl::StatusOr<std::optional<AcceptedSocket>> Accept(int listening, absl::Duration keepalive,
                                                      bool relay = false);
 
-// A socket pair: the port's end, and the client's.
+// Creates a socket pair for an in-process client. Returns the port's end and the client's end.
 absl::StatusOr<std::pair<AcceptedSocket, Descriptor>> ConnectLocally();
 
 }  // namespace vigil::redis

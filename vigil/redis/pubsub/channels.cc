@@ -15,12 +15,13 @@ constexpr uint32_t kWatchedForEvents = ChangeKind::kPublished | ChangeKind::kSet
                                        ChangeKind::kDeleted | ChangeKind::kExpired |
                                        ChangeKind::kEvicted;
 
-// In the log a channel is a key, of up to 64 KiB. That of a notification has a
-// prefix, too.
+// The longest channel name that patterns are matched against. It fits the longest key (64 KiB) plus
+// the prefix of a keyspace notification.
 constexpr size_t kChannelBytesMax = 65 << 10;
 
-// All clients of the subscriber's thread wait meanwhile, also the sentinels. If the
-// master takes longer, and messages were missed, the subscriber is disconnected.
+// The time limit for starting a watch. It is short because all clients on the subscriber's thread,
+// including sentinels, wait meanwhile. If the master takes longer to answer and messages were
+// missed, the subscriber is disconnected.
 constexpr absl::Duration kWatchTimeout = absl::Milliseconds(100);
 
 Receipt ReceiptIn(const ChangeBatch& batch, uint64_t index) {
@@ -79,7 +80,7 @@ void Channels::AdjustWatches() {
                              auto on_batch) {
     if (!wanted) watch.reset();
     if (!wanted || watch) return;
-    // As in Redis, a message does not wait for a quorum.
+    // Watch uncommitted log entries too, so that delivery does not wait for a quorum.
     auto started = node_->Watch(
         {.kinds = kinds, .values = false, .uncommitted = true, .timeout = kWatchTimeout},
         [this, on_batch](const ChangeBatch& batch) {
@@ -95,7 +96,9 @@ void Channels::AdjustWatches() {
       DisconnectAll();
     }
   };
-  // Neither ends while anybody listens: it may have messages on their way.
+  // While there are subscribers, watch the log for key changes and messages (`changes_`) if
+  // keyspace notifications are enabled, and otherwise only for messages (`messages_`). A running
+  // watch is kept until the last subscriber leaves, because it may have messages in flight.
   adjust(changes_, subscribed && (changes_ || wants_events), kWatchedForEvents,
          &Channels::OnChanges);
   adjust(messages_, subscribed && (messages_ || !changes_), kWatchedForMessages,
@@ -132,7 +135,7 @@ void Channels::EndWaits() {
 }
 
 void Channels::DisconnectAll() {
-  messages_upto_ = 0;  // the log may have been rewound
+  messages_upto_ = 0;  // Forget the last delivered log index, because a rewound log reuses indexes.
   for (const auto& names : topics_) {
     for (const auto& [name, subscribers] : names) {
       for (const auto& [mailbox, after] : subscribers) mailbox->Kill();
@@ -154,7 +157,7 @@ void Channels::OnMessages(const ChangeBatch& batch) {
   }
 }
 
-// The messages of a record come after its notifications.
+// For each log record, delivers the keyspace notifications first and then the published messages.
 void Channels::OnChanges(const ChangeBatch& batch) {
   auto next = batch.changes.begin();
   const auto deliver_before = [&](uint64_t end) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
@@ -183,7 +186,7 @@ void Channels::Published(const Receipt& receipt) {
   if (Precedes(published_, receipt)) published_ = receipt;
 }
 
-// Calls `visit` with the topic, the name that was subscribed to, and who did.
+// For each subscribed name that matches `channel`, calls visit(kind, name, subscribers).
 template <typename Visit>
 void Channels::ForEachMatch(std::string_view channel, Visit visit) const {
   const bool shard = channel.starts_with(kShardPrefix);

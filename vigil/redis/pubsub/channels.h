@@ -1,11 +1,11 @@
-// Channels: the subscribers of one port, and the way of messages to them.
+// Channels keeps the subscriptions of one port, and delivers messages to the subscribers.
 //
 //   PUBLISH ─▶ the log ─▶ Node::Watch, on every node ─▶ Channels ─▶ Mailbox
 //
-// So all subscribers of a group see messages in one order, and after the writes
-// that came before. The log is watched only while there are subscribers.
+// Because messages travel through the log, all subscribers in a group see them in the same order,
+// and after the writes that preceded them. The log is watched only while there are subscribers.
 //
-// Thread-safety: thread-safe. Within a transaction, only the const methods.
+// Thread-safety: thread-safe. Only the const methods may be called within a transaction.
 #ifndef VIGIL_REDIS_PUBSUB_CHANNELS_H_
 #define VIGIL_REDIS_PUBSUB_CHANNELS_H_
 
@@ -29,45 +29,45 @@
 
 namespace vigil::redis {
 
-// What SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE name. An index.
+// The kinds of subscription, made by SUBSCRIBE, PSUBSCRIBE and SSUBSCRIBE. Used as an array index.
 enum ChannelKind : size_t { kChannel, kPattern, kShardChannel };
 inline constexpr size_t kTopics = 3;
 
-// A shard channel is the channel with this before its name.
+// A shard channel is implemented as an ordinary channel whose name has this prefix.
 inline constexpr std::string_view kShardPrefix = "__vigil__:shard:";
 
 class Channels {
  public:
-  // Without a node there are only local messages.
+  // If `node` is null, only PublishLocally() delivers messages.
   explicit Channels(Node* node) : node_(node) {}
 
   void Configure(const RedisServerOptions& options);
 
   // REQUIRES: `mailbox` is unsubscribed before it is destroyed.
   void Subscribe(ChannelKind topic, std::string_view name, Mailbox& mailbox);
-  // Nothing more is pushed for it once this returns.
+  // Once this call returns, no further message of the subscription is pushed to `mailbox`.
   void Unsubscribe(ChannelKind topic, std::string_view name, Mailbox& mailbox);
 
-  // Whether a message that Published() was told of is still on its way.
+  // Returns true if a message that was reported to Published() has not been delivered yet.
   bool is_behind() const;
-  // Calls `then` once those messages are in the mailboxes, at the latest when the watches end.
-  // It runs on any thread, under a lock.
+  // Calls `then` once all messages reported to Published() so far are in the mailboxes, or when the
+  // log is no longer watched. `then` may run on any thread, and runs under a lock.
   void AfterDelivery(std::function<void()> then);
 
-  // To the subscribers of this port alone.
+  // Delivers a message only to the subscribers of this port, bypassing the log.
   void PublishLocally(std::string_view channel, std::string_view message);
-  // A client has been told that its message is in the log up to here. Who
-  // subscribes from now on does not get it, even if it is still on its way.
+  // Records that a client's PUBLISH has succeeded at the log position `receipt`. A client that
+  // subscribes after this call does not get the message, even if the message is still in flight.
   void Published(const Receipt& receipt);
 
-  // How many messages one on this channel becomes.
+  // Returns the number of subscriptions, including patterns, that match `channel`.
   size_t CountReceivers(std::string_view channel) const;
   size_t CountSubscribers(ChannelKind topic, std::string_view name) const;
-  // Those with subscribers.
+  // Returns the channels or patterns of the given kind that have subscribers.
   std::vector<std::string> Names(ChannelKind topic) const;
 
  private:
-  // For each, the last message that is not for it.
+  // Maps each subscriber to the log position of the last message published before it subscribed.
   using Subscribers = std::map<Mailbox*, Receipt>;
 
   void AdjustWatches();
@@ -83,7 +83,8 @@ class Channels {
   void EndWaits() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnMessages(const ChangeBatch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OnChanges(const ChangeBatch& batch) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // A client knows that it may have missed messages only if it is disconnected.
+  // Disconnects all subscribers. There is no other way to signal that they may have missed
+  // messages.
   void DisconnectAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Node* const node_;
@@ -91,21 +92,25 @@ class Channels {
   mutable Mutex mutex_;
   std::array<std::map<std::string, Subscribers, std::less<>>, kTopics> topics_
       ABSL_GUARDED_BY(mutex_);
-  // The names of topics_[kPattern], compiled.
+  // The compiled form of each pattern in topics_[kPattern].
   mutable std::map<std::string, engine::Glob> globs_ ABSL_GUARDED_BY(mutex_);
   Receipt published_ ABSL_GUARDED_BY(mutex_);
-  Receipt delivered_ ABSL_GUARDED_BY(mutex_);  // or published before anybody listened
-  // With the message that each waits for.
+  // The last message that was delivered, or that was published while there were no subscribers.
+  Receipt delivered_ ABSL_GUARDED_BY(mutex_);
+  // The callbacks of AfterDelivery(), each with the log position of the message that it waits for.
   std::vector<std::pair<Receipt, std::function<void()>>> waiting_ ABSL_GUARDED_BY(mutex_);
-  // From this index on `changes_` brings the messages, too, which keeps them in order with the
-  // notifications. Both watches run only if notifications were turned on under subscribers.
+  // The log has up to two watches: `messages_` sees only published messages, and `changes_` also
+  // sees key changes. Both run if keyspace notifications were enabled while there were subscribers.
+  // This is the log index from which `changes_` takes over the delivery of messages, which keeps
+  // messages and notifications in order.
   uint64_t changes_from_ ABSL_GUARDED_BY(mutex_) = UINT64_MAX;
-  uint64_t messages_upto_ ABSL_GUARDED_BY(mutex_) = 0;  // what `messages_` has brought
+  // The last log index that the watch `messages_` has delivered.
+  uint64_t messages_upto_ ABSL_GUARDED_BY(mutex_) = 0;
   std::string event_letters_ ABSL_GUARDED_BY(mutex_);
   size_t max_output_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 
-  // The callbacks of the watches take `mutex_`, and to end one waits for its
-  // callback: so this one is taken first.
+  // Acquired before `mutex_`. Cancelling a watch waits for its callback, and the callbacks lock
+  // `mutex_`.
   Mutex watch_mutex_;
   std::optional<Subscription> messages_ ABSL_GUARDED_BY(watch_mutex_);
   std::optional<Subscription> changes_ ABSL_GUARDED_BY(watch_mutex_);

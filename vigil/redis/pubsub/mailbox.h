@@ -1,8 +1,9 @@
-// Mailbox: the side of a session that other threads see. They leave messages and
-// late replies in it, and read what CLIENT LIST shows.
+// A Mailbox is the part of a session that other threads may use. They post messages and deferred
+// replies to the mailbox, and read the information for CLIENT LIST from it.
 //
-// Thread-safety: thread-safe. Lifetime: shared; it may outlive its session and the
-// server, and then drops what it is given.
+// Thread-safety: thread-safe.
+// Lifetime: ownership is shared. A mailbox may outlive its session and the server, and then
+// discards everything that is posted to it.
 #ifndef VIGIL_REDIS_PUBSUB_MAILBOX_H_
 #define VIGIL_REDIS_PUBSUB_MAILBOX_H_
 
@@ -25,14 +26,14 @@ struct RedisCommand;
 
 // The two ends of a connection.
 struct Peer {
-  std::string address = {};  // "127.0.0.1:50312", "[::1]:50312", "/path:0"
+  std::string address = {};  // For example, "127.0.0.1:50312", "[::1]:50312" or "/path:0".
   std::string local_address = {};
   int descriptor = -1;
-  bool is_local = true;  // by loopback or a Unix socket
+  bool is_local = true;  // True if the client connected over loopback or a Unix socket.
   bool is_unix = false;
 };
 
-// A session, as of the last time that it ran.
+// A snapshot of a session's state, taken when the session last ran.
 struct ClientInfo {
   std::string name;
   std::string user;
@@ -44,12 +45,12 @@ struct ClientInfo {
   size_t channels = 0;
   size_t patterns = 0;
   size_t shard_channels = 0;
-  int64_t queued = -1;  // commands since MULTI; -1: no MULTI
-  size_t watched = 0;   // keys
+  int64_t queued = -1;  // The number of commands queued since MULTI, or -1 outside MULTI.
+  size_t watched = 0;   // The number of watched keys.
   size_t input_bytes = 0;
   size_t output_bytes = 0;
   bool blocked = false;
-  bool paused = false;  // counts as blocked, except for CLIENT UNBLOCK
+  bool paused = false;  // A paused client is shown as blocked, but CLIENT UNBLOCK ignores it.
   bool monitor = false;
   bool no_evict = false;
   bool no_touch = false;
@@ -57,7 +58,8 @@ struct ClientInfo {
   bool is_subscriber() const { return channels + patterns + shard_channels > 0; }
 };
 
-// As told by CLIENT SETINFO. It is no part of ClientInfo, which each run of a session copies.
+// The client library that CLIENT SETINFO has reported. It is kept out of ClientInfo, because
+// ClientInfo is copied each time a session runs.
 struct ClientLibrary {
   std::string name;
   std::string version;
@@ -79,22 +81,24 @@ class Mailbox {
   ClientInfo info() const;
   ClientLibrary library() const;
 
-  // Sends encoded replies between those of commands. A leading '>' becomes '*' in
-  // RESP2. If more than `bytes_max` (0: no limit) wait here, the session ends.
+  // Queues RESP-encoded messages, to be sent between the replies to commands. For a RESP2 client, a
+  // leading '>' becomes '*'. If more than `bytes_max` bytes would be queued, the session ends. A
+  // `bytes_max` of 0 means no limit.
   void Push(std::string_view encoded, size_t bytes_max);
   // Runs `task` on the session's thread, between commands.
   void Post(Task task);
   // Ends the session.
   void Kill();
-  // As Post, for a task that ends a blocked command.
+  // Like Post(), but for a task that ends a blocked command. See interrupted().
   void Interrupt(Task task);
-  // After Kill, or until such a task has run. Nothing is popped for the client meanwhile.
+  // Returns true after Kill(), and while a task from Interrupt() is pending. During that time,
+  // other threads must not pop an element for the client's blocked command.
   bool interrupted() const { return interruptions_ != 0; }
 
   // --- For the session.
 
-  // `wake` is called when mail arrives, under the lock: it only schedules
-  // Session::Run. Empty: the session has ended.
+  // Sets the function to call when mail arrives. `wake` runs under the mailbox's lock, so it must
+  // only schedule Session::Run. An empty function means that the session has ended.
   void SetWake(std::function<void()> wake);
   void SetInfo(const ClientInfo& info);
   void SetLibrary(ClientLibrary library);

@@ -8,7 +8,7 @@
 namespace vigil::redis {
 namespace {
 
-// What "A" stands for.
+// The event classes that the letter "A" stands for in notify-keyspace-events.
 constexpr std::string_view kAllClasses = "g$lshzxetd";
 
 bool HasLetter(std::string_view letters, char letter) {
@@ -21,7 +21,8 @@ bool IsEvent(const Change& change) {
   return change.kind == ChangeKind::kPublished && change.key == kEventChannel;
 }
 
-// That of the plainest command with this effect; no name: there is none.
+// Returns the event of the simplest command that could have made this change to a collection. The
+// event name is empty if there is no such event.
 std::pair<EventClass, std::string_view> EventOfElement(const Change& change) {
   using Kind = ElementChange::Kind;
   const ElementChange& element = change.element;
@@ -45,7 +46,8 @@ std::pair<EventClass, std::string_view> EventOfElement(const Change& change) {
   return {EventClass::kList, adds ? "rpush" : "rpop"};
 }
 
-// The event of a change that has none of its own; empty: there is none.
+// Returns the encoded event for a change that no command has reported. Returns an empty string if
+// the change needs no event.
 std::string DefaultEvent(const Change& change, bool record_has_events) {
   const auto event = [&](EventClass type, std::string_view name) {
     return EncodeEvent(type, name, change.database, change.key);
@@ -79,7 +81,8 @@ bool WantsEvents(std::string_view letters, EventClass type) {
   return HasLetter(letters, static_cast<char>(type));
 }
 
-// "$set 0 key". Nodes of other versions read it, too.
+// An encoded event looks like "$set 0 key": class letter, event name, database and key. The format
+// must stay stable, because nodes of other versions read it.
 std::string EncodeEvent(EventClass type, std::string_view event, int database,
                         std::string_view key) {
   return static_cast<char>(type) + Concat({event, " ", std::to_string(database), " ", key});
@@ -109,7 +112,7 @@ void ForEachNotification(
     std::string last;
     for (const Change& change : std::span(rest.begin(), end)) {
       std::string event = IsEvent(change) ? change.value : DefaultEvent(change, has_events);
-      // One for all the elements of a call.
+      // Skip repeats, so that an operation that changes many elements produces only one event.
       if (change.kind == ChangeKind::kElement && event == last) continue;
       last = std::move(event);
       ForEachMessage(last, letters, [&](std::string_view channel, std::string_view message) {

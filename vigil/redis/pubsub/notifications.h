@@ -1,10 +1,10 @@
-// Keyspace notifications: which are wanted, and how they travel.
+// Filters, encodes and decodes keyspace notifications.
 //
-// A change in the log does not name its command. So a command publishes an *event*
-// in its transaction, on an internal channel, and each node turns that into the
-// messages that its own subscribers want. A record without events was written by
-// the application, or while the master had notifications off: its changes are
-// reported as "set" and "del".
+// A change in the log does not name the command that made it. So a command publishes an *event* on
+// an internal channel, within its transaction. Each node turns the event into the messages that its
+// own subscribers want. A log record has no events if the application wrote it, or if the master
+// had notifications disabled. The changes in such a record get default events such as "set" and
+// "del".
 #ifndef VIGIL_REDIS_PUBSUB_NOTIFICATIONS_H_
 #define VIGIL_REDIS_PUBSUB_NOTIFICATIONS_H_
 
@@ -30,7 +30,7 @@ enum class EventClass : char {
   kEvicted = 'e',
   kNew = 'n',
   kMiss = 'm',
-  // Nobody gets it, and it keeps its record from having default events.
+  // An event that is never delivered. It only suppresses the default events of its log record.
   kSilent = '-',
 };
 
@@ -40,21 +40,23 @@ inline bool IsOfDataType(EventClass type) {
 
 inline constexpr std::string_view kEventChannel = "__vigil__:event";
 
-// Whether notify-keyspace-events knows each of them.
+// Returns true if every character of `letters` is valid in notify-keyspace-events.
 bool AreEventLetters(std::string_view letters);
-// Whether these letters ask for any message.
+// Returns true if the notify-keyspace-events value `letters` enables any notification.
 bool WantsEvents(std::string_view letters);
 bool WantsEvents(std::string_view letters, EventClass type);
 
 std::string EncodeEvent(EventClass type, std::string_view event, int database,
                         std::string_view key);
 
-// Calls `send` with each message for an encoded event that `letters` ask for.
+// Converts an event from EncodeEvent() to the messages that `letters` enable, and calls `send` with
+// each message.
 void ForEachMessage(
     std::string_view encoded, std::string_view letters,
     absl::FunctionRef<void(std::string_view channel, std::string_view message)> send);
 
-// Calls `send` with each message for `batch` that `letters` ask for.
+// Converts the changes in `batch` to the messages that `letters` enable, and calls `send` with each
+// message.
 void ForEachNotification(
     const ChangeBatch& batch, std::string_view letters,
     absl::FunctionRef<void(uint64_t index, std::string_view channel, std::string_view message)>

@@ -10,17 +10,18 @@
 namespace vigil::redis {
 namespace {
 
-// Beyond this, clients are told to drop keys that have not changed. It is about
-// Redis' million keys.
+// The memory limit for tracked keys, which roughly matches Redis' limit of a million keys. Above
+// the limit, keys are invalidated although they have not changed.
 constexpr size_t kTrackedBytesMax = 256 << 20;
 constexpr size_t kTrackedKeyOverhead = 192;
 
-// No `keys`: all.
+// Sends an invalidation of `keys`. An empty set invalidates all keys.
 void Invalidate(const Tracking::Tracker& tracker, const std::set<std::string>& keys) {
   const std::shared_ptr<Mailbox> told = tracker.told.lock();
   Mailbox& receiver = told ? *told : *tracker.client;
   const ClientInfo info = receiver.info();
-  // In RESP2 only a subscriber can tell a message from a reply.
+  // In RESP2, send the invalidation only to a REDIRECT target that is subscribed. Any other
+  // connection would mistake it for a reply.
   if (info.protocol == 2 && (&receiver == tracker.client.get() || !info.is_subscriber())) return;
   std::string encoded;
   Reply reply(encoded, info.protocol);
@@ -81,13 +82,15 @@ void Tracking::Remember(uint64_t client, std::string_view key) {
   const auto [entry, is_new] = keys_.try_emplace(std::string(key));
   if (is_new) key_bytes_ += key.size() + kTrackedKeyOverhead;
   std::set<uint64_t>& readers = entry->second;
-  // Clients that have left must not pile up behind a key that never changes.
+  // Remove disconnected clients now and then, or their ids would pile up on a key that never
+  // changes.
   if (!readers.insert(client).second || readers.size() <= 2 * trackers_.size()) return;
   for (auto id = readers.begin(); id != readers.end();)
     id = trackers_.contains(*id) ? std::next(id) : readers.erase(id);
 }
 
-// `except` stays a reader: it may have read the key after its write, in one transaction.
+// Invalidates `key` for its readers, and stops tracking the key for them. The client `except` stays
+// a reader, because it may have read the key after writing it in the same transaction.
 void Tracking::Forget(Keys::iterator key, uint64_t except) {
   for (const uint64_t reader : key->second) {
     const auto found = trackers_.find(reader);
@@ -102,7 +105,8 @@ void Tracking::Forget(Keys::iterator key, uint64_t except) {
 }
 
 void Tracking::ForgetAll() {
-  // FLUSHALL comes once for each database. It holds all locks, so nobody else reads in between.
+  // Invalidate all keys only once per transaction, unless keys were read in between. FLUSHALL would
+  // otherwise send one invalidation for each database.
   if (flush_ == Flush::kTold && keys_.empty()) return;
   if (flush_ == Flush::kNotYet) flush_ = Flush::kTold;
   for (const auto& [id, tracker] : trackers_) Invalidate(tracker, {});
@@ -118,18 +122,21 @@ void Tracking::OnChange(std::optional<std::string_view> key, bool by_command, bo
     if (const auto read = keys_.find(*key); read != keys_.end()) Forget(read, except);
     if (!of_cache) Broadcast(*key, except);
   } catch (const std::bad_alloc&) {
-    // A client drops its cache when it is disconnected.
+    // An invalidation may be lost. Disconnect the tracking clients, which makes them drop their
+    // caches.
     for (const auto& [id, tracker] : trackers_) {
       try {
         tracker.client->Kill();
       } catch (const std::bad_alloc&) {
-        // It is marked, and ends at its next command.
+        // Ignore the failure: Kill() has already marked the session, which ends at its next
+        // command.
       }
     }
   }
 }
 
-// As in Redis, one message for each prefix and turn of the event loop.
+// Queues an invalidation of `key` for each BCAST client with a matching prefix, other than
+// `except`. As in Redis, a client gets one batched message per prefix and event loop iteration.
 void Tracking::Broadcast(std::string_view key, uint64_t except) {
   for (auto& [prefix, batches] : prefixes_) {
     if (!key.starts_with(prefix)) continue;

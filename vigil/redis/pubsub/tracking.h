@@ -1,10 +1,10 @@
-// Tracking: tells clients that cache keys when those change (CLIENT TRACKING).
+// Tracking implements CLIENT TRACKING. It notifies clients when the keys that they cache change.
 //
-// The node tells it of each change, also by the application or the master, while the key is
-// locked. A key is remembered while its read holds that lock. So no change is missed, and the
-// invalidation is in the client's mailbox before anybody can learn of the write.
+// The node reports each change while the key is locked, including changes by the application or by
+// replication. A read is recorded while it holds the same lock. So no change is missed, and the
+// invalidation is in the client's mailbox before anybody can observe the write.
 //
-// Thread-safety: thread-safe. Within a transaction, only Remember.
+// Thread-safety: thread-safe. Only Remember() may be called within a transaction.
 #ifndef VIGIL_REDIS_PUBSUB_TRACKING_H_
 #define VIGIL_REDIS_PUBSUB_TRACKING_H_
 
@@ -25,14 +25,15 @@
 namespace vigil::redis {
 
 struct TrackingMode {
-  int64_t redirect = 0;  // the id of the client that is told instead
-  // Of all keys with one of `prefixes`, not of those that were read.
+  int64_t redirect = 0;  // The id of the client that receives the invalidations instead, or 0.
+  // If true, all keys that begin with one of `prefixes` are tracked, whether or not they were read.
   bool broadcast = false;
   std::set<std::string> prefixes;
-  // Only, or not, the reads of the command that follows CLIENT CACHING.
+  // With `opt_in`, only the reads of the command after CLIENT CACHING are tracked. With `opt_out`,
+  // all other reads are tracked.
   bool opt_in = false;
   bool opt_out = false;
-  bool excepted = false;  // CLIENT CACHING came last
+  bool excepted = false;  // True if the previous command was CLIENT CACHING.
   bool no_loop = false;
 
   bool tracks_reads() const { return !broadcast && (opt_in ? excepted : !excepted); }
@@ -42,16 +43,18 @@ class Tracking {
  public:
   struct Tracker {
     std::shared_ptr<Mailbox> client;
-    std::weak_ptr<Mailbox> told;  // the client, unless it redirects
+    // Receives the invalidations. This is `client`, unless the client uses REDIRECT.
+    std::weak_ptr<Mailbox> told;
     int64_t told_id = 0;
     std::set<std::string> prefixes;
     size_t max_output_bytes = 0;
   };
 
-  // While it exists, this thread runs one transaction of a client.
+  // Marks the current thread as running one transaction of a client, for the lifetime of this
+  // object.
   class TransactionScope {
    public:
-    // `no_loop`: that client, if it is not to be told of its own writes; else 0.
+    // `no_loop` is the client's id if the client wants no invalidations for its own writes, else 0.
     explicit TransactionScope(uint64_t no_loop) {
       writer_ = no_loop;
       flush_ = Flush::kNotYet;
@@ -62,10 +65,10 @@ class Tracking {
     }
   };
 
-  // Replaces an earlier tracker of that client.
+  // Starts tracking for `tracker.client`, replacing any earlier tracker of the same client.
   void Start(Node& node, Tracker tracker);
   void Stop(uint64_t client);
-  // Tells that client to drop all its keys.
+  // Sends `client` an invalidation of all its cached keys.
   void InvalidateAll(uint64_t client);
   void Remember(uint64_t client, std::string_view key);
 
@@ -73,7 +76,8 @@ class Tracking {
   using Keys = std::map<std::string, std::set<uint64_t>, std::less<>>;
 
   using Batch = std::set<std::string>;
-  // By client: the changed keys that its session has yet to send. A task in its mailbox owns them.
+  // For each client id, the changed keys that have not been sent yet. Each batch is owned by the
+  // mailbox task that will send it.
   using Batches = std::map<uint64_t, std::weak_ptr<Batch>>;
 
   void OnChange(std::optional<std::string_view> key, bool by_command, bool of_cache);
@@ -82,19 +86,21 @@ class Tracking {
   void Forget(Keys::iterator key, uint64_t except = 0) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ForgetAll() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  // Whether the transaction of this thread has told all clients to drop all keys.
+  // Records whether this thread's current transaction has already invalidated all keys of all
+  // clients.
   enum class Flush { kOutside, kNotYet, kTold };
   static inline constinit thread_local Flush flush_ = Flush::kOutside;
   static inline constinit thread_local uint64_t writer_ = 0;
 
   Mutex mutex_;
   std::map<uint64_t, Tracker> trackers_ ABSL_GUARDED_BY(mutex_);
-  // With who has read them; as in Redis, of all databases alike.
+  // Maps each tracked key to the ids of the clients that have read it. As in Redis, the key's
+  // database is ignored.
   Keys keys_ ABSL_GUARDED_BY(mutex_);
   size_t key_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   std::map<std::string, Batches> prefixes_ ABSL_GUARDED_BY(mutex_);
 
-  Mutex watch_mutex_;  // taken first, as in Channels
+  Mutex watch_mutex_;  // Acquired before `mutex_`, which the watch's callback locks.
   std::optional<Subscription> watch_ ABSL_GUARDED_BY(watch_mutex_);
 };
 

@@ -1,4 +1,4 @@
-// ImportRdb and ExportRdb of vigil/redis/rdb.h.
+// Implements ImportRdb and ExportRdb, which vigil/redis/rdb.h declares.
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -86,7 +86,7 @@ absl::Status AddKeys(Store& store, int database, absl::Span<const std::string> k
       status = info.status();
     } else if (info->type != ValueType::kString) {
       status = add(key, {{}, info->version, info->expires_at, info->type});
-    } else {  // together they were too large
+    } else {  // GetMany() failed, as it does on too much data. Read this string alone.
       const absl::StatusOr<Value> value = store.Get(key.name, ReadOptions{database});
       status =
           value.ok() ? add(key, {value->data, value->version, value->expires_at}) : value.status();
@@ -97,7 +97,7 @@ absl::Status AddKeys(Store& store, int database, absl::Span<const std::string> k
 }
 
 absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
-  // A scan may repeat a key, and Redis refuses a file that does.
+  // Skip keys that the scan has already returned, because Redis rejects a file with duplicate keys.
   std::unordered_set<std::string, SeededHash> seen;
   absl::Status added;
   const absl::Status scanned =
@@ -109,7 +109,8 @@ absl::Status AddDatabase(Store& store, int database, rdb::AddKey add) {
   return added.ok() ? scanned : added;
 }
 
-// A scan is a snapshot if the log has not moved meanwhile.
+// Exports by scanning the keys. Fails if the log advances meanwhile, because the scan is then not a
+// consistent snapshot.
 absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask, const std::string& path,
                                          const ExportOptions& options) {
   const auto position = [](const NodeStatus& of) {
@@ -118,10 +119,11 @@ absl::StatusOr<RdbProgress> ExportAtRest(Store& store, AskForStatus ask, const s
   const auto list_keys = [&](rdb::AddKey add) -> absl::Status {
     const absl::StatusOr<NodeStatus> before = ask();
     if (!before.ok()) return before.status();
-    // The parts of one status are from different moments.
+    // A status is not read atomically. Take the list of databases from a second status, so that the
+    // list is not older than the log position in `before`.
     const absl::StatusOr<NodeStatus> during = ask();
     if (!during.ok()) return during.status();
-    absl::Status status = store.KeyCount().status();  // whether it has its data
+    absl::Status status = store.KeyCount().status();  // Fails if the store has no data yet.
     const auto [libraries, database] = rdb::kLibrariesKey;
     if (status.ok()) status = AddKeys(store, database, {std::string(libraries)}, add);
     for (const KeyspaceStatus& each : during->keyspaces) {
@@ -160,7 +162,8 @@ absl::StatusOr<RdbProgress> ExportViaBackup(Admin& admin, const std::string& pat
   if (status.ok()) status = RestoreBackup(dir / "backup", alone).status();
   const auto copy = status.ok() ? Node::Open(alone) : status;
   if (!copy.ok()) return copy.status();
-  // Nobody writes to the copy, so its log moves only for keys that expire.
+  // Export the restored copy. Pass a constant status, which disables ExportAtRest()'s check that
+  // the log has not advanced. Nobody writes to the copy, but expiring keys would fail that check.
   return ExportAtRest(
       **copy, [fixed = (*copy)->status()] { return fixed; }, path, options);
 }

@@ -1,4 +1,5 @@
-// The numbers of the RDB format, and its checksum.
+// The constants and the checksum of the RDB format. A "payload" is the output of DUMP. Sizes below
+// are in bytes.
 //
 //   file     | magic and version: 9 | item | item | ... | kEnd | checksum: 8 |
 //   item     | Opcode | its arguments |   or   | Encoding | key | value |
@@ -47,10 +48,10 @@ enum class Encoding : uint8_t {
   kHashListpack = 16,
   kSortedSetListpack = 17,
   kListOfListpacks = 18,
-  kStreamWithCounters = 19,  // each later stream has all that the earlier ones have
+  kStreamWithCounters = 19,  // Each later stream encoding extends the earlier ones.
   kSetListpack = 20,
   kStreamWithActiveTimes = 21,
-  // From here on, Valkey and Redis each have their own.
+  // From here on, Valkey and Redis assign the numbers differently.
   kValkeyExpiringHash = 22,
   kExpiringHash = 24,
   kExpiringHashListpack = 25,
@@ -59,7 +60,8 @@ enum class Encoding : uint8_t {
   kArray = 28,
 };
 
-// The first byte of a length of 14, 32 or 64 bits. A smaller one is the length itself.
+// The first byte of an encoded length of 14, 32 or 64 bits. A first byte below kLength14 is the
+// length itself.
 inline constexpr uint8_t kLength14 = 0x40, kLength32 = 0x80, kLength64 = 0x81;
 
 // The flags of a stream's entry.
@@ -75,17 +77,18 @@ inline constexpr auto kCrc64Table = [] {
   return table;
 }();
 
-// CRC-64 with Jones' polynomial. `crc` is that of the bytes before these.
+// Computes CRC-64 with Jones' polynomial. `crc` is the CRC of the preceding bytes, if any.
 inline uint64_t Crc64(std::string_view bytes, uint64_t crc = 0) {
   for (const char byte : bytes)
     crc = kCrc64Table[(crc ^ static_cast<uint8_t>(byte)) & 0xFF] ^ (crc >> 8);
   return crc;
 }
 
-// The inverse: given the CRC of something that ends with `bytes`, that of what is before them.
+// The inverse of Crc64(): given the CRC of prefix + `bytes`, returns the CRC of the prefix.
 inline uint64_t Crc64Before(std::string_view bytes, uint64_t crc) {
   for (auto byte = bytes.rbegin(); byte != bytes.rend(); ++byte) {
-    // The polynomial has its highest bit set, so that bit tells whether it was added.
+    // Undo the CRC one bit at a time. The polynomial's highest bit is set, so the CRC's highest bit
+    // shows whether the polynomial was XORed in.
     for (int bit = 0; bit < 8; ++bit)
       crc = crc >> 63 ? (crc ^ kCrc64Polynomial) << 1 | 1 : crc << 1;
     crc ^= static_cast<uint8_t>(*byte);

@@ -76,7 +76,7 @@ void Input::SkipLengths(int count) {
 
 std::string Input::SkipModule() {
   constexpr char kLetters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-  // Nine letters of six bits, and ten bits for a version.
+  // A module ID consists of nine 6-bit letters and a 10-bit version.
   const uint64_t id = Length();
   std::string name;
   for (int shift = 58; shift >= 10; shift -= 6) name += kLetters[id >> shift & 0x3F];

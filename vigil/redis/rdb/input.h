@@ -1,9 +1,10 @@
-// Input: the numbers and strings of the RDB format, read from a file or from memory.
-// It reads no byte ahead, so something else may follow the RDB data.
+// Input: reads the numbers and strings of the RDB format from a file or from memory. It never reads
+// ahead, so other data may follow the RDB data.
 //
-// Errors: the first one stays in status(), and from then on all reads yield zeros.
-// Memory: a string grows as its bytes arrive, whatever length it claims.
-// Lifetime: the file, or the bytes, outlive it.
+// Errors: status() keeps the first error. After an error, all reads return zero or an empty string.
+// Memory: a string's buffer grows as bytes are read, so a corrupt length cannot cause a huge
+// allocation.
+// Lifetime: the file or the bytes must outlive the Input.
 #ifndef VIGIL_REDIS_RDB_INPUT_H_
 #define VIGIL_REDIS_RDB_INPUT_H_
 
@@ -19,7 +20,7 @@ namespace vigil::redis::rdb {
 
 class Input {
  public:
-  // No store takes a longer value.
+  // No store accepts a value that is longer than this.
   static constexpr size_t kStringBytesMax = 128 << 20;
 
   explicit Input(std::FILE* file) : file_(file) {}
@@ -30,31 +31,31 @@ class Input {
   uint64_t LittleEndian(size_t size);
   uint64_t BigEndian(size_t size);
   uint64_t Length() { return LengthAfter(Byte()); }
-  // One above kStringBytesMax is skipped, and returned as empty.
+  // Reads a string. A string longer than kStringBytesMax is skipped and returned as empty.
   std::string String();
-  // Whether that has happened since the last call.
+  // Returns true if String() has skipped a string since the last call of TakeSkipped().
   bool TakeSkipped() { return std::exchange(skipped_, false); }
   void SkipLengths(int count);
-  // Skips what a module has written, and returns the name of its type.
+  // Skips the data of a Redis module, and returns the name of the module's type.
   std::string SkipModule();
 
-  // Reads a length, and calls `read` so many times, or until an error.
+  // Reads a count, and calls `read` that many times. Stops early after an error.
   void Repeat(const auto& read) {
     for (uint64_t count = Length(); count > 0 && ok(); --count) read();
   }
 
   void Fail(const absl::Status& status) { status_.Update(status); }
-  // Fails with kDataLoss, the offset and `damage`, unless `holds`.
+  // If `holds` is false, fails with kDataLoss. The message includes the offset and `damage`.
   void Require(bool holds, const char* damage);
   bool ok() const { return status_.ok(); }
   const absl::Status& status() const { return status_; }
   uint64_t offset() const { return offset_; }
   uint64_t checksum() const { return checksum_; }
-  // Of bytes in memory: those that were not read.
+  // Returns the unread bytes of an Input that reads from memory.
   std::string_view rest() const { return rest_; }
 
  private:
-  // Returns how many bytes there were.
+  // Returns the number of bytes that were read.
   size_t Read(char* out, size_t size);
   uint64_t LengthAfter(uint8_t head);
 

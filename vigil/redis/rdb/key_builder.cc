@@ -46,7 +46,8 @@ absl::Status KeyBuilder::Delete() {
   });
 }
 
-// An eviction between two pieces must not leave the later ones as if they were all.
+// Detects a key that was evicted between two chunks, which would otherwise silently keep only the
+// later chunks.
 absl::Status KeyBuilder::CheckSize() {
   return run_(name(), [&](WriteCommands& in) {
     using enum ValueType;
@@ -69,7 +70,8 @@ absl::Status KeyBuilder::Write(const std::string& value) {
 
 absl::Status KeyBuilder::Write(absl::Span<const PieceElement> elements) {
   const absl::Status status = run_(name(), [&](WriteCommands& to) { return Add(to, elements); });
-  // Only the store knows how many pages they change.
+  // If the write is too large for one log record, split it in half and retry. The record's size
+  // cannot be predicted here, because it depends on how the store lays out the collection.
   if (const size_t half = elements.size() / 2; half > 0 && ReasonOf(status) == Reason::kTooLarge) {
     const absl::Status first = Write(elements.first(half));
     return first.ok() ? Write(elements.subspan(half)) : first;
@@ -116,7 +118,7 @@ absl::Status KeyBuilder::Write(const StreamCounters& counters) {
   return run_(name(), [&](WriteCommands& to) -> absl::Status {
     const auto stream = to.Stream(name());
     if (lasting_ == 0) {
-      // A stream without entries is made as in Redis' append-only file.
+      // Create an empty stream by adding an entry and trimming it, as Redis' append-only file does.
       const auto made =
           stream.Add({{"", ""}}, With(StreamAddOptions{.trim = StreamTrim{.max_size = 0}}));
       if (!made.ok()) return made.status();
@@ -134,7 +136,8 @@ absl::Status KeyBuilder::Write(const StreamGroup& group) {
 }
 
 absl::Status KeyBuilder::Write(const Consumer& consumer) {
-  // No call of the API does this: Claim() would drop the pending entries that have left the stream.
+  // Restore the consumer and its pending entries with an internal request. The public Claim() would
+  // drop pending entries that have been deleted from the stream.
   std::vector<std::tuple<uint64_t, uint64_t, absl::Time, uint64_t>> pending;
   for (const auto& [id, delivered_at, deliveries] : consumer.pending)
     pending.emplace_back(id.ms, id.sequence, delivered_at, deliveries);

@@ -1,7 +1,8 @@
-// KeyBuilder: makes keys of pieces, by ordinary writes. Each key replaces the one of its name.
+// KeyBuilder: writes keys to a store, one Piece (a bounded chunk of a value) at a time, with
+// ordinary writes. An existing key of the same name is replaced.
 //
-// A key gets its expiry last. If it expired half-way, its later pieces would make a
-// new key.
+// A key's expiry is set last. If the key expired halfway, the remaining chunks would create a new,
+// partial key.
 #ifndef VIGIL_REDIS_RDB_KEY_BUILDER_H_
 #define VIGIL_REDIS_RDB_KEY_BUILDER_H_
 
@@ -18,7 +19,7 @@ namespace vigil::redis::rdb {
 
 class KeyBuilder final : public Visitor {
  public:
-  // A few writes to one key, which fit into a record.
+  // A few writes to one key, small enough for one log record.
   using Step = absl::FunctionRef<absl::Status(WriteCommands&)>;
   // Runs a step on a store or in a transaction.
   using Run = std::function<absl::Status(const KeyName&, Step)>;
@@ -26,7 +27,7 @@ class KeyBuilder final : public Visitor {
   KeyBuilder(Run run, const AckOptions& options) : run_(std::move(run)), options_(options) {}
 
   absl::Status OnPiece(const Key& key, const Piece& piece) override;
-  // kAborted: the collection does not have the elements that were written.
+  // Returns kAborted if the collection has fewer elements than were written.
   absl::Status OnKeyEnd(const Key& key) override;
   // Deletes the key that is unfinished, if there is one.
   absl::Status Abandon();
@@ -43,7 +44,7 @@ class KeyBuilder final : public Visitor {
   absl::Status CheckSize();
 
   KeyName name() const { return {key_.name, {key_.database}}; }
-  // `options` with the Ack and the time-out of all writes.
+  // Returns `options` with this builder's Ack and timeout filled in.
   template <typename Options>
   Options With(Options options) const {
     options.ack = options_.ack;
@@ -54,8 +55,8 @@ class KeyBuilder final : public Visitor {
   const Run run_;
   const AckOptions options_;
   Key key_;
-  uint64_t pieces_ = 0;   // of the key that is unfinished
-  uint64_t lasting_ = 0;  // its elements that do not expire
+  uint64_t pieces_ = 0;   // The number of chunks received for the unfinished key.
+  uint64_t lasting_ = 0;  // The number of non-expiring elements written to the unfinished key.
 };
 
 }  // namespace vigil::redis::rdb

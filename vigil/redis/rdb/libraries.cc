@@ -61,7 +61,8 @@ absl::Status AppendLibrary(Transaction& data, std::string_view source) {
   if (!value) return SetLibraries(data, {{LibraryName(source), std::string(source)}});
   if (value->data.size() < kVersionBytes + kChecksumBytes)
     return absl::DataLossError("the stored libraries are damaged");
-  // The library takes the place of the payload's end, and its checksum goes on from the old one.
+  // Overwrite the payload's footer with the library and a new footer. The new checksum is computed
+  // incrementally from the old checksum.
   const size_t offset = value->data.size() - kVersionBytes - kChecksumBytes;
   Input end(value->data.substr(offset));
   const std::string version = end.Bytes(kVersionBytes);

@@ -60,12 +60,12 @@ class FileLoader final : public Visitor {
     ++progress_.unsupported_keys;
     if (options.skip_unsupported) return builder_.Abandon();
     refusal_.Update(absl::FailedPreconditionError("Vigil cannot take the " + part.ToString()));
-    // A dry run goes on, to list them all.
+    // A dry run continues, so that it lists all unsupported keys.
     return options.dry_run ? absl::OkStatus() : refusal_;
   }
 
   absl::Status OnLibrary(const std::string& source) override {
-    constexpr size_t kFramingBytesMax = 16;  // of each, in their payload
+    constexpr size_t kFramingBytesMax = 16;  // The overhead of each library in the stored value.
     const std::string name = LibraryName(source);
     const size_t bytes = library_bytes_ + source.size() + kFramingBytesMax;
     if (name.empty() || bytes > plan_.limits.max_value_bytes) {
@@ -78,7 +78,7 @@ class FileLoader final : public Visitor {
     return absl::OkStatus();
   }
 
-  // As keys do, they replace those of the same names.
+  // Like keys, loaded libraries replace existing libraries of the same name.
   absl::Status WriteLibraries() {
     if (libraries_.empty() || plan_.options.dry_run) return absl::OkStatus();
     const auto merge = [this](Transaction& data) {
@@ -142,7 +142,7 @@ class FileLoader final : public Visitor {
   Libraries libraries_;
   size_t library_bytes_ = 0;
   RdbProgress progress_;
-  absl::Status refusal_;  // of the first unsupported key
+  absl::Status refusal_;  // The error for the first unsupported key.
 };
 
 }  // namespace

@@ -25,16 +25,17 @@ inline SizeLimits LimitsOf(Node& node) {
 struct LoadPlan {
   SizeLimits limits = {};
   ImportOptions options = {.ack = Ack::kMemory};
-  // Also write the keys whose time is over.
+  // If true, keys that have already expired are written too.
   bool keep_expired = false;
-  // If set, each write is made in the transaction that this runs, such as one of
-  // UpdateFromSource. That transaction decides the time-out.
+  // If set, every write runs inside a transaction started by this function, for example by
+  // UpdateFromSource. That transaction's timeout applies.
   std::function<absl::Status(Items<KeyName>, Transaction::Body)> transact = {};
   std::function<void(const std::string& name, const std::string& value)> on_auxiliary = {};
 };
 
-// Stops exactly after the checksum. The errors are those of ImportRdb, and of the input;
-// but after one the store has a part of the keys, and they may be damaged.
+// Loads the file, and stops reading right after its checksum. Returns the errors of ImportRdb and
+// of the input. Unlike ImportRdb, this does not verify the file first: after an error, the store
+// may hold some of the keys, possibly with corrupt values.
 absl::StatusOr<RdbProgress> Load(Input& in, Store& store, const LoadPlan& plan);
 
 }  // namespace vigil::redis::rdb

@@ -1,4 +1,4 @@
-// Output: builds the numbers and strings of the RDB format. It compresses nothing. Pure.
+// Output: encodes the numbers and strings of the RDB format into a buffer, without compression.
 #ifndef VIGIL_REDIS_RDB_OUTPUT_H_
 #define VIGIL_REDIS_RDB_OUTPUT_H_
 
@@ -38,13 +38,13 @@ struct Output {
   Output& Id(StreamId id) { return Length(id.ms).Length(id.sequence); }
   Output& FixedId(StreamId id) { return BigEndian(id.ms, 8).BigEndian(id.sequence, 8); }
 
-  // Makes a payload of all that it has.
+  // Appends the version and the checksum, which turns the buffer into a DUMP payload.
   Output& EndPayload(RdbVersion version) {
     LittleEndian(static_cast<int>(version), 2);
     return LittleEndian(Crc64(bytes), 8);
   }
 
-  // Calls `write`, and puts the count that it returns before what it has written.
+  // Calls `write`, which returns a count, and inserts that count before the output of `write`.
   uint64_t Counted(const auto& write) {
     const size_t begin = bytes.size();
     const uint64_t count = write();

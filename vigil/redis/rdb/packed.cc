@@ -11,10 +11,12 @@ namespace {
 
 constexpr char kSequenceEnd = '\xFF';
 
-// Each item of a listpack is followed by its size, in so many bytes of seven bits.
+// Each listpack item is followed by its size, with seven bits per byte. Returns the length of that
+// field.
 size_t BackLengthSize(size_t item_size) { return (std::bit_width(item_size) + 6) / 7; }
 
-// Redis 7 puts a zero before the largest size of each width. Redis 8.8 and Valkey 9 do not.
+// Returns true if Redis 7 pads this item size with a leading zero byte. It does so for the largest
+// size that fits each field length. Redis 8.8 and Valkey 9 do not pad.
 bool MayBePadded(size_t item_size) {
   return item_size > 127 && BackLengthSize(item_size + 1) > BackLengthSize(item_size);
 }
@@ -45,6 +47,7 @@ void AppendLittleEndian(uint64_t number, size_t size, std::string& out) {
   for (; size > 0; --size, number >>= 8) out.push_back(static_cast<char>(number));
 }
 
+// LZF data are a sequence of literal runs and back references:
 //   000nnnnn                      n + 1 bytes follow
 //   nnnddddd [nnnnnnnn] dddddddd  repeat n + 2 bytes, which begin d + 1 bytes back
 std::optional<std::string> DecompressLzf(std::string_view compressed, size_t size) {
@@ -75,7 +78,7 @@ Unpacker::Unpacker(Packing packing, std::string_view bytes) : packing_(packing),
             count * integer_size_ == in_.rest.size();
   } else {
     if (packing != Packing::kZipmap) valid = in_.LittleEndian(4) == bytes.size();
-    if (packing == Packing::kZiplist) in_.Take(4);  // where the last item is
+    if (packing == Packing::kZiplist) in_.Take(4);  // Skip the offset of the last item.
     const uint64_t count = in_.LittleEndian(packing == Packing::kZipmap ? 1 : 2);
     if (packing != Packing::kZipmap && count != UINT16_MAX) left_ = count;
     valid &= in_.rest.ends_with(kSequenceEnd);
@@ -126,7 +129,7 @@ std::string Unpacker::ListpackItem() {
 }
 
 std::string Unpacker::ZiplistItem() {
-  if (in_.Byte() == 0xFE) in_.Take(4);  // the size of the item before
+  if (in_.Byte() == 0xFE) in_.Take(4);  // Skip the size of the previous item.
   const uint64_t head = in_.Byte();
   if (head < 0x40) return Text(head);
   if (head < 0x80) return Text((head & 0x3F) << 8 | in_.Byte());

@@ -1,4 +1,5 @@
-// The formats that Redis packs into a single string: sequences of items, and LZF. Pure.
+// The formats that Redis packs into a single string: listpacks, ziplists, zipmaps, intsets and
+// LZF-compressed data.
 #ifndef VIGIL_REDIS_RDB_PACKED_H_
 #define VIGIL_REDIS_RDB_PACKED_H_
 
@@ -9,12 +10,13 @@
 
 namespace vigil::redis::rdb {
 
-// The number in the lowest `bits` bits, in two's complement.
+// Interprets the lowest `bits` bits of `number` as a two's complement integer.
 inline int64_t SignExtend(uint64_t number, size_t bits) {
   return static_cast<int64_t>(number << (64 - bits)) >> (64 - bits);
 }
 
-// Takes bytes from the front of a string. Beyond the end it fails, and yields zeros.
+// Consumes bytes from the front of a string. A read past the end sets `failed`, and returns zero or
+// an empty string.
 struct Cursor {
   std::string_view Take(uint64_t size);
   uint8_t Byte() { return static_cast<uint8_t>(LittleEndian(1)); }
@@ -25,20 +27,20 @@ struct Cursor {
   bool failed = false;
 };
 
-// nullopt: it is damaged, or does not have that size.
+// Returns nullopt if the data are corrupt or do not decompress to `size` bytes.
 std::optional<std::string> DecompressLzf(std::string_view compressed, size_t size);
 
 enum class Packing { kListpack, kZiplist, kZipmap, kIntset };
 
-// Reads the items of a sequence. Lifetime: `bytes` outlive it.
+// Reads the items of a packed sequence. Lifetime: `bytes` must outlive the Unpacker.
 class Unpacker {
  public:
   Unpacker(Packing packing, std::string_view bytes);
 
-  // False at the end, and after a failure.
+  // Returns false at the end of the sequence and after a failure.
   bool more() const { return !in_.failed && !in_.rest.empty(); }
   bool failed() const { return in_.failed || (in_.rest.empty() && left_.value_or(0) != 0); }
-  // An integer comes as its decimal text.
+  // Returns the next item. An integer is returned as decimal text.
   std::string Next();
   int64_t NextInteger();
 
@@ -51,9 +53,9 @@ class Unpacker {
 
   const Packing packing_;
   Cursor in_;
-  std::optional<uint64_t> left_;  // of the items, if the header counts them
-  size_t integer_size_ = 0;       // of an intset
-  bool at_value_ = false;         // of a zipmap
+  std::optional<uint64_t> left_;  // The number of unread items, if the header has a count.
+  size_t integer_size_ = 0;       // In an intset, the size of each integer in bytes.
+  bool at_value_ = false;         // In a zipmap, true if the next item is a value.
 };
 
 class ListpackBuilder {
@@ -63,8 +65,8 @@ class ListpackBuilder {
   void Add(std::string_view text);
   void Add(uint64_t integer);
   std::string Finish() const;
-  // Whether it has a text of exactly 16,378 or 2,097,146 bytes. Redis 7 and Redis 8.8 then
-  // need different bytes, and each crashes when it reads those of the other.
+  // Returns true if the listpack has a string of exactly 16,378 or 2,097,146 bytes. Redis 7 and
+  // Redis 8.8 encode such a string differently, and each crashes on the other's encoding.
   bool depends_on_version() const { return depends_on_version_; }
 
  private:

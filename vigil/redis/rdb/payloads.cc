@@ -1,4 +1,4 @@
-// DumpKey and RestoreKey of vigil/redis/rdb.h.
+// Implements DumpKey and RestoreKey, which vigil/redis/rdb.h declares.
 #include <utility>
 
 #include "vigil/redis/rdb.h"

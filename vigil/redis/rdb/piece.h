@@ -1,5 +1,5 @@
-// Piece: a bounded part of a key's value, whatever its encoding was. A reader passes pieces
-// to a Visitor, so that neither holds a whole collection.
+// Piece: a bounded chunk of a key's value, independent of its RDB encoding. A reader passes these
+// chunks to a Visitor, so that neither needs a whole collection in memory.
 #ifndef VIGIL_REDIS_RDB_PIECE_H_
 #define VIGIL_REDIS_RDB_PIECE_H_
 
@@ -19,7 +19,7 @@
 
 namespace vigil::redis::rdb {
 
-// Between two calls of an OnRdbProgress.
+// The number of bytes between two calls of an OnRdbProgress callback.
 inline constexpr uint64_t kProgressBytes = 1 << 20;
 
 struct Key {
@@ -29,18 +29,18 @@ struct Key {
   ValueType type = ValueType::kString;
 };
 
-// `status`, with the key in its message.
+// Returns `status` with the key's name added to the message.
 inline absl::Status Naming(const Key& key, const absl::Status& status) {
   if (status.ok()) return status;
   const RdbUnsupported text{key.database, key.name, std::string(status.message())};
   return engine::WithReason(engine::ReasonIn(status), {status.code(), text.ToString()});
 }
 
-// Of a list, a set, a sorted set or a hash.
+// One element of a list, a set, a sorted set or a hash.
 struct PieceElement {
   std::string name = {};
-  std::string value = {};                          // of a field
-  absl::Time expires_at = absl::InfiniteFuture();  // of a field
+  std::string value = {};                          // Only for a hash field.
+  absl::Time expires_at = absl::InfiniteFuture();  // Only for a hash field.
   double score = 0;
 };
 using Elements = std::vector<PieceElement>;
@@ -57,9 +57,9 @@ struct StreamGroup {
   std::optional<int64_t> entries_read = {};
 };
 
-// A consumer with many pending entries takes several pieces.
+// A consumer of a stream group. One with many pending entries is split over several chunks.
 struct Consumer {
-  // An entry, when it was last delivered, and how often.
+  // An entry's ID, last delivery time and delivery count.
   using Pending = std::tuple<StreamId, absl::Time, uint64_t>;
 
   std::string group;
@@ -69,19 +69,20 @@ struct Consumer {
   std::vector<Pending> pending = {};
 };
 
-// A string is one piece. A stream is its entries, its counters, and then each group with its
-// consumers.
+// A string is a single chunk. A stream is delivered as its entries, then its counters, and then
+// each group followed by its consumers.
 using Piece =
     std::variant<std::string, Elements, StreamEntry, StreamCounters, StreamGroup, Consumer>;
 
-// What the store takes, as in Options. A key beyond these is unsupported.
+// The store's limits, as in Options. A key that exceeds them is reported as unsupported.
 struct SizeLimits {
   int databases = INT32_MAX;
   size_t max_key_bytes = SIZE_MAX;
-  size_t max_value_bytes = SIZE_MAX;  // also of an element, or of a stream's entry
+  size_t max_value_bytes = SIZE_MAX;  // Also limits each element and each stream entry.
 };
 
-// The pieces of a key are followed by OnKeyEnd or OnUnsupported. An error ends the reading.
+// Receives the contents of RDB data. The chunks of a key are followed by OnKeyEnd() or
+// OnUnsupported(). Returning an error stops the reader.
 class Visitor {
  public:
   virtual ~Visitor() = default;
@@ -89,7 +90,7 @@ class Visitor {
   virtual absl::Status OnKeyEnd(const Key&) { return {}; }
   virtual absl::Status OnUnsupported(const RdbUnsupported&) { return {}; }
   virtual absl::Status OnLibrary(const std::string& /*source*/) { return {}; }
-  // A fact about the file, such as "redis-ver" or "repl-stream-db".
+  // Receives a metadata field of the file, such as "redis-ver" or "repl-stream-db".
   virtual void OnAuxiliary(const std::string& /*name*/, const std::string& /*value*/) {}
 };
 

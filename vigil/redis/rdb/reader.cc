@@ -34,7 +34,8 @@ int ReadVersion(Input& in) {
   return version;
 }
 
-// False: this is no opcode. `next` is what is known of the next key.
+// Reads the arguments of `opcode`. Returns false if the byte is not an opcode. `next` collects the
+// database and the expiry of the next key.
 bool ReadOpcode(Opcode opcode, Input& in, Key& next, Visitor& visitor) {
   switch (opcode) {
     case Opcode::kDatabase:
@@ -87,14 +88,16 @@ absl::Status ReadFile(Input& in, const SizeLimits& limits, Visitor& visitor) {
   for (uint8_t head = 0; in.ok() && Opcode{head} != Opcode::kEnd;) {
     head = in.Byte();
     if (ReadOpcode(Opcode{head}, in, next, visitor)) continue;
-    in.TakeSkipped();  // that was no part of this key
+    // Clear the input's flag for a skipped oversized string, so that an earlier string does not
+    // make this key count as too large.
+    in.TakeSkipped();
     next.name = in.String();
     ValueReader(in, next, limits, visitor).Read(Encoding{head}, version);
     next.expires_at = absl::InfiniteFuture();
   }
   if (version >= kFirstVersionWithChecksum) {
     const uint64_t computed = in.checksum(), stored = in.LittleEndian(8);
-    // With "rdbchecksum no" it is zero.
+    // Accept a checksum of zero, which Redis stores if it runs with "rdbchecksum no".
     in.Require(stored == computed || stored == 0, "the checksum is wrong");
   }
   return in.status();

@@ -1,11 +1,12 @@
-// Reads the value of a stream. Pure.
+// Reads the value of a stream from RDB data. The layout is:
 //
 //   stream  | nodes | length | last id | counters | groups | idempotent producers |
 //   node    | base id | listpack: live | deleted | shared names | 0 | entry | entry | ... |
-//   entry   | flags | id - base id | values, or names and values | how many items these were |
+//   entry   | flags | id - base id | values, or names and values | number of items in the entry |
 //   group   | name | last id | entries read | pending entries | consumers | released ids |
 //
-// A group's pending entries come before their owners, so they are held in memory.
+// A group's pending entries precede the consumers that own them, so the entries are buffered in
+// memory.
 #include <algorithm>
 #include <map>
 #include <string>
@@ -39,8 +40,8 @@ class StreamReader {
     Cursor halves{id};
     const StreamId base{halves.BigEndian(8), halves.BigEndian(8)};
     value_.Unpack(Packing::kListpack, [&](Unpacker& items) {
-      items.Next();  // live entries
-      items.Next();  // deleted entries
+      items.Next();  // Skip the count of live entries.
+      items.Next();  // Skip the count of deleted entries.
       const Unpacker shared_names = items;
       for (int64_t n = items.NextInteger(); n > 0 && items.more(); --n) items.Next();
       items.Next();
@@ -49,7 +50,8 @@ class StreamReader {
   }
 
   void ReadEntry(Unpacker& items, StreamId base, Unpacker shared_names) {
-    // So that millions of empty fields are too large, too.
+    // Each field counts extra bytes, so that an entry with millions of empty fields also exceeds
+    // the size limit.
     constexpr size_t kFieldOverhead = 16;
     const int64_t flags = items.NextInteger();
     const bool shares = flags & kEntryHasSharedNames;
@@ -77,7 +79,7 @@ class StreamReader {
     const uint64_t size = in_.Length();
     StreamCounters counters{.last_id = Id(), .entries_added = size};
     if (encoding_ >= Encoding::kStreamWithCounters) {
-      Id();  // of the first entry
+      Id();  // Skip the ID of the first entry.
       counters.max_deleted_id = Id();
       counters.entries_added = std::max(size, in_.Length());
     }
@@ -113,7 +115,8 @@ class StreamReader {
       value_.Emit(std::move(consumer));
     });
     if (encoding_ >= Encoding::kStreamWithReleased) {
-      // After XNACK. Redis, too, shows them as those of a consumer without a name.
+      // Assign the pending entries that XNACK has released to a consumer with an empty name, which
+      // is how Redis shows them.
       Consumer nobody{group.name};
       ReadPendingOf(nobody);
       if (!nobody.pending.empty()) value_.Emit(std::move(nobody));
@@ -121,7 +124,8 @@ class StreamReader {
     in_.Require(unowned_.empty(), "a pending entry has no consumer");
   }
 
-  // Leaves the last piece in `consumer`.
+  // Reads the consumer's pending entries and emits them in chunks. The last chunk stays in
+  // `consumer`, for the caller to emit.
   void ReadPendingOf(Consumer& consumer) {
     in_.Repeat([&] {
       if (consumer.pending.size() == ValueReader::kPieceElementsMax) {
@@ -134,9 +138,9 @@ class StreamReader {
     });
   }
 
-  // What XADD IDMP remembers. Vigil does not have that option.
+  // Skips the deduplication state of XADD IDMP, an option that Vigil does not support.
   void SkipProducers() {
-    in_.SkipLengths(2);  // its settings
+    in_.SkipLengths(2);  // The IDMP settings.
     in_.Repeat([&] {
       in_.String();
       in_.Repeat([&] {
@@ -144,7 +148,7 @@ class StreamReader {
         Id();
       });
     });
-    in_.SkipLengths(2);  // its statistics
+    in_.SkipLengths(2);  // The IDMP statistics.
   }
 
   Input& in_;

@@ -66,7 +66,7 @@ void ValueReader::ReadValue(Encoding encoding) {
     case kHashListpack:       return ReadPacked(ValueType::kHash, kListpack);
       // clang-format on
     case kExpiringHashListpack:
-      in_.Bytes(8);  // the earliest expiry
+      in_.Bytes(8);  // Skip the earliest expiry.
       return ReadPacked(ValueType::kHash, kListpack, /*with_expiries=*/true);
     case kListOfZiplists:
       return in_.Repeat([&] { ReadPacked(ValueType::kList, kZiplist); });
@@ -93,7 +93,8 @@ void ValueReader::ReadValue(Encoding encoding) {
   FailAsUnknown(encoding);
 }
 
-// Nothing tells where such a value ends.
+// Fails the whole input. A value with an unknown encoding cannot be skipped, because its length is
+// unknown.
 void ValueReader::FailAsUnknown(Encoding encoding) {
   const std::string reason =
       absl::StrCat("unknown encoding ", static_cast<int>(encoding), " at offset ", in_.offset());
@@ -152,9 +153,9 @@ double ValueReader::ReadTextScore() {
 void ValueReader::SkipArray() {
   constexpr uint64_t kInteger = 1, kDouble = 2;
   uint64_t count = in_.Length();
-  if (in_.Length() != 0) in_.Length();  // where it inserts
+  if (in_.Length() != 0) in_.Length();  // Skip the optional insertion cursor.
   for (; count > 0 && in_.ok(); --count) {
-    in_.Length();  // the index
+    in_.Length();  // Skip the element's index.
     const uint64_t tag = in_.Length();
     if (tag == kInteger || tag == kDouble) {
       in_.Bytes(8);
@@ -164,7 +165,8 @@ void ValueReader::SkipArray() {
   }
 }
 
-// Whatever the store has taken must load again, and it leaves an element room for a name.
+// Checks an element's size against max_value_bytes, plus an allowance for its field or member name.
+// The store grants the same allowance, so everything that it has accepted can be loaded again.
 bool ValueReader::AdmitElement(size_t bytes) {
   const size_t room = 2 * std::min<size_t>(limits_.max_key_bytes, 64 << 10) + 64;
   return Admit(bytes - std::min(bytes, room));

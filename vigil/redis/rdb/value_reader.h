@@ -1,6 +1,7 @@
-// ValueReader: reads the value of one key, in any encoding, and cuts it into pieces. Pure.
+// ValueReader: reads the value of one key, in any encoding, and splits it into bounded chunks (see
+// Piece).
 //
-// Errors: those of the data and of the visitor go to the Input.
+// Errors: both corrupt data and the visitor's errors are recorded in the Input's status.
 #ifndef VIGIL_REDIS_RDB_VALUE_READER_H_
 #define VIGIL_REDIS_RDB_VALUE_READER_H_
 
@@ -16,7 +17,7 @@
 
 namespace vigil::redis::rdb {
 
-// To a store, an expiry of 0 would mean none.
+// Converts an RDB expiry. The result is at least 1 ms, because a store treats 0 as "no expiry".
 inline absl::Time ExpiryAt(uint64_t unix_ms) {
   const auto ms = static_cast<int64_t>(unix_ms);
   return absl::FromUnixMillis(ms > 0 ? ms : 1);
@@ -28,18 +29,22 @@ class ValueReader {
 
   ValueReader(Input& in, Key key, const SizeLimits& limits, Visitor& visitor);
 
-  // Returns whether the visitor got a whole value. As in Redis, an empty collection is none.
+  // Returns true if the visitor received a complete value. As in Redis, an empty collection does
+  // not count as a value.
   bool Read(Encoding encoding, int version);
 
-  // --- For the reader of streams.
+  // --- Used by ReadStream().
   void Emit(const Piece& piece);
-  // If a string, or an element, of this size is too large, the rest of the value is only skipped.
+  // Admit() checks the size of a string against the store's limits, and AdmitElement() the size of
+  // an element. An excessive size marks the key as unsupported. From then on both return false, and
+  // the rest of the value is skipped.
   bool Admit(size_t bytes);
   bool AdmitElement(size_t bytes);
-  // The data are damaged if the value has a part of this name already. To bound the memory,
-  // only the first few hundred thousand are remembered. KeyBuilder counts the others.
+  // Reports corrupt data if the value already has an element called `name`. To bound memory, only
+  // the first few hundred thousand names are remembered. KeyBuilder detects later duplicates by
+  // checking the collection's size.
   void RequireNew(const std::string& name);
-  // Reads a packed sequence, and calls `read` with it until it has no more items.
+  // Reads a packed sequence, and calls read(unpacker) repeatedly until no items remain.
   void Unpack(Packing packing, const auto& read) {
     const std::string bytes = in_.String();
     if (!Admit(0)) return;
@@ -63,15 +68,15 @@ class ValueReader {
   Key key_;
   const SizeLimits& limits_;
   Visitor& visitor_;
-  Elements elements_;  // of the next piece
+  Elements elements_;  // The elements collected for the next chunk.
   size_t element_bytes_ = 0;
   std::unordered_set<std::string, SeededHash> names_;
   size_t name_bytes_ = 0;
   bool emitted_ = false;
-  std::string unsupported_;  // the reason, if it is
+  std::string unsupported_;  // Why the key is unsupported. Empty if it is supported.
 };
 
-// In stream_reader.cc.
+// Reads the value of a stream. Defined in stream_reader.cc.
 void ReadStream(Input& in, Encoding encoding, ValueReader& value);
 
 }  // namespace vigil::redis::rdb

@@ -1,4 +1,4 @@
-// EncodeValue of writer.h.
+// Implements EncodeValue, which writer.h declares.
 #include <algorithm>
 #include <bit>
 #include <optional>
@@ -17,7 +17,8 @@
 namespace vigil::redis::rdb {
 namespace {
 
-// A read that fails counts as empty, and its error is the result.
+// Encodes one collection. A failed read is treated as empty, and Write() then returns the first
+// error.
 class CollectionWriter {
  public:
   CollectionWriter(WriteCommands& store, const KeyName& key, RdbVersion version)
@@ -39,7 +40,8 @@ class CollectionWriter {
     status_.Update(result.status());
     return std::move(result).value_or(T());
   }
-  // `read` asks for page_size_ elements.
+  // Calls `read`, which must request page_size_ elements. Halves page_size_ and retries while the
+  // result is too large.
   auto Page(const auto& read) {
     for (;; page_size_ /= 2) {
       auto page = read();
@@ -51,7 +53,7 @@ class CollectionWriter {
     if (out_.Counted(write) == 0) status_.Update(absl::NotFoundError("no such key"));
   }
 
-  // These three write a count, and then the elements.
+  // ByRank(), ByCursor() and ById() each write a count, followed by the elements.
 
   void ByRank(const auto& range, const auto& write_element) {
     WriteElements([&] {
@@ -112,7 +114,7 @@ class CollectionWriter {
     return Encoding::kSet;
   }
 
-  // The plain encoding is tried first. That tells whether any field expires.
+  // Writes the plain encoding first, and starts over if a field turns out to have an expiry.
   Encoding WriteHash() {
     WriteFields(Encoding::kHash);
     if (earliest_ms_ == kNever) return Encoding::kHash;
@@ -131,7 +133,7 @@ class CollectionWriter {
   }
 
   void WriteFields(Encoding encoding) {
-    constexpr int64_t kLatestMs = (int64_t{1} << 48) - 1;  // that Redis takes
+    constexpr int64_t kLatestMs = (int64_t{1} << 48) - 1;  // The latest expiry Redis accepts.
     const auto hash = store_.Hash(key_);
     ByCursor(hash, [&](const auto& fields) {
       const auto expiries = ExpiriesOf(fields);
@@ -152,7 +154,8 @@ class CollectionWriter {
     });
   }
 
-  // In several reads if the names are long: a client's may have 1 MiB of arguments.
+  // Returns the expiry of each field, or nullopt for a field that no longer exists. Asks in
+  // batches, because a remote read is limited to 1 MiB of arguments.
   std::vector<std::optional<absl::Time>> ExpiriesOf(absl::Span<const HashHandle<>::Entry> fields) {
     constexpr size_t kNameBytes = 256 << 10;
     std::vector<std::optional<absl::Time>> expiries;
@@ -165,7 +168,8 @@ class CollectionWriter {
     return expiries;
   }
 
-  // Writes the first entries as one node (stream_reader.cc), and returns how many.
+  // Writes a prefix of `entries` as one stream node, and returns the number of entries written.
+  // stream_reader.cc describes the format.
   size_t WriteStreamNode(absl::Span<const StreamEntry> entries) {
     constexpr size_t kNodeEntries = 100, kNodeBytes = 4096;  // Redis' defaults
     size_t count = 0;
@@ -254,7 +258,7 @@ class CollectionWriter {
   Output out_;
   absl::Status status_;
   uint32_t page_size_ = 1000;
-  uint64_t earliest_ms_ = kNever;  // of the expiries of fields
+  uint64_t earliest_ms_ = kNever;  // The earliest expiry of any hash field.
 };
 
 }  // namespace

@@ -21,7 +21,8 @@ absl::Status AddLibraries(std::string_view payload, RdbVersion version, Output& 
   return absl::OkStatus();
 }
 
-// Unless the options fix the version, it begins again when a value needs a newer one.
+// Writes the file in the RDB format `version`. Starts over with a newer version if a value needs
+// one, unless options.version is set.
 absl::StatusOr<RdbProgress> WriteFileAs(RdbVersion version, WriteCommands& store,
                                         absl::FunctionRef<absl::Status(AddKey)> list_keys,
                                         const std::string& path, const ExportOptions& options) {

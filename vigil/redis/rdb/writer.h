@@ -1,4 +1,4 @@
-// Encodes values, and writes an RDB file, which takes the memory of one value at a time.
+// Encodes values and writes RDB files. Writing a file needs memory for only one value at a time.
 #ifndef VIGIL_REDIS_RDB_WRITER_H_
 #define VIGIL_REDIS_RDB_WRITER_H_
 
@@ -19,22 +19,23 @@ inline constexpr char kVigilField[] = "made-by-vigil";
 struct EncodedValue {
   Encoding encoding;
   std::string bytes;
-  // Of Redis. An older one could not read these bytes.
+  // The oldest version of Redis that can read `bytes`.
   RdbVersion oldest = RdbVersion::kRedis62;
 };
 
-// In the plainest encoding: Redis chooses its own when it loads. (value_writer.cc)
-// Reads a collection from `store`, page by page. It must not be written meanwhile.
-//   kNotFound       all its elements have expired
-//   kUnimplemented  `version` cannot express it
+// Encodes a value in the simplest encoding, since Redis re-encodes values when it loads them. A
+// collection is read from `store` page by page, and must not be modified meanwhile. Defined in
+// value_writer.cc. Errors:
+//   kNotFound       all elements of the collection have expired
+//   kUnimplemented  `version` cannot represent the value
 absl::StatusOr<EncodedValue> EncodeValue(WriteCommands& store, const KeyName& key,
                                          const ValueView& value, RdbVersion version);
 
 using AddKey = absl::FunctionRef<absl::Status(const KeyName&, const ValueView&)>;
 
-// `list_keys` adds each key of `store` once; of the protected database only kLibrariesKey.
-// If the keys turn out to need a newer version, the file
-// begins anew, and it is called again. OK means that the file is synced.
+// Writes and syncs an RDB file. `list_keys` must add each key of `store` once. From the internal
+// database (kProtectedDatabase), it may add only kLibrariesKey, which holds the function libraries.
+// If a key needs a newer RDB version, writing starts over and `list_keys` is called again.
 absl::StatusOr<RdbProgress> WriteFile(WriteCommands& store,
                                       absl::FunctionRef<absl::Status(AddKey)> list_keys,
                                       const std::string& path, const ExportOptions& options);

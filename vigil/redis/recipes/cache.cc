@@ -1,4 +1,4 @@
-// CACHE.GET, CACHE.INVALIDATE and their kin: vigil::Cache, whose loader is the client.
+// The CACHE.* commands. They expose vigil::Cache, with the Redis client acting as the loader.
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -16,7 +16,8 @@
 namespace vigil::redis {
 namespace {
 
-// A command that waits keeps its session, even if the client has left.
+// The largest TIMEOUT that a client may ask for. There is a limit because a waiting command keeps
+// its session alive after the client has left.
 constexpr absl::Duration kMaxTimeout = absl::Minutes(1);
 
 ByteCache CacheOf(Call& call, const CacheOptions& options) {
@@ -32,7 +33,7 @@ bool CheckTimeout(Call& call, const CacheOptions& options) {
 
 // --- Reads.
 
-// The options begin at argument `i`.
+// Implements CACHE.GET, or CACHE.MGET if `many` is true. The options begin at argument `i`.
 void Read(Call& call, size_t i, std::vector<std::string> keys, bool many) {
   CacheOptions options;
   if (!ParseKeywords(call, i,
@@ -46,17 +47,18 @@ void Read(Call& call, size_t i, std::vector<std::string> keys, bool many) {
                       {"once", &options.once_per_group}}))
     return;
   if (!CheckTimeout(call, options)) return;
-  // The command would wait for a CACHE.FILL that can only come after it.
+  // Refuse to read a key that this connection is loading. The read would deadlock, waiting for a
+  // CACHE.FILL that the connection can only send afterwards.
   if (CacheRead::IsLoading(call.session(), call[1], keys))
     return call.reply.Error(
         "ERR this connection is loading the key; send CACHE.FILL or CACHE.FAIL first");
   CacheRead::Start(call.session(), CacheOf(call, options), std::move(keys), many);
 }
 
-// name key [options]
+// CACHE.GET name key [options]
 void CacheGet(Call& call) { Read(call, 3, {std::string(call[2])}, /*many=*/false); }
 
-// name numkeys key [key ...] [options]
+// CACHE.MGET name numkeys key [key ...] [options]
 void CacheMGet(Call& call) {
   uint64_t count = 0;
   if (!ParseArgument(call, 2, &count)) return;
@@ -67,7 +69,7 @@ void CacheMGet(Call& call) {
   Read(call, 3 + count, {keys.begin(), keys.end()}, /*many=*/true);
 }
 
-// name key
+// CACHE.GETIFPRESENT name key
 void CacheGetIfPresent(Call& call) {
   Await(call, CacheOf(call, {}).async().GetIfPresent(call[2]),
         [](absl::StatusOr<std::string> found) -> WriteReply {
@@ -76,14 +78,15 @@ void CacheGetIfPresent(Call& call) {
         });
 }
 
-// name key [HITS count] [MISSES count]
+// CACHE.PEEK name key [HITS count] [MISSES count]
 void CachePeek(Call& call) {
   uint64_t hits = 0, misses = 0;
   if (!ParseKeywords(call, 3, {{"hits", &hits}, {"misses", &misses}})) return;
   const internal::UntypedCache cache(*call.service().node(), call[1], {});
   cache.CountAnswers(hits, misses);
   auto found = cache.Peek(call[2]);
-  // Keys that are missing are not tracked. The second read misses no change before the tracking.
+  // Under CLIENT TRACKING, start tracking the entry if it exists. Then read it again, because a
+  // change before tracking began sends no invalidation.
   if (const auto& mode = call.session().state().tracking;
       found.ok() && mode && mode->tracks_reads()) {
     const CacheKey entry = CacheKey::OfEntry(call[1], call[2]);
@@ -98,9 +101,10 @@ void CachePeek(Call& call) {
   call.reply.Integer(absl::ToInt64Milliseconds(found->valid_for));
 }
 
-// --- The end of a load.
+// --- Commands that complete a load.
 
-// name token
+// Returns the read identified by the cache name and the token in arguments 1 and 2. If there is no
+// such read, replies with an error and returns null.
 CacheRead* FindLoad(Call& call) {
   CacheRead* const read = CacheRead::Find(call.session(), call[1], call[2]);
   if (read == nullptr)
@@ -110,7 +114,8 @@ CacheRead* FindLoad(Call& call) {
   return read;
 }
 
-// Each entry is: VALUE value | NOTFOUND, and then [TTL ms] [TAG tag]...
+// Parses the entries of CACHE.FILL. Each has the form: (VALUE value | NOTFOUND) [TTL ms] [TAG
+// tag]...
 std::optional<std::vector<CacheRead::Entry>> ParseEntries(Call& call) {
   std::vector<CacheRead::Entry> entries;
   for (size_t i = 3; i < call.size(); ++i) {
@@ -132,7 +137,7 @@ std::optional<std::vector<CacheRead::Entry>> ParseEntries(Call& call) {
   return entries;
 }
 
-// name token entry [entry ...]
+// CACHE.FILL name token entry [entry ...]
 void CacheFill(Call& call) {
   CacheRead* const read = FindLoad(call);
   if (read == nullptr) return;
@@ -141,15 +146,16 @@ void CacheFill(Call& call) {
   if (entries->size() != read->keys_to_load())
     return call.reply.Error(absl::StrCat("ERR give one VALUE or NOTFOUND for each of the load's ",
                                          read->keys_to_load(), " keys"));
-  // The node of a server on standby may be a master, but not that of the group. It
-  // gets no invalidations, and a write would make it count as a server that has data.
+  // While the server refuses writes because it is waiting to join its group (Service::Standby), set
+  // a TTL of zero so that the values are not stored. Such a server would miss the group's
+  // invalidations, and would no longer count as empty.
   if (call.service().refusal() != Reason::kNone) {
     for (CacheRead::Entry& entry : *entries) entry.options.ttl = absl::ZeroDuration();
   }
   read->Fill(*std::move(entries));
 }
 
-// name token message
+// CACHE.FAIL name token message
 void CacheFail(Call& call) {
   if (CacheRead* const read = FindLoad(call)) read->Fail(call[3]);
 }
@@ -161,11 +167,11 @@ CacheOptions WriteOptionsOf(Call& call) {
           .ack = call.session().client().AckFor(call.command.flags)};
 }
 
-// `write` takes an AsyncCache. A replica takes the write even if its port forwards no others,
-// because the write must take effect on this node in any case.
+// Calls `write` with an AsyncCache, and replies when the write completes. A replica accepts cache
+// writes even without replica-forward-writes, because it must stop serving the outdated entry.
 void Write(Call& call, const CacheOptions& options, auto write) {
   if (!CheckTimeout(call, options) || !AdmitUnlessStandby(call)) return;
-  // What is returned runs only if the session is still there.
+  // Capturing `state` is safe: the inner lambda runs only if the session still exists.
   Await(call, write(CacheOf(call, options).async()),
         [state = &call.session().state()](absl::StatusOr<Receipt> written) {
           return [state, written](Reply& reply) {
@@ -176,7 +182,7 @@ void Write(Call& call, const CacheOptions& options, auto write) {
         });
 }
 
-// name key value [TTL ms] [JITTER share] [SWR ms] [SIE ms] [TIMEOUT ms] [TAG tag]...
+// CACHE.SET name key value [TTL ms] [JITTER share] [SWR ms] [SIE ms] [TIMEOUT ms] [TAG tag]...
 void CacheSet(Call& call) {
   CacheOptions options = WriteOptionsOf(call);
   CacheEntryOptions entry;
@@ -192,7 +198,7 @@ void CacheSet(Call& call) {
         [&](const auto& cache) { return cache.Set(call[2], std::string(call[3]), entry); });
 }
 
-// name key (ADD ms value | INCRBY increment | TOUCH ms | DELETE) [TIMEOUT ms]
+// CACHE.UPDATE name key (ADD ms value | INCRBY increment | TOUCH ms | DELETE) [TIMEOUT ms]
 void CacheUpdate(Call& call) {
   using enum engine::CacheUpdateKind;
   constexpr std::string_view kKinds[] = {"add", "incrby", "touch", "delete"};
@@ -219,7 +225,8 @@ void CacheUpdate(Call& call) {
         });
 }
 
-// `invalidate` takes an AsyncCache or a CacheInTransaction. The command may end with TIMEOUT ms.
+// Calls `invalidate` with an AsyncCache, or with a CacheInTransaction within EXEC. Outside EXEC,
+// the command may end with TIMEOUT ms.
 void Invalidate(Call& call, auto invalidate) {
   const auto required = static_cast<size_t>(-call.command.arity);
   if (!call.in_transaction()) {
@@ -229,9 +236,10 @@ void Invalidate(Call& call, auto invalidate) {
     return;
   }
   if (!ParseKeywords(call, required, {})) return call.Abort(std::string(kSyntaxError));
-  // There the Ack is that of the whole EXEC.
+  // Ack::kMemory is a placeholder: EXEC decides how durable the whole transaction must be.
   const absl::Status status = invalidate(CacheInTransaction(call.data(), call[1], Ack::kMemory));
-  // The other commands must not change the source without the invalidation.
+  // If the invalidation fails, abort the whole EXEC. Otherwise its other commands would change the
+  // underlying data and leave the cache stale.
   if (!call.Check(status)) return call.Abort(ErrorOf(status));
   call.reply.Ok();
 }
@@ -253,8 +261,9 @@ void CacheClear(Call& call) {
 void AddCacheCommands(CommandTable& table) {
   constexpr KeySpec kName{1, 1, 1};
   constexpr uint32_t kAny = kRecipe | kNoScript | kStale;
-  // A client that loads decides what others read, so the ACL counts these commands as writes.
-  // But no caller waits for a fill to be written, so CLIENT PAUSE WRITE does not hold them back.
+  // Builds a command that takes part in loading values. The ACL treats it as a write, because the
+  // loading client decides what others read. CLIENT PAUSE WRITE treats it as a read, because it
+  // never waits for the loaded values to be stored.
   const auto loading = [&](const char* name, int arity, void (*run)(Call&)) {
     RedisCommand command{name, arity, kAny | kMayWrite | kNoMulti, run, kName};
     command.only_reads = [](Call&) { return true; };

@@ -32,7 +32,7 @@ CacheRead::CacheRead(Session& session, ByteCache cache, std::vector<std::string>
       keys_(std::move(keys)),
       key_bytes_(BytesOfKeys(keys_)),
       many_(many) {
-  // Each key is read once. Otherwise a short request could ask for many copies of a large value.
+  // Remove duplicate keys. Otherwise a short request could fetch many copies of a large value.
   std::set<std::string_view> seen;
   for (const std::string& key : keys_) {
     if (seen.insert(key).second) asked_.push_back(key);
@@ -95,7 +95,8 @@ void CacheRead::Fail(std::string_view message) {
 
 void CacheRead::AskCache() {
   has_filled_ = false;
-  // The cache must not keep the read alive, or a load would outlast its connection.
+  // Give the cache's callbacks only a weak pointer, so that closing the connection destroys this
+  // read and abandons its load.
   const auto post = [weak = weak_from_this()](Event event) {
     if (const auto read = weak.lock()) read->Post(std::move(event));
   };
@@ -121,7 +122,8 @@ void CacheRead::Post(Event event) {
 }
 
 void CacheRead::AwaitEvent() {
-  // The answer runs only if the session still waits for it. The session then still owns this read.
+  // Capturing `this` is safe: the reply is written only if the session still waits for it, and the
+  // session then still owns this read.
   std::function<void()> wake = [this, answer = session_.Delegate()] {
     answer([this](Reply& reply) { HandleEvent(reply); });
   };
@@ -141,7 +143,7 @@ void CacheRead::HandleEvent(Reply& reply) {
   }();
   if (Load* const load = std::get_if<Load>(&event)) {
     load_ = std::move(*load);
-    // The token is random, so that a token of another connection fills no key of this one.
+    // The token is random, so that a token from another connection cannot match a load of this one.
     load_->token = absl::StrCat(absl::Hex(RandomFromSystem(), absl::kZeroPad16));
     reply.Map(2);
     reply.Field("token", load_->token);
@@ -151,12 +153,14 @@ void CacheRead::HandleEvent(Reply& reply) {
   Result& result = std::get<Result>(event);
   absl::Status status = result.status();
   if (status.ok()) {
-    // If the call has timed out with stale values, those that the client has loaded are newer.
+    // Add the cache's results, but do not overwrite values that the client has loaded. After a
+    // timeout, the cache may return older, stale values for those keys.
     for (size_t i = 0; i < asked_.size(); ++i)
       values_.try_emplace(asked_[i], std::move((*result)[i]));
   } else if (absl::IsDeadlineExceeded(status) && has_filled_) {
-    // The time-out of an asynchronous call also covers its own loader. A slow client must still
-    // get its result, as the caller of Cache::Get does. So a new call reads the other keys.
+    // The call timed out, but the client has delivered its values. Keep them, and ask the cache
+    // again for any remaining keys. The timeout includes the client's own loading time, which must
+    // not make the read fail.
     std::erase_if(asked_, [&](const std::string& key) { return values_.contains(key); });
     if (!asked_.empty()) return AskCache();
     status = absl::OkStatus();

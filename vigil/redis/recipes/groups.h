@@ -1,4 +1,5 @@
-// The commands that Redis does not have: those of vigil/recipes, and of vigil::Cache.
+// Adds the commands that Redis does not have: queues, locks and rate limiters (vigil/recipes), and
+// caches (vigil::Cache).
 #ifndef VIGIL_REDIS_RECIPES_GROUPS_H_
 #define VIGIL_REDIS_RECIPES_GROUPS_H_
 

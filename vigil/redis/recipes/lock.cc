@@ -1,5 +1,6 @@
-// LOCK.ACQUIRE and its kin: vigil::Lock, for a client that renews the lease itself. The port keeps
-// nothing: with its ticket, a client can renew and release on any connection to any node.
+// The LOCK.* commands. They expose vigil::Lock to a client that renews the lease itself. The port
+// keeps no state about locks. LOCK.ACQUIRE returns a ticket, with which the client can renew or
+// release the lock on any connection to any node.
 #include <charconv>
 #include <optional>
 #include <string>
@@ -36,7 +37,7 @@ std::optional<RemoteLock> LockToWrite(Call& call, LockOptions options = {}) {
   return RemoteLock(*call.service().node(), call[1], options);
 }
 
-// name [TTL ms] [WAIT ms] [HOLDER text]
+// LOCK.ACQUIRE name [TTL ms] [WAIT ms] [HOLDER text]
 void LockAcquire(Call& call) {
   LockOptions options{.holder = call.session().mailbox().peer().address};
   Duration wait;
@@ -58,7 +59,7 @@ void LockAcquire(Call& call) {
       });
 }
 
-// name ticket
+// Implements LOCK.RENEW and LOCK.RELEASE. Arguments: name, ticket.
 template <Deferred<bool> (RemoteLock::*step)(const Ticket&) const>
 void WithTicket(Call& call) {
   const std::optional<Ticket> ticket = ParseTicket(call, call[2]);
@@ -79,7 +80,7 @@ void ReplyLockStatus(Reply& reply, const LockStatus& lock) {
   reply.Field("ttl", absl::ToInt64Milliseconds(lock.ttl));
 }
 
-// The master answers it, as it does a write, but asks no quorum.
+// LOCK.STATUS goes to the master like a write, but does not wait for a quorum.
 void LockStatusCommand(Call& call) {
   if (call.session().state().freshness)
     return call.reply.Error("ERR LOCK.STATUS needs CLIENT FRESHNESS local");

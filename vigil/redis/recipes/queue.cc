@@ -1,4 +1,4 @@
-// QUEUE.PUSH, QUEUE.POP and their kin: vigil::Queue.
+// The QUEUE.* commands, which expose vigil::Queue.
 #include "vigil/recipes/queue.h"
 
 #include <optional>
@@ -15,14 +15,15 @@ namespace vigil::redis {
 namespace {
 
 std::optional<Queue> QueueToWrite(Call& call, QueueOptions options = {}) {
-  // There the Ack is that of the whole EXEC.
+  // Ack::kMemory is a placeholder: EXEC decides how durable the whole transaction must be.
   if (call.in_transaction()) return Queue(call.data(), call[1], {.ack = Ack::kMemory});
   if (!AdmitWrite(call, options)) return std::nullopt;
   return Queue(*call.service().node(), call[1], options);
 }
 
-// Within EXEC, an error of `command` undoes the other commands, too. They must not be applied
-// without their job, nor by a worker whose attempt is over.
+// Runs `command`. Within EXEC, an error from `command` aborts the whole transaction. The other
+// commands must not be applied if their job could not be pushed, or if the worker no longer holds
+// the job.
 template <void (*command)(Call&)>
 void AllOrNothing(Call& call) {
   const size_t begin = call.reply.size();
@@ -32,8 +33,8 @@ void AllOrNothing(Call& call) {
     call.Abort(std::string(reply.substr(1, reply.size() - 3)));
 }
 
-// Makes a write of the queue. `write` takes a Queue or an AsyncQueue. The reply is `success`, or
-// null if a job with the id waits already.
+// Calls `write` with an AsyncQueue, or with a Queue within EXEC. Replies with `success` or with the
+// error. Outside EXEC, replies with null if a job with the same id is already queued.
 void WriteQueue(Call& call, auto write, const WriteReply& success) {
   const std::optional<Queue> queue = QueueToWrite(call);
   if (!queue) return;
@@ -41,7 +42,7 @@ void WriteQueue(Call& call, auto write, const WriteReply& success) {
     const absl::Status status = write(*queue);
     return status.ok() ? success(call.reply) : call.reply.Error(RecipeErrorOf(status));
   }
-  // What is returned runs only if the session is still there.
+  // Capturing `state` is safe: the inner lambda runs only if the session still exists.
   Await(call, write(queue->async()),
         [success, state = &call.session().state()](absl::StatusOr<Receipt> written) -> WriteReply {
           if (absl::IsAlreadyExists(written.status())) return &Reply::Null;
@@ -52,7 +53,7 @@ void WriteQueue(Call& call, auto write, const WriteReply& success) {
         });
 }
 
-// queue data [ID id] [DELAY ms] [PRIORITY n]
+// QUEUE.PUSH queue data [ID id] [DELAY ms] [PRIORITY n]
 void QueuePush(Call& call) {
   PushOptions push;
   push.id = absl::StrCat(absl::Hex(RandomFromSystem(), absl::kZeroPad16));
@@ -74,7 +75,7 @@ void ReplyJob(Reply& reply, const Job& job) {
   reply.Field("error", job.error);
 }
 
-// queue [WAIT ms] [LEASE ms] [ATTEMPTS n]
+// QUEUE.POP queue [WAIT ms] [LEASE ms] [ATTEMPTS n]
 void QueuePop(Call& call) {
   QueueOptions options;
   Duration wait;
@@ -90,7 +91,7 @@ void QueuePop(Call& call) {
               });
 }
 
-// queue id token
+// Parses the id and the token of a popped job from the arguments "queue id token".
 std::optional<Job> ParseAttempt(Call& call) {
   Job job{.data = {}, .id = std::string(call[2])};
   if (!ParseArgument(call, 3, &job.token)) return std::nullopt;
@@ -104,7 +105,7 @@ void QueueDone(Call& call) {
       call, [&](const auto& queue) { return queue.Done(*job); }, &Reply::Ok);
 }
 
-// queue id token [DELAY ms] [ERROR text]
+// QUEUE.RETRY queue id token [DELAY ms] [ERROR text]
 void QueueRetry(Call& call) {
   const std::optional<Job> job = ParseAttempt(call);
   RetryOptions retry;
@@ -120,7 +121,7 @@ void QueueRelease(Call& call) {
       call, [&](const auto& queue) { return queue.Release(*job); }, &Reply::Ok);
 }
 
-// queue id token lease
+// QUEUE.EXTEND queue id token lease
 void QueueExtend(Call& call) {
   const std::optional<Job> job = ParseAttempt(call);
   QueueOptions options;
@@ -132,7 +133,8 @@ void QueueExtend(Call& call) {
   });
 }
 
-// For the rare writes, which AsyncQueue does not have: `write` runs on a worker, and returns a count.
+// Runs `write` on a worker thread, and replies with the count that it returns. This serves the rare
+// writes that AsyncQueue does not offer.
 void WriteOnWorker(Call& call, std::function<absl::StatusOr<uint64_t>(const Queue&)> write) {
   const std::optional<Queue> queue = QueueToWrite(call);
   if (!queue) return;
@@ -151,7 +153,7 @@ void QueueCancel(Call& call) {
   });
 }
 
-// queue [ID id]
+// QUEUE.REDRIVE queue [ID id]
 void QueueRedrive(Call& call) {
   std::string id;
   if (!ParseKeywords(call, 2, {{"id", &id}})) return;
@@ -161,7 +163,7 @@ void QueueRedrive(Call& call) {
 
 void QueueClearDead(Call& call) { WriteOnWorker(call, &Queue::ClearDeadLetters); }
 
-// Reads this node's copy of the queue, as fresh as the client has asked for.
+// Reads this node's copy of the queue, honouring CLIENT FRESHNESS.
 void ReadQueue(Call& call, std::function<WriteReply(const Queue&)> read) {
   Session& session = call.session();
   Node& node = *call.service().node();
@@ -190,7 +192,7 @@ void QueueStatusCommand(Call& call) {
   });
 }
 
-// queue [COUNT n] [SKIP n]
+// QUEUE.DEAD queue [COUNT n] [SKIP n]
 void QueueDead(Call& call) {
   uint64_t count = 100, skip = 0;
   if (!ParseKeywords(call, 2, {{"count", &count}, {"skip", &skip}})) return;
@@ -213,7 +215,7 @@ void AddQueueCommands(CommandTable& table) {
                     {"queue.dead", -2, kRecipeRead | kNoMulti, QueueDead, kName},
                     {"queue.done", 4, kRecipeWrite, AllOrNothing<QueueDone>, kName},
                     {"queue.extend", 5, kAlone, QueueExtend, kName},
-                    // The name of QUEUE.RELEASE in version 0.4, which ACL rules may contain.
+                    // An alias of QUEUE.RELEASE from Vigil 0.4, kept because ACL rules may name it.
                     {"queue.giveback", 4, kRecipeWrite, AllOrNothing<QueueRelease>, kName},
                     {"queue.pop", -2, kAlone | kBlocking, QueuePop, kName},
                     {"queue.push", -3, kRecipeWrite | kDenyOom, AllOrNothing<QueuePush>, kName},

@@ -1,4 +1,4 @@
-// RATE.TAKE: vigil::RateLimiter.
+// The command RATE.TAKE, which exposes vigil::RateLimiter.
 #include "vigil/recipes/rate_limiter.h"
 
 #include "vigil/redis/recipes/groups.h"
@@ -14,7 +14,7 @@ void ReplyDecision(Reply& reply, const RateLimiter::Decision& decision) {
   reply.Field("retry-after", absl::ToInt64Milliseconds(decision.retry_after));
 }
 
-// name key limit window [COST n]
+// RATE.TAKE name key limit window [COST n]
 void RateTake(Call& call) {
   RateLimiterOptions options;
   int64_t cost = 1;

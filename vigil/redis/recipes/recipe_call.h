@@ -1,6 +1,7 @@
-// What the commands of the recipes share. They are kRecipe: each parses its arguments, begins an
-// asynchronous call of the recipe on the node, and replies when that has ended. So the recipe
-// itself forwards, waits for the Ack, and outlasts a failover.
+// Code shared by the commands for recipes (locks, queues and rate limiters) and caches. These
+// commands have the flag kRecipe. Each one parses its arguments, starts an asynchronous call on the
+// node, and replies when the call completes. The recipe itself forwards the call to the master,
+// waits until the write has the requested durability (its Ack), and survives a failover.
 //
 // A function that takes a Call has replied with the error if it returns false.
 #ifndef VIGIL_REDIS_RECIPES_RECIPE_CALL_H_
@@ -26,18 +27,19 @@ namespace vigil::redis {
 inline constexpr uint32_t kRecipeRead = kRecipe | kNeedsQuorum | kNoScript | kReadOnly;
 inline constexpr uint32_t kRecipeWrite = kRecipe | kNeedsQuorum | kNoScript | kWrite;
 
-// Where an argument goes. A Duration is given in milliseconds, and is not negative. A vector
-// gets one more element. A bool is set by its keyword alone.
+// The variable that receives a parsed argument. A Duration is parsed as a non-negative number of
+// milliseconds. A vector has the argument appended. A bool is set by a keyword that takes no value.
 using ArgumentTarget = std::variant<std::string*, int*, int64_t*, uint64_t*, double*, bool*,
                                     Duration*, std::vector<std::string>*>;
 bool ParseArgument(Call& call, size_t i, ArgumentTarget target);
-// The keywords and their values from argument `i` on.
+// Parses the keywords in `known`, and their values, from argument `i` to the end.
 bool ParseKeywords(Call& call, size_t i,
                    std::initializer_list<std::pair<std::string_view, ArgumentTarget>> known);
 
-// Whether the program around this port lets its node take writes (Service::Standby).
+// Returns true unless the hosting program has suspended writes (see Service::Standby).
 bool AdmitUnlessStandby(Call& call);
-// Whether this port takes writes. If so, gives `options` the Ack and the time-out of the client.
+// Returns true if this port accepts writes. The second overload also stores the client's Ack and
+// timeout in `options`.
 bool AdmitWrite(Call& call);
 bool AdmitWrite(Call& call, auto& options) {
   options.ack = call.session().client().AckFor(kRecipe | kNeedsQuorum);
@@ -45,10 +47,11 @@ bool AdmitWrite(Call& call, auto& options) {
   return AdmitWrite(call);
 }
 
-// As ErrorOf, but each unknown outcome is TIMEOUT, and kNotFound is NOJOB.
+// Returns the error reply for `status`, like ErrorOf(). But every unknown outcome becomes TIMEOUT,
+// and kNotFound becomes NOJOB.
 std::string RecipeErrorOf(const absl::Status& status);
 
-// The reply to a result: its error, or `write(reply, *result)`.
+// Returns a function that replies with the error of `result`, or else calls write(reply, *result).
 template <typename T, typename Write>
 WriteReply ReplyTo(absl::StatusOr<T> result, Write write) {
   return [result = std::move(result), write](Reply& reply) {
@@ -60,7 +63,8 @@ WriteReply ReplyTo(absl::StatusOr<T> result, Write write) {
   };
 }
 
-// Runs a call that ends within its time-out. `reply_to(result)` returns its WriteReply.
+// Starts `deferred`, and suspends the client until it completes. `deferred` must have a timeout.
+// `reply_to(result)` must return the WriteReply for the result.
 template <typename T, typename ReplyToResult>
 void Await(Call& call, const Deferred<T>& deferred, ReplyToResult reply_to) {
   const auto done = [reply_to, answer = call.session().Delegate()](absl::StatusOr<T> result) {
@@ -69,11 +73,13 @@ void Await(Call& call, const Deferred<T>& deferred, ReplyToResult reply_to) {
   if (const AsyncOperation begun = deferred.Then(done); !begun.accepted()) done(begun.status());
 }
 
-// Returns a test of whether the client may still run the command. Call that within an answer.
+// Returns a function that checks whether the ACL still lets the client run the command. Call the
+// function while writing the deferred reply.
 std::function<bool()> RightsCheckOf(Call& call);
 
-// Runs a call that waits to take something. It is cancelled when the client leaves or is
-// unblocked; what it has taken by then goes to `give_back`. The error `nothing` is a null reply.
+// Starts `deferred`, which waits to acquire something, such as a lock or a job. The call is
+// cancelled if the client disconnects or is unblocked. Anything that was acquired but not sent to
+// the client is passed to `give_back`. The status code `nothing` produces a null reply.
 template <typename T, typename Write, typename GiveBack>
 void AwaitTaking(Call& call, const Deferred<T>& deferred, absl::StatusCode nothing, Write write,
                  GiveBack give_back) {
@@ -82,7 +88,8 @@ void AwaitTaking(Call& call, const Deferred<T>& deferred, absl::StatusCode nothi
                         absl::StatusOr<T> taken) {
     if (taken.status().code() == nothing) return answer(&Reply::NullArray);
     if (!taken.ok()) return answer(ReplyTo(std::move(taken), write));
-    // An answer that comes too late is destroyed without being called.
+    // Wrap the result so that `give_back` releases it unless it is sent. If the client has stopped
+    // waiting, the lambda passed to `answer` is destroyed without being called.
     const std::shared_ptr<std::optional<T>> unsent(new std::optional(*std::move(taken)),
                                                    [give_back](std::optional<T>* left) {
                                                      if (*left) give_back(**left);
@@ -96,7 +103,8 @@ void AwaitTaking(Call& call, const Deferred<T>& deferred, absl::StatusCode nothi
   };
   const AsyncOperation begun = deferred.Then(done);
   if (!begun.accepted()) return done(begun.status());
-  // The session keeps a check for just as long as the client waits.
+  // Cancel the call when the client stops waiting. The deleter of `waiting` does the cancelling. It
+  // is owned by a no-op callback, which the session destroys at the end of the wait.
   const std::shared_ptr<void> waiting(nullptr, [begun](void*) { begun.Cancel(); });
   call.session().CheckWhileDeferred([waiting] { return absl::InfiniteFuture(); });
 }

@@ -29,7 +29,8 @@ absl::StatusOr<std::vector<std::string>> ListAofFiles(const std::string& path) {
   return files;
 }
 
-// The source offset is that within the present file.
+// Loads Redis' append-only files into a store. The store records the progress (its SourceOffset) as
+// a byte offset within the current file.
 class AofLoader {
  public:
   AofLoader(ExternalReplica& external_replica, const AofOptions& options)
@@ -52,10 +53,11 @@ class AofLoader {
  private:
   uint64_t offset() const { return external_replica_.source_offset().point.offset; }
 
-  // Since Redis 7 there are at least two files.
+  // Loads the RDB data at the start of `file`, if there is any. A single file is taken to be from
+  // Redis 6, because Redis 7 and later write at least two files.
   absl::Status LoadPreamble(std::FILE& file, bool is_only_file) {
     const int first = std::ungetc(std::fgetc(&file), &file);
-    if (first == 'R' || first == 'V') {  // REDIS, VALKEY
+    if (first == 'R' || first == 'V') {  // RDB data begins with "REDIS" or "VALKEY".
       const absl::Status loaded = external_replica_.LoadRdb(
           file, {.on_unsupported = options_.on_unsupported, .on_progress = options_.on_progress});
       if (!loaded.ok()) return loaded;
@@ -85,7 +87,8 @@ class AofLoader {
     std::vector<Unit> singles;
     auto unit = stream.Next();
     for (; unit.ok() && *unit; unit = stream.Next()) {
-      // Nobody reads the store yet, so a transaction need not fit into one record.
+      // Apply each command separately. Nobody reads the store yet, so a MULTI block need not be
+      // atomic, and need not fit into one log record.
       for (CommandWords& words : (*unit)->commands)
         singles.emplace_back().commands.push_back(std::move(words));
       if ((*unit)->commands.empty()) singles.emplace_back();

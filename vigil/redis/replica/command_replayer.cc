@@ -13,10 +13,12 @@
 namespace vigil::redis {
 namespace {
 
-// Readers wait for each record, but a record costs more than a short command.
+// The most units (single commands or MULTI blocks) that are batched into one log record. A record
+// costs more than a short command, but readers wait while a record is applied.
 constexpr size_t kUnitsPerRecord = 64;
 
-// With the key, but without values, which may be secret.
+// Returns an error that names the command and its key. Values are omitted, since they may be
+// secret.
 absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
   std::string command = words[0].substr(0, 64);
   if (words.size() > 1) command += " " + words[1].substr(0, 128);
@@ -28,7 +30,8 @@ absl::Status CannotReplay(const CommandWords& words, std::string_view why) {
 CommandReplayer::CommandReplayer(ExternalReplica& external_replica)
     : external_replica_(external_replica), service_(&external_replica.node(), {}) {
   AddAllCommands(service_.commands());
-  // Redis has run them, and this build may have no Lua.
+  // Function libraries are not validated: Redis has already loaded them, and this build may lack
+  // Lua.
   AddLibraryCommands(service_.commands(), /*check=*/nullptr);
 }
 
@@ -82,7 +85,8 @@ absl::Status CommandReplayer::Run(const CommandWords& words, Context& context) {
   Reply reply(text, 2, /*bytes_max=*/0);
   Call(context, *command, arguments, reply).Run();
   if (!context.effects.abort_error.empty()) return CannotReplay(words, context.effects.abort_error);
-  // A message that is too long for Vigil changes no data.
+  // A failed PUBLISH, such as one that is too long for Vigil, is ignored because it changes no
+  // data.
   if (!text.starts_with('-') || is_message) return absl::OkStatus();
   return CannotReplay(words, text.substr(1, text.size() - 3));
 }
@@ -92,7 +96,7 @@ Response CommandReplayer::Read(const CommandWords& words, Context& context) {
   Unresolved ignored;
   const RedisCommand* const command = service_.commands().Resolve(arguments, ignored);
   if (command == nullptr) return {.is_error = true};
-  constexpr size_t kBytesMax = 256 << 20;  // a longer reply is cut, and so is an error
+  constexpr size_t kBytesMax = 256 << 20;  // A longer reply is truncated, and then fails to parse.
   std::string text;
   Reply reply(text, 2, kBytesMax);
   Call(context, *command, arguments, reply).Run();

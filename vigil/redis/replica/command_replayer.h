@@ -1,6 +1,8 @@
-// CommandReplayer: applies Redis' command stream to an ExternalReplica, with the commands of the Redis port.
+// A CommandReplayer applies Redis' command stream to an ExternalReplica. It uses the same command
+// implementations as the Redis port.
 //
-// Thread-safety: thread-compatible. Lifetime: the external replica outlives it.
+// Thread-safety: thread-compatible.
+// Lifetime: the external replica must outlive the replayer.
 #ifndef VIGIL_REDIS_REPLICA_COMMAND_REPLAYER_H_
 #define VIGIL_REDIS_REPLICA_COMMAND_REPLAYER_H_
 
@@ -20,11 +22,11 @@ class CommandReplayer {
  public:
   explicit CommandReplayer(ExternalReplica& external_replica);
 
-  // Adds the bytes of each unit that it applies to the source offset. After an error the
-  // source offset stands before the unit that has failed.
-  //   kUnimplemented    a command is unknown or ambiguous, or fails although it did not in Redis
+  // Applies `units` (single commands or MULTI blocks) in order, and advances the stored replication
+  // offset past each applied unit. After an error, the offset points to the failed unit. Errors:
+  //   kUnimplemented    a command is unknown or ambiguous, or fails although it succeeded in Redis
   //   kInvalidArgument  Reason::kTooLarge: the effects of a unit do not fit into a record
-  //   others            as ExternalReplica::Write
+  //   other codes       see ExternalReplica::Write
   absl::Status Apply(std::vector<Unit> units);
 
  private:
@@ -33,7 +35,7 @@ class CommandReplayer {
   Response Read(const CommandWords& words, Context& context);
 
   ExternalReplica& external_replica_;
-  Service service_;  // its own: no command is renamed, and no user restricted
+  Service service_;  // A private service, so that renamed commands and ACL rules do not apply.
 };
 
 }  // namespace vigil::redis

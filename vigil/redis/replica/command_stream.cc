@@ -15,13 +15,14 @@ void CommandStream::Append(std::string_view bytes) {
 }
 
 absl::StatusOr<std::optional<Unit>> CommandStream::Next() {
-  constexpr size_t kUnitBytesMax = 1 << 30;  // Redis' client-query-buffer-limit
+  constexpr size_t kUnitBytesMax = 1 << 30;  // The default of Redis' client-query-buffer-limit.
   while (read_ < input_.size()) {
     const std::string_view rest = std::string_view(input_).substr(read_);
     if (unit_.bytes + words_ * sizeof(std::string) + rest.size() + parser_.memory_bytes() >
         kUnitBytesMax)
       return absl::DataLossError("a command or transaction exceeds 1 GiB");
-    // The parser takes a time stamp, or an empty line, for an inline command.
+    // Accept only a RESP array, a "#" timestamp line or an empty line. The last two are parsed as
+    // inline commands, and skipped below.
     const bool is_command = rest[0] == '*';
     if (!is_command && rest[0] != '#' && rest[0] != '\n')
       return absl::DataLossError("expected a command, and found " + Quoted(rest.substr(0, 1)));
@@ -45,7 +46,7 @@ absl::StatusOr<std::optional<Unit>> CommandStream::Next() {
   return std::nullopt;
 }
 
-// A line is pairs of words: "file appendonly.aof.2.base.rdb seq 2 type b".
+// Each line consists of name-value pairs: "file appendonly.aof.2.base.rdb seq 2 type b".
 absl::StatusOr<std::vector<std::string>> ParseAofManifest(std::string_view text) {
   std::vector<std::string> files;
   bool has_base = false;
@@ -65,7 +66,7 @@ absl::StatusOr<std::vector<std::string>> ParseAofManifest(std::string_view text)
     } else if (is_local && fields["type"] == "i" && sequence > last_increment) {
       last_increment = sequence;
       files.push_back(name);
-    } else if (fields["type"] != "h") {  // history, which the base replaces
+    } else if (fields["type"] != "h") {  // "h" is a history file, which the base file replaces.
       return absl::DataLossError(absl::StrCat("line ", number, " of the manifest is malformed"));
     }
   }

@@ -64,7 +64,8 @@ absl::Status ExternalReplica::Write(
     const absl::Status status = Hooks(node_).UpdateFromSource(write, {.ack = ack}).status();
     if (status.ok()) source_offset_ = next;
     if (ReasonOf(status) != Reason::kBackPressure) return status;
-    absl::SleepFor(absl::Milliseconds(10));  // some bounds refuse without waiting
+    // Avoid a busy loop: some back-pressure limits refuse a write without waiting.
+    absl::SleepFor(absl::Milliseconds(10));
   }
   return absl::CancelledError("cancelled");
 }
@@ -91,11 +92,12 @@ absl::Status ExternalReplica::LoadRdb(std::FILE& file, ImportOptions options) {
   bool from_redis_6 = false;
   options.ack = Ack::kMemory;
   rdb::LoadPlan plan{rdb::LimitsOf(node_), options};
-  plan.keep_expired = true;  // a later command may still prolong such a key
+  plan.keep_expired = true;  // Load expired keys too: a later command may extend their TTL.
   plan.transact = [this](Items<KeyName>, Transaction::Body body) {
     return Write([&](Transaction& data, SourceOffset&) { return body(data); });
   };
-  // A replica passes its master's stream on as it is, without a first SELECT.
+  // Take the selected database from the snapshot. If the source is itself a replica, it relays its
+  // master's stream unchanged, without an initial SELECT.
   plan.on_auxiliary = [&](const std::string& name, const std::string& value) {
     if (name == "repl-stream-db") database = ParseInteger(value).value_or(0);
     if (name == "redis-ver") from_redis_6 = value.starts_with("6.");

@@ -1,10 +1,12 @@
-// ExternalReplica: writes to a store that is a copy of Redis' data.
+// An ExternalReplica writes to a store that is a copy of a Redis server's data.
 //
-// Each write moves the store's SourceOffset, in the same record, and applies only if the source offset
-// is still where this object has left it. So nothing is applied twice, out of order, or after a
-// promotion, whichever crashes and failovers come between two writes.
+// The store's SourceOffset records how far the copy has progressed. Each write updates the source
+// offset in the same log record. A write applies only if the stored source offset is still the one
+// that this object last saw. So nothing is applied twice, out of order, or after a promotion, even
+// if crashes and failovers happen between two writes.
 //
-// Thread-safety: thread-compatible. Lifetime: the node outlives it.
+// Thread-safety: thread-compatible.
+// Lifetime: the node must outlive this object.
 #ifndef VIGIL_REDIS_REPLICA_EXTERNAL_REPLICA_H_
 #define VIGIL_REDIS_REPLICA_EXTERNAL_REPLICA_H_
 
@@ -29,15 +31,16 @@ struct SourceOffset {
   using enum ExternalReplicaState::Phase;
 
   ExternalReplicaState::Phase phase = kOff;
-  std::string source = {};      // "host:port"; empty: files
-  ReplicationPoint point = {};  // without an id, it takes a full sync to go on
-  int database = 0;             // that the stream has selected
-  uint64_t stamp = 0;           // so that no two writes leave the same source offset
-  // Redis has data that this copy could not take. Only a full sync resets it.
+  std::string source = {};      // The "host:port" of the Redis server. Empty when loading files.
+  ReplicationPoint point = {};  // If `point.id` is empty, replication needs a full sync.
+  int database = 0;             // The database that the command stream has selected.
+  uint64_t stamp = 0;           // Changes with each write, so that each source offset is unique.
+  // True if Redis has data that this copy could not apply. Only a full sync clears the flag.
   bool stopped = false;
   bool from_redis_6 = false;
 
-  // REQUIRES: a transaction of UpdateFromSource.
+  // Reads the source offset from the store.
+  // REQUIRES: `data` is a transaction of HookedNode::UpdateFromSource.
   static SourceOffset In(Transaction& data);
   absl::Status StoreIn(Transaction& data) const;
   static absl::StatusOr<SourceOffset> Of(Node& node);
@@ -49,9 +52,10 @@ struct SourceOffset {
   bool operator==(const SourceOffset&) const = default;
 };
 
-// Only an empty store may become an external replica. Otherwise: kFailedPrecondition.
+// Returns kFailedPrecondition if the store has keys. Only an empty store may become an external
+// replica.
 absl::Status CheckEmpty(Node& node, Transaction& data);
-// All that a Redis has: the keys, and the libraries of functions.
+// Deletes everything that is copied from Redis: the keys and the function libraries.
 absl::Status DeleteCopy(Transaction& data);
 
 class ExternalReplica {
@@ -63,14 +67,15 @@ class ExternalReplica {
   Node& node() const { return node_; }
   const SourceOffset& source_offset() const { return source_offset_; }
 
-  // One transaction, in which `body` may change the source offset. It waits out back-pressure.
-  // kAborted: somebody else has moved the source offset.
+  // Runs `body` as one transaction. `body` may change the source offset. Retries while there is
+  // back-pressure. Returns kAborted if another writer has changed the source offset.
   absl::Status Write(absl::FunctionRef<absl::Status(Transaction&, SourceOffset&)> body,
                      Ack ack = Ack::kMemory);
   absl::Status MoveTo(const SourceOffset& to);
   // Empties the store, which then refuses reads until the phase is changed.
   absl::Status BeginLoading();
-  // Reads `file` from its beginning to the end of its RDB data. Errors: as ImportRdb and Write.
+  // Loads `file` from its beginning to the end of its RDB data. Returns the same errors as
+  // ImportRdb() and Write().
   absl::Status LoadRdb(std::FILE& file, ImportOptions options);
 
  private:

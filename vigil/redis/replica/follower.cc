@@ -1,4 +1,5 @@
-// RedisFollower: keeps a MasterLink running while its node is the master of an external replica.
+// Implements RedisFollower. The follower keeps a replication link to Redis (MasterLink) running
+// while its node is the master of a group that copies that Redis.
 #include "vigil/redis/follower.h"
 
 #include <fcntl.h>
@@ -34,28 +35,33 @@ namespace vigil {
 namespace redis {
 namespace {
 
-// Between two attempts to connect, and at most between two acknowledgements. As in Redis.
+// The pause between connection attempts, and the longest interval between two acknowledgements.
+// Redis uses the same value.
 constexpr absl::Duration kFollowPeriod = absl::Seconds(1);
-// A full sync costs Redis a fork. So the pause before one doubles each time, up to this.
+// A full sync costs Redis a fork. So the pause before each further full sync doubles, up to this
+// limit.
 constexpr absl::Duration kResyncPauseMax = absl::Minutes(10);
-// After a link that has lasted so long, the pause is short again.
+// Once a link has lasted this long, the pause before a full sync is reset to kFollowPeriod.
 constexpr absl::Duration kStableLinkTime = absl::Hours(1);
 
 bool NeedsFullSync(const absl::Status& end_of_link) {
   return absl::IsOutOfRange(end_of_link) || absl::IsUnimplemented(end_of_link);
 }
 
-// One connection to the Redis that a store follows; the shell around Psync.
+// One connection to the Redis server that a store follows. MasterLink does the I/O for the protocol
+// state machine Psync.
 //
-//   socket ─▶ Psync ─┬─ snapshot ─▶ a file without a name ─▶ LoadSnapshot ─┬─▶ ExternalReplica
-//                    └─ units ─────────────────────────────▶ CommandReplayer ─────┘
+//   socket ─▶ Psync ─┬─ snapshot ─▶ a temporary file ─▶ LoadSnapshot ─┬─▶ ExternalReplica
+//                    └─ units ───────────────────────▶ CommandReplayer┘
 //
 // The store keeps its former copy until all of the snapshot has arrived, and has been checked.
 //
-// Thread-safety: for one thread. Lifetime: what the constructor gets outlives it.
+// Thread-safety: used by one thread only.
+// Lifetime: the objects passed to the constructor must outlive the link.
 class MasterLink {
  public:
-  // Is told what the link begins to do, and whether Redis' writes are now arriving.
+  // Called with a log message when the link enters a new phase. `linked` is true if Redis' writes
+  // are now arriving.
   using Report = std::function<void(const std::string& news, bool linked)>;
   using OnUnsupported = std::function<void(const RdbUnsupported&)>;
 
@@ -68,11 +74,11 @@ class MasterLink {
         psync_(external_replica.source_offset().point, options.announced_host,
                options.announced_port) {}
 
-  // Returns why it has ended.
-  //   kOutOfRange     the stream cannot take the store any further, but a snapshot can
-  //   kUnimplemented  the store cannot take the snapshot, so no further attempt would help
+  // Replicates until the link fails, and returns the reason. Two codes have a special meaning:
+  //   kOutOfRange     the command stream cannot be applied any further, but a full sync would help
+  //   kUnimplemented  the store cannot load the snapshot, so no further attempt would help
   absl::Status Run() {
-    constexpr absl::Duration kSilenceMax = absl::Minutes(1);  // Redis' repl-timeout
+    constexpr absl::Duration kSilenceMax = absl::Minutes(1);  // The default of Redis' repl-timeout.
     absl::Status status = redis_.Send(psync_.FirstRequest());
     for (absl::Duration silence; status.ok();) {
       const absl::StatusOr<std::string_view> bytes = redis_.ReadBytes();
@@ -98,7 +104,7 @@ class MasterLink {
     if (!step.status.ok() && psync_.is_streaming())
       return absl::OutOfRangeError(step.status.message());
     if (!step.status.ok()) return step.status;
-    // After each read, which also answers REPLCONF GETACK.
+    // Acknowledge after every read. This also answers REPLCONF GETACK.
     if (psync_.is_streaming())
       step.request += Psync::Acknowledgement(external_replica_.source_offset().point.offset);
     return redis_.Send(step.request);
@@ -128,12 +134,13 @@ class MasterLink {
     if (file == nullptr) return absl::DataLossError("the snapshot is empty");
     ImportOptions options{.dry_run = true, .on_unsupported = on_unsupported_};
     options.on_progress = [this, is_alive = true](const RdbProgress&) mutable {
-      // Redis takes an empty line for a sign of life. If it has died, the copy matters all the more.
+      // Redis accepts an empty line as a keep-alive. Loading continues if the send fails, because
+      // the copy matters even more if Redis has died.
       is_alive = is_alive && redis_.Send("\n").ok();
       return external_replica_.is_cancelled() ? absl::CancelledError("") : absl::OkStatus();
     };
     const absl::Status checked = external_replica_.LoadRdb(*file, options);
-    // Each attempt costs Redis a fork.
+    // Do not retry an unusable snapshot, because each attempt costs Redis a fork.
     if (absl::IsFailedPrecondition(checked) || absl::IsDataLoss(checked))
       return absl::UnimplementedError(checked.message());
     if (!checked.ok()) return checked;
@@ -225,12 +232,13 @@ class Follower final : public RedisFollower {
     const Ack ack =
         node_.admin().GetOptions().data_dir.empty() ? Ack::kQuorum : Ack::kQuorumDurable;
     absl::Status changed = Hooks(node_).UpdateFromSource(body, {.ack = ack}).status();
-    // After a time-out it may be applied, too.
+    // Restart the link to Redis unless the change was refused outright. After an error such as a
+    // timeout, the change may still have been applied.
     if (!absl::IsFailedPrecondition(changed)) changed.Update(Restart());
     return changed;
   }
 
-  // Returns the token of the next run.
+  // Cancels the current Run(), and returns the stop token for the next Run().
   std::stop_token CancelRun(const std::optional<RoleView>& role = {}) {
     const std::stop_source next;
     std::stop_source former;
@@ -245,7 +253,8 @@ class Follower final : public RedisFollower {
     return next.get_token();
   }
 
-  // The first call only tells the present role. If it comes late, it must not break a link.
+  // Restarts the link when the node's role changes. The first call only reports the initial role.
+  // That call may come late, and must then not interrupt a link that was started in the same role.
   void OnRole(const RoleView& role) {
     if (const MutexLock lock(mutex_); !std::exchange(told_role_, true) && role == role_of_run_)
       return;
@@ -258,7 +267,8 @@ class Follower final : public RedisFollower {
     return thread_.TryPost([this, run] { Run(run); });
   }
 
-  // nullopt: this node has nothing to do. An error: that is not known yet.
+  // Returns the source offset from which this node should follow Redis, or nullopt if the node has
+  // nothing to follow. An error means that the source offset cannot be read yet.
   std::optional<absl::StatusOr<SourceOffset>> ToFollow() const {
     if (node_.role().role != NodeRole::kMaster) return std::nullopt;
     absl::StatusOr<SourceOffset> source_offset = SourceOffset::Of(node_);
@@ -328,7 +338,7 @@ class Follower final : public RedisFollower {
     try {
       if (const auto logger = GetOptions().logger) logger(severity, "Following Redis: " + news);
     } catch (...) {
-      // As with Options::logger, the line is dropped.
+      // If the logger throws, the line is dropped, as with Options::logger.
     }
   }
 
@@ -352,7 +362,7 @@ class Follower final : public RedisFollower {
   std::optional<MonoTime> unlinked_at_ ABSL_GUARDED_BY(mutex_) = clock_.Mono();
   absl::Status error_ ABSL_GUARDED_BY(mutex_);
   Signal cancelled_;
-  // These two use all the others.
+  // Declared last, because their callbacks use all the other members.
   Executor thread_{{.thread = "vigil-follow"}};
   Subscription roles_;
 };

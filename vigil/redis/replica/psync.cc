@@ -10,7 +10,8 @@
 namespace vigil::redis {
 namespace {
 
-constexpr size_t kPsyncIdBytes = 40;  // also of an end mark
+// The length of a replication ID, and also of the marker that ends a snapshot.
+constexpr size_t kPsyncIdBytes = 40;
 constexpr size_t kPsyncLineBytesMax = 4096;
 
 }  // namespace
@@ -21,7 +22,7 @@ Psync::Psync(ReplicationPoint from, const std::string& own_host, int own_port)
   ask({"REPLCONF", "listening-port", std::to_string(own_port)});
   if (!own_host.empty()) ask({"REPLCONF", "ip-address", own_host});
   ask({"REPLCONF", "capa", "eof", "capa", "psync2"});
-  // Or Valkey chooses a format that cannot hold the expiry of a field.
+  // Announce version 9.0.0, or Valkey would choose an RDB format without the expiry of hash fields.
   ask({"REPLCONF", "version", "9.0.0"});
   if (start_.id.empty()) {
     ask({"PSYNC", "?", "-1"});
@@ -46,7 +47,7 @@ Psync::Step Psync::Receive(std::string_view bytes) {
 }
 
 bool Psync::ReadLine(Step& step) {
-  // While the master prepares a snapshot, it sends empty lines.
+  // Skip the empty lines that the master sends as keep-alives while it prepares a snapshot.
   input_.erase(0, input_.find_first_not_of('\n'));
   const size_t end = std::string_view(input_).substr(0, kPsyncLineBytesMax).find("\r\n");
   if (end == std::string::npos) {
@@ -57,7 +58,8 @@ bool Psync::ReadLine(Step& step) {
   const std::string line = input_.substr(0, end);
   input_.erase(0, end + 2);
   if (state_ == State::kGreeting) {
-    // No server knows all of these, so an error does not matter.
+    // Send the next handshake request, even after an error reply. Not every server supports every
+    // REPLCONF option.
     step.request += requests_[++answered_];
     if (answered_ + 1 == requests_.size()) state_ = State::kAsking;
   } else if (line.starts_with('-')) {
@@ -72,7 +74,8 @@ bool Psync::OnAnswer(std::string_view line, Step& step) {
   const std::vector<std::string_view> words = SplitAtSpaces(line);
   if (words.size() < 2 || words[1].size() != kPsyncIdBytes) return false;
   if (words[0] == "+CONTINUE" && !start_.id.empty()) {
-    // After a failover of Redis, the same stream goes on under a new id.
+    // Keep the offset, but adopt the replication ID in the reply, which changes in a Redis
+    // failover.
     step.start = {std::string(words[1]), start_.offset};
     state_ = State::kStreaming;
     return true;
@@ -99,7 +102,7 @@ bool Psync::OnSnapshotHeader(std::string_view line) {
 bool Psync::ReadSnapshot(Step& step) {
   const uint64_t end = end_mark_.empty() ? snapshot_bytes_left_ : input_.find(end_mark_);
   const bool is_last = end <= input_.size();
-  // The last bytes may be the beginning of the mark.
+  // Hold back the last bytes, because they may be the beginning of the end marker.
   const size_t size = is_last ? end : input_.size() - std::min(input_.size(), end_mark_.size());
   step.snapshot.append(input_, 0, size);
   input_.erase(0, is_last ? size + end_mark_.size() : size);

@@ -1,4 +1,4 @@
-// Psync: a replica's side of Redis' replication protocol, for one connection.
+// Psync is the replica's side of Redis' replication protocol for one connection. It does no I/O.
 //
 //              REPLCONF ...            +CONTINUE
 //   kGreeting ─────────────▶ kAsking ───────────────────────────────▶ kStreaming
@@ -6,7 +6,7 @@
 //                               ▼             $size or $EOF:mark          │
 //                           kAwaitingSnapshot ─────────────▶ kInSnapshot ─┘
 //
-// Pure. Thread-safety: thread-compatible.
+// Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_REPLICA_PSYNC_H_
 #define VIGIL_REDIS_REPLICA_PSYNC_H_
 
@@ -21,9 +21,9 @@
 
 namespace vigil::redis {
 
-// A place in the history of a Redis master: `offset` bytes of the stream `id`.
+// A point in the history of a Redis master: `offset` bytes into the replication stream `id`.
 struct ReplicationPoint {
-  std::string id = {};  // empty: none
+  std::string id = {};  // Redis' replication ID. Empty if no point is known.
   uint64_t offset = 0;
 
   bool operator==(const ReplicationPoint&) const = default;
@@ -31,48 +31,52 @@ struct ReplicationPoint {
 
 class Psync {
  public:
-  // What some bytes from the master have brought, in this order.
+  // The result of receiving some bytes from the master. The fields are in protocol order.
   struct Step {
-    std::string request;   // to be sent
-    std::string snapshot;  // the next piece of an RDB file
-    // The stream begins here: after the snapshot if `is_full`, else where it was asked to.
+    std::string request;   // Bytes that the caller must send to the master.
+    std::string snapshot;  // The next chunk of the RDB file.
+    // Set when the command stream begins. The stream continues from the snapshot if `is_full` is
+    // true, and otherwise from the point that the replica requested.
     std::optional<ReplicationPoint> start;
     bool is_full = false;
     std::vector<Unit> units;
-    // Not OK: drop the connection. kUnavailable: the master has refused. kDataLoss: it has
-    // broken the protocol.
+    // If not OK, the caller must close the connection. kUnavailable means that the master refused
+    // to replicate. kDataLoss means that the master violated the protocol.
     absl::Status status;
   };
 
-  // Asks for what follows `from`. The master tells its Sentinels that this replica is at
-  // `own_host` (empty: where the connection comes from) and `own_port`.
+  // Requests the stream that follows `from`. The master reports `own_host` and `own_port` to its
+  // Sentinels as this replica's address. If `own_host` is empty, the master uses the connection's
+  // source address.
   Psync(ReplicationPoint from, const std::string& own_host, int own_port);
 
   std::string FirstRequest() const { return requests_.front(); }
   Step Receive(std::string_view bytes);
 
-  // From then on the master expects an Acknowledgement every second.
+  // Returns true once the command stream has begun. From then on, the master expects an
+  // Acknowledgement() every second.
   bool is_streaming() const { return state_ == State::kStreaming; }
   static std::string Acknowledgement(uint64_t offset);
 
  private:
   enum class State { kGreeting, kAsking, kAwaitingSnapshot, kInSnapshot, kStreaming };
 
-  // These return false if they need more bytes.
+  // These three functions return false if they need more bytes.
   bool ReadLine(Step& step);
   bool ReadSnapshot(Step& step);
   bool ReadUnit(Step& step);
-  // These return false if the line is malformed.
+  // These two functions return false if the line is malformed.
   bool OnAnswer(std::string_view line, Step& step);
   bool OnSnapshotHeader(std::string_view line);
 
   State state_ = State::kGreeting;
-  // One at a time, because Redis refuses PSYNC while it has replies to send.
+  // The handshake requests. They are sent one at a time, because Redis refuses PSYNC while it has
+  // replies pending.
   std::vector<std::string> requests_;
   size_t answered_ = 0;
   ReplicationPoint start_;
   std::string input_;
-  std::string end_mark_;  // empty: the size of the snapshot is known
+  std::string end_mark_;  // The marker that ends the snapshot. Empty if the size was announced.
   uint64_t snapshot_bytes_left_ = 0;
   CommandStream stream_;
 };

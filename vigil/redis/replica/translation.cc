@@ -16,9 +16,10 @@ bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> keyw
   return std::ranges::any_of(keywords, [&](std::string_view each) { return Is(word, each); });
 }
 
-// --- Redis replicates a command only if it had an effect. So its conditions held, and can be dropped.
+// --- Conditions. Redis replicates a command only if the command had an effect. So the command's
+// conditions were met, and can be dropped.
 
-// SET key value [IFEQ value] ...
+// Removes the comparison from "SET key value [IFEQ value] ...".
 void DropSetComparison(CommandWords& words) {
   for (auto at = words.begin() + 3; at + 1 < words.end(); ++at) {
     if (!IsOneOf(*at, {"ifeq", "ifne", "ifdeq", "ifdne"})) continue;
@@ -27,8 +28,9 @@ void DropSetComparison(CommandWords& words) {
   }
 }
 
-// XADD or XTRIM. The master has made the threshold exact, but leaves its LIMIT in.
-// False: IDMP has found a duplicate, so the entry has got no id, and was not added.
+// Removes unsupported options from XADD or XTRIM. LIMIT is removed because the master has made the
+// trim threshold exact, but has left the LIMIT in. Returns false if the command must be skipped:
+// the IDMP option found a duplicate, so the entry got no id and was not added.
 bool DropStreamOptions(CommandWords& words) {
   bool is_idempotent = false;
   for (auto at = words.begin() + 2; at != words.end();) {
@@ -51,8 +53,8 @@ bool DropStreamOptions(CommandWords& words) {
   return true;
 }
 
-// HSETEX key, and in any order: conditions, an expiry, FIELDS count field value ...
-// Only Valkey has NX and XX.
+// Removes the conditions from HSETEX. After the key, the conditions, the expiry and "FIELDS count
+// field value ..." may come in any order. Only Valkey has NX and XX.
 void DropFieldConditions(CommandWords& words) {
   for (size_t i = 2; i < words.size();) {
     if (IsOneOf(words[i], {"nx", "xx", "fnx", "fxx"})) {
@@ -63,8 +65,8 @@ void DropFieldConditions(CommandWords& words) {
   }
 }
 
-// RESTORE key time payload ... ABSTTL would leave out a key whose time is over, which a later
-// command may still prolong.
+// Splits "RESTORE key time payload ... ABSTTL" into RESTORE and PEXPIREAT. RESTORE alone would skip
+// a key that has expired, although a later command may still extend the key's lifetime.
 std::vector<CommandWords> TranslateRestore(CommandWords words) {
   const bool is_absolute = std::any_of(words.begin() + 4, words.end(),
                                        [](const std::string& word) { return Is(word, "absttl"); });
@@ -77,12 +79,14 @@ std::vector<CommandWords> TranslateRestore(CommandWords words) {
 
 // --- Ambiguity
 
-// Far enough from the limit that one can add to it.
+// Parses `word` as an integer of at least `least`. The result is capped so that additions cannot
+// overflow.
 int64_t ClampedInteger(const std::string& word, int64_t least) {
   return std::clamp<int64_t>(ParseInteger(word).value_or(0), least, INT64_MAX / 4);
 }
 
-// SORT breaks ties by the elements, except with both ALPHA and BY.
+// Returns true if the result of `sort` depends on the order of elements with equal weights. SORT
+// breaks ties by comparing the elements, except when it has both ALPHA and BY.
 bool SortsEqualWeights(const CommandWords& sort, ReadCommand read) {
   std::string by, order = "asc";
   int64_t offset = 0, count = -1;
@@ -99,15 +103,16 @@ bool SortsEqualWeights(const CommandWords& sort, ReadCommand read) {
     }
   }
   if (!as_text || by.find('*') == by.npos) return false;
-  // Of the result, and of its two neighbours.
+  // Fetch the weights of the result, and of the elements just before and after the result.
   const Response weights = read({"sort_ro", sort[1], "by", by, "get", by, "alpha", order, "limit",
                                  std::to_string(offset - 1),
                                  std::to_string(count < 0 ? count : (offset > 0) + count + 1)});
   return weights.is_error || std::ranges::adjacent_find(weights.words) != weights.words.end();
 }
 
-// Whether COUNT leaves out a place that Redis may have preferred. The options of `store` begin
-// at `i`. `search` is the beginning of the command that only reads.
+// Returns true if the COUNT of the geo command `store` cuts off a member that Redis may have chosen
+// instead. The options of `store` begin at index `i`. `search` holds the first words of the
+// equivalent read-only command.
 bool CutsAmongEqualPlaces(const CommandWords& store, size_t i, CommandWords search,
                           ReadCommand read) {
   size_t count = 0;
@@ -127,12 +132,13 @@ bool CutsAmongEqualPlaces(const CommandWords& store, size_t i, CommandWords sear
   }
   if (count == 0) return false;
   search.insert(search.end(), {"withdist", "count", std::to_string(count + 1)});
-  const Response found = read(search);  // member, distance, member, ...
+  const Response found = read(search);  // The reply alternates members and distances.
   if (found.words.size() <= 2 * count) return found.is_error;
   return any || found.words[2 * count - 1] == found.words.back();
 }
 
-// A range of members is defined only if all scores are equal.
+// Returns true if the scores in the sorted set differ. A lexicographic range is well defined only
+// if all scores are equal.
 bool HasSeveralScores(const std::string& key, ReadCommand read) {
   const Response first = read({"zrange", key, "0", "0", "withscores"});
   const Response last = read({"zrange", key, "-1", "-1", "withscores"});
@@ -143,8 +149,9 @@ bool HasSeveralScores(const std::string& key, ReadCommand read) {
 }  // namespace
 
 std::vector<CommandWords> Translate(CommandWords words) {
-  // Scripts arrive as their effects. PFCOUNT has only filled a cache.
-  // The last two concern only what XADD IDMP remembers.
+  // Drop the commands that change no data in Vigil. SCRIPT is not needed because scripts are
+  // replicated as their effects. PFCOUNT only updates a cached count. XCFGSET and XIDMPRECORD only
+  // affect the duplicate detection of XADD IDMP.
   if (IsOneOf(words[0], {"ping", "replconf", "script", "pfcount", "xcfgset", "xidmprecord"}))
     return {};
   if (words.size() >= 4) {
@@ -152,7 +159,7 @@ std::vector<CommandWords> Translate(CommandWords words) {
     if (Is(words[0], "set")) DropSetComparison(words);
     if (Is(words[0], "hsetex")) DropFieldConditions(words);
     if (IsOneOf(words[0], {"xadd", "xtrim"}) && !DropStreamOptions(words)) return {};
-    if (Is(words[0], "hgetdel")) {  // key FIELDS count field ...
+    if (Is(words[0], "hgetdel")) {  // Turn "HGETDEL key FIELDS count field ..." into HDEL.
       words[0] = "hdel";
       words.erase(words.begin() + 2, words.begin() + 4);
     }
@@ -170,7 +177,8 @@ bool IsAmbiguous(const CommandWords& write, bool from_redis_6, ReadCommand read)
     return CutsAmongEqualPlaces(write, 3, {"geosearch", write[2]}, read);
   if (Is(name, "georadius") || Is(name, "georadiusbymember"))
     return CutsAmongEqualPlaces(write, 3, {name + "_ro", write[1], write[2]}, read);
-  // Redis 6 keeps a deleted entry pending when it is claimed. Later versions, and Vigil, drop it.
+  // An XCLAIM from Redis 6 is ambiguous if the entry is pending but deleted from the stream. Redis
+  // 6 keeps such an entry pending, whereas later versions and Vigil drop it.
   if (from_redis_6 && Is(name, "xclaim") && write.size() > 5) {
     const std::string& id = write[5];
     return !read({"xpending", write[1], write[2], id, id, "1"}).words.empty() &&

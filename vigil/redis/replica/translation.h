@@ -1,5 +1,5 @@
-// Turns the commands that Redis 6.2 to 8 and Valkey replicate into ones that Vigil has, and
-// finds those that have no faithful translation. Pure.
+// Translates the commands that Redis 6.2 to 8 and Valkey replicate into commands that Vigil
+// supports. Also detects the commands that cannot be replayed faithfully. This code does no I/O.
 #ifndef VIGIL_REDIS_REPLICA_TRANSLATION_H_
 #define VIGIL_REDIS_REPLICA_TRANSLATION_H_
 
@@ -11,16 +11,18 @@
 
 namespace vigil::redis {
 
-// The commands that have the effect of `words`; none if it changes no data. What is unknown
-// or malformed is returned as it is. REQUIRES: `words` is not empty.
+// Returns commands that have the same effect as `words`. The result is empty if `words` changes no
+// data. An unknown or malformed command is returned unchanged.
+// REQUIRES: `words` is not empty.
 std::vector<CommandWords> Translate(CommandWords words);
 
-// Runs a command that reads, on the data as they are before the write.
+// Runs a read-only command on the data as it is before the write in question.
 using ReadCommand = absl::FunctionRef<Response(const CommandWords&)>;
 
-// Whether the data do not determine the result of `write`. Redis' result then depends on its
-// hash seed, its encodings or its C library, so no replay can be trusted.
-// True also if a read fails. REQUIRES: `write` is not empty.
+// Returns true if the data alone does not determine the result of `write`. Redis' result then
+// depends on its hash seed, its encodings or its C library, so a replay could differ. Also returns
+// true if a call of `read` fails.
+// REQUIRES: `write` is not empty.
 bool IsAmbiguous(const CommandWords& write, bool from_redis_6, ReadCommand read);
 
 }  // namespace vigil::redis

@@ -8,9 +8,9 @@
 namespace vigil::redis {
 namespace {
 
-constexpr size_t kNumberLineBytesMax = 24;  // the type, a sign, 19 digits, CR LF
+constexpr size_t kNumberLineBytesMax = 24;  // Fits the type, a sign, 19 digits and CR LF.
 
-// These two return the end of what they have stored.
+// These two functions write to `out`, and return a pointer just past the written bytes.
 char* StoreLineEnd(char* out) { return std::copy_n("\r\n", 2, out); }
 [[gnu::flatten]] char* StoreHeader(char type, int64_t number, char* out) {
   *out = type;
@@ -35,7 +35,7 @@ void Reply::Header(char type, int64_t number) {
 
 void Reply::Bulk(std::string_view bytes) {
   if (out_.size() > bytes_max_) return;
-  // Each append costs more than to copy a short value twice.
+  // A short reply is assembled on the stack, because several appends cost more than an extra copy.
   constexpr size_t kShortBytesMax = 256;
   char reply[kNumberLineBytesMax + kShortBytesMax + 2];
   char* end = StoreHeader('$', static_cast<int64_t>(bytes.size()), reply);

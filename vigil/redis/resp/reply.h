@@ -1,10 +1,11 @@
-// Reply: writes replies in RESP2 or RESP3 to the end of a string.
+// A Reply appends RESP2 or RESP3 replies to a string.
 //
-// A command says what it means (a map, a null, a double), and the reply has the
-// form that Redis gives it in the connection's protocol. An aggregate is its
-// header, followed by that many replies.
+// A command states the logical type of its reply, such as a map, a null or a double. Reply encodes
+// that type as Redis does in the connection's protocol. To write an aggregate, write its header and
+// then the announced number of elements.
 //
-// Thread-safety: thread-compatible. Lifetime: the string outlives it.
+// Thread-safety: thread-compatible.
+// Lifetime: the string must outlive the Reply.
 #ifndef VIGIL_REDIS_RESP_REPLY_H_
 #define VIGIL_REDIS_RESP_REPLY_H_
 
@@ -30,7 +31,7 @@ class Reply {
   void set_protocol(int protocol) { protocol_ = protocol; }
 
   void Ok() { out_.append("+OK\r\n"); }
-  // In these two, line breaks become spaces. An error begins with its code:
+  // Status() and Error() replace line breaks with spaces. An error text begins with its code, as in
   // "ERR syntax error".
   void Status(std::string_view text) { Line('+', text); }
   void Error(std::string_view text) { Line('-', text); }
@@ -42,20 +43,20 @@ class Reply {
   void Bool(bool value);
   void Double(double value);
   void BigNumber(std::string_view digits);
-  // Text for people, such as that of INFO. `format` has three characters.
+  // Writes human-readable text, such as the output of INFO. `format` has three characters.
   void Verbatim(std::string_view text, std::string_view format = "txt");
 
   void Array(size_t size) { Aggregate('*', size); }
   void Set(size_t size) { Aggregate('~', size); }
   void Push(size_t size) { Aggregate('>', size); }
   void Map(size_t pairs) { Aggregate('%', protocol_ == 2 ? 2 * pairs : pairs); }
-  // An array of bulk strings.
+  // Writes an array of bulk strings.
   template <typename Strings = std::initializer_list<std::string_view>>
   void Bulks(const Strings& strings) {
     Array(strings.size());
     for (const auto& each : strings) Bulk(each);
   }
-  // A pair of a map.
+  // Writes one name-value pair of a map.
   void Field(std::string_view name, std::string_view text) {
     Bulk(name);
     Bulk(text);
@@ -69,10 +70,11 @@ class Reply {
     }
   }
 
-  // Replies that are encoded already.
+  // Appends replies that are already encoded.
   void Raw(std::string_view encoded) { out_.append(encoded); }
 
-  // To take back what was written since size() was asked.
+  // Pass an earlier result of size() to Truncate() to discard what was written since then, or to
+  // Since() to inspect it.
   size_t size() const { return out_.size(); }
   void Truncate(size_t size) { out_.resize(size); }
   std::string_view Since(size_t size) const { return std::string_view(out_).substr(size); }

@@ -10,17 +10,17 @@
 namespace vigil::redis {
 namespace {
 
-// Redis' limits.
+// These limits are the same as in Redis.
 constexpr size_t kLineBytesMax = 64 << 10;
 constexpr int64_t kUnauthenticatedArgumentsMax = 10;
 constexpr int64_t kUnauthenticatedBulkBytesMax = 16 << 10;
 
-// Room for more arguments than this is not kept for the next command.
+// If `words_` has grown beyond this capacity, its memory is freed before the next command.
 constexpr size_t kArgumentsKept = 1024;
 
 // A line such as "*3" or "$100".
 struct HeaderLine {
-  size_t bytes = 0;  // with its end; 0: that is not there yet
+  size_t bytes = 0;  // The length including CR LF, or 0 if the line is incomplete.
   std::optional<int64_t> number = {};
 };
 
@@ -30,8 +30,8 @@ HeaderLine ReadAnyHeaderLine(std::string_view rest) {
   return {end + 2, end == 0 ? std::nullopt : ParseInteger(rest.substr(1, end - 1))};
 }
 
-// Nearly all have a few digits, which are read in one pass and cannot overflow. It does not
-// look at the first byte. As in Redis, any byte may follow the CR.
+// Parses a header line, with a fast path for numbers of a few digits, which cannot overflow. The
+// first byte, the type, is not checked. As in Redis, any byte may follow the CR.
 inline HeaderLine ReadHeaderLine(std::string_view rest) {
   constexpr size_t kDigitsMax = 9;
   const size_t end = std::min(rest.size(), kDigitsMax + 3);
@@ -55,7 +55,8 @@ RequestParser::Result RequestParser::Parse(std::string_view input, const Request
   run_.clear();
   present_ = 0;
   if (partial_.bytes != 0) {
-    // Its earlier words may have moved. So this only tells when to begin again.
+    // The input may have moved since the earlier words were parsed. So this pass only detects that
+    // the command is complete. The command is then parsed again from its start.
     const Result rest = ParseArray(input, limits, partial_);
     if (rest != Result::kComplete) return rest;
     partial_ = {};

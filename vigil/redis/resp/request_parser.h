@@ -1,8 +1,8 @@
-// RequestParser: finds the commands in what a client sends: arrays of bulk
-// strings, or inline commands, which are lines of words.
+// A RequestParser splits a client's input into commands. A command is either an array of bulk
+// strings, or an inline command, which is a line of words.
 //
-// It copies no bulk string, and parses a command at most twice, in however many pieces
-// it arrives. It allocates for what has arrived, never for what is announced.
+// The parser copies no bulk string. It parses a command at most twice, however fragmented the input
+// is. It allocates memory only for data that has arrived, never for an announced size.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_RESP_REQUEST_PARSER_H_
@@ -21,7 +21,7 @@ using Arguments = std::span<const std::string_view>;
 
 struct RequestLimits {
   size_t max_bulk_bytes = 512 << 20;
-  // If not, a command has at most 10 arguments of 16 KiB, as in Redis.
+  // An unauthenticated client may send at most 10 arguments of 16 KiB each, as in Redis.
   bool authenticated = true;
 };
 
@@ -29,27 +29,30 @@ class RequestParser {
  public:
   enum class Result { kComplete, kIncomplete, kError };
 
-  // Parses the command at the front of `input`; and with it a *run* of up to `commands_max`,
-  // as far as they are complete and valid. After kIncomplete, `input` must begin with the
-  // same bytes, which may have moved. After kError the rest of the input has no meaning.
+  // Parses the command at the front of `input`. Also parses the following commands, as long as they
+  // are complete and valid, up to `commands_max` in total. The parsed commands are called a *run*.
+  //
+  // After kIncomplete, the next `input` must begin with the same bytes, though their address may
+  // differ. After kError, the rest of the input cannot be parsed.
   Result Parse(std::string_view input, const RequestLimits& limits, size_t commands_max = 1);
-  // Goes on to the next command of the run; false if there is none.
+  // Advances to the next command of the run. Returns false if there is no next command.
   bool Next() { return ++present_ < run_.size(); }
-  // Forgets the run. Call it before its input may move.
+  // Discards the run. Call EndRun() before the input is moved in memory.
   void EndRun() { run_.clear(); }
 
-  // After kComplete or Next(). The arguments are valid until `input` changes or Parse is
-  // called. There are none for an empty line or array.
+  // Returns the words of the current command, after kComplete or a successful Next(). The words are
+  // valid until `input` changes or Parse() is called. An empty line or array has no words.
   Arguments arguments() const { return ArgumentsOf(run_[present_]); }
   size_t consumed() const { return run_[present_].bytes; }
-  // Of the command so many behind that one; none beyond the run.
+  // Returns the words of the command that is `commands` places after the current command. The
+  // result is empty beyond the end of the run.
   Arguments Ahead(size_t commands) const {
     return present_ + commands < run_.size() ? ArgumentsOf(run_[present_ + commands]) : Arguments();
   }
-  // After kError: Redis' reply.
+  // After kError, returns the error reply that Redis would give.
   const std::string& error() const { return error_; }
 
-  // What an incomplete command is going to take besides its input.
+  // Returns the memory that the incomplete command will need in addition to its input bytes.
   size_t memory_bytes() const { return partial_.words * sizeof(words_[0]); }
   // Returns the memory of the lists of words, which is kept from one command to the next.
   size_t allocated_bytes() const {
@@ -60,7 +63,7 @@ class RequestParser {
   struct Parsed {
     size_t first_word, words, bytes;
   };
-  // How far an array is parsed.
+  // Records how much of an array has been parsed.
   struct Progress {
     size_t bytes = 0;
     size_t words = 0;
@@ -71,11 +74,11 @@ class RequestParser {
     return Arguments(words_).subspan(command.first_word, command.words);
   }
   Result ParseInline(std::string_view input, const RequestLimits& limits);
-  // Goes on from `at`, and adds to words_.
+  // Continues parsing an array from `at`, and appends the words to `words_`.
   Result ParseArray(std::string_view input, const RequestLimits& limits, Progress& at);
   Result Fail(std::string_view what);
 
-  Progress partial_;  // of the command that was incomplete
+  Progress partial_;  // The progress within the command that was incomplete at the last Parse().
   std::vector<std::string> inline_words_;
   std::vector<std::string_view> words_;
   std::vector<Parsed> run_;

@@ -1,6 +1,6 @@
-// A client's side of RESP2.
+// The client side of RESP2: encodes requests and parses replies. This code does no I/O.
 //
-// Pure. Thread-safety: thread-compatible.
+// Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_RESP_RESPONSE_PARSER_H_
 #define VIGIL_REDIS_RESP_RESPONSE_PARSER_H_
 
@@ -17,8 +17,8 @@ std::string EncodeRequest(const std::vector<std::string>& words);
 
 // A reply, with its arrays flattened.
 struct Response {
-  std::vector<std::string> words = {};  // a null is an empty one
-  size_t last_array = 0;                // where in `words` the array that was opened last begins
+  std::vector<std::string> words = {};  // A null bulk string becomes an empty word.
+  size_t last_array = 0;  // The index in `words` at which the most recently opened array begins.
   bool is_error = false;
 
   std::string text() const { return words.empty() ? "" : words[0]; }
@@ -30,16 +30,17 @@ class ResponseParser {
   explicit ResponseParser(size_t response_bytes_max) : bytes_max_(response_bytes_max) {}
 
   void Append(std::string_view bytes);
-  // nullopt: more bytes are needed. kDataLoss: the reply is malformed or too large.
+  // Returns the next reply, or nullopt if more bytes are needed. Returns kDataLoss if the reply is
+  // malformed or too large.
   absl::StatusOr<std::optional<Response>> Next();
 
  private:
   size_t bytes_max_;
   std::string input_;
-  size_t read_ = 0;  // of input_
+  size_t read_ = 0;  // The number of bytes of `input_` that have been parsed.
   Response response_;
-  size_t bytes_ = 0;    // of response_, with what is announced
-  size_t missing_ = 1;  // values of response_
+  size_t bytes_ = 0;    // The memory of `response_`, including announced array elements.
+  size_t missing_ = 1;  // The number of values that `response_` still lacks.
 };
 
 }  // namespace vigil::redis

@@ -11,13 +11,14 @@
 namespace vigil::redis {
 namespace {
 
-// The letter after a backslash, and at the same index the byte that it means.
+// A backslash followed by kEscapeLetters[i] stands for the byte kEscapedBytes[i].
 constexpr std::string_view kEscapeLetters = "nrtba";
 constexpr std::string_view kEscapedBytes = "\n\r\t\b\a";
 
 bool IsSpace(char c) { return absl::ascii_isspace(static_cast<unsigned char>(c)); }
 
-// Takes the escape sequence at the front of `rest`, which follows a backslash.
+// Removes an escape sequence from the front of `rest`, and returns the byte that it stands for. The
+// caller has already removed the backslash.
 char TakeEscape(std::string_view& rest) {
   if (unsigned char byte = 0;
       rest.size() >= 3 && rest[0] == 'x' &&
@@ -75,7 +76,7 @@ std::string FormatDouble(double value) {
   if (std::isinf(value)) return "inf";
   if (value <= 0x1p62 && value == std::floor(value))
     return std::to_string(static_cast<int64_t>(value));
-  char text[32] = {};  // "1.2345e+02"
+  char text[32] = {};  // Receives text such as "1.2345e+02".
   std::to_chars(text, text + 31, value, std::chars_format::scientific);
   std::string digits(text, std::string_view(text).find('e'));
   const int exponent = std::atoi(text + digits.size() + 1);

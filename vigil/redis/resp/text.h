@@ -1,4 +1,4 @@
-// Numbers, keywords and quoted words, as Redis reads and writes them.
+// Parses and formats numbers, keywords and quoted words in the same way as Redis.
 #ifndef VIGIL_REDIS_RESP_TEXT_H_
 #define VIGIL_REDIS_RESP_TEXT_H_
 
@@ -11,34 +11,38 @@
 
 namespace vigil::redis {
 
-// absl::StrCat takes no std::string_view in every build of Abseil.
+// Concatenates `parts`. In some builds of Abseil, absl::StrCat does not accept std::string_view.
 inline std::string Concat(std::initializer_list<std::string_view> parts) {
   std::string all;
   for (const std::string_view part : parts) all.append(part);
   return all;
 }
 
-// Only the one way to write each number: no space, plus sign or leading zero.
+// Parses an integer in canonical form, without spaces, a plus sign or leading zeros. Returns
+// nullopt for any other text.
 std::optional<int64_t> ParseInteger(std::string_view text);
 
-// The fewest digits that read as `value`, laid out as Redis does since 7.2.
+// Formats `value` with the fewest digits that parse back to the same value, as Redis does since
+// 7.2.
 std::string FormatDouble(double value);
 
-// Whether `word` is `keyword` in any case. REQUIRES: `keyword` is in lower case.
+// Returns true if `word` equals `keyword`, ignoring case.
+// REQUIRES: `keyword` is in lower case.
 bool Is(std::string_view word, std::string_view keyword);
 
-// The time that it takes tells nothing about `secret`. REQUIRES: that is not empty.
+// Returns true if `guess` equals `secret`. The running time reveals nothing about `secret`.
+// REQUIRES: `secret` is not empty.
 bool IsSecret(std::string_view guess, std::string_view secret);
 
-// The words of an inline command, or of a line of redis.conf. A word may be in
-// "double quotes", with \n, \xff and the like, or in 'single' ones. nullopt:
-// a quote is not closed, or not followed by a space.
+// Splits an inline command or a line of redis.conf into words. A word may be in 'single quotes', or
+// in "double quotes" with escapes such as \n and \xff. Returns nullopt if a quote is not closed, or
+// if a closing quote is followed by anything but a space.
 std::optional<std::vector<std::string>> SplitWords(std::string_view line);
 
-// The words between spaces; quotes mean nothing. They refer to `text`.
+// Splits `text` at spaces. Quotes have no special meaning. The words point into `text`.
 std::vector<std::string_view> SplitAtSpaces(std::string_view text);
 
-// In double quotes, such that SplitWords returns `bytes`.
+// Returns `bytes` escaped and in double quotes, so that SplitWords() restores the original bytes.
 std::string Quoted(std::string_view bytes);
 
 }  // namespace vigil::redis

@@ -10,8 +10,9 @@
 namespace vigil::redis {
 
 struct AckBatch::SharedWait {
-  // A failure leaves the outcome of earlier writes unknown, as in a pipeline. kWaitOn
-  // needs the verdict on its own write, so it shares with nobody.
+  // Returns true if `write` can share this wait, which requires the same durability level and
+  // epoch. A shared wait watches only its latest write, so a failure says nothing about the earlier
+  // writes. A write whose reply needs the exact outcome (kWaitOn) therefore never shares.
   bool Covers(const OutputBuffer::Write& write) const {
     using enum OutputBuffer::IfMissed;
     return write.ack == last.ack && write.receipt.epoch == last.receipt.epoch &&
@@ -33,7 +34,7 @@ struct AckBatch::Loop {
   }
 
   Mutex mutex;
-  Post post ABSL_GUARDED_BY(mutex);  // empty: the batch has ended
+  Post post ABSL_GUARDED_BY(mutex);  // Empty once the AckBatch is destroyed.
 };
 
 AckBatch::AckBatch(Service& service, Post post)
@@ -53,7 +54,8 @@ void AckBatch::Add(const OutputBuffer::Write& write, Done done) {
   wait.waiters.push_back(std::move(done));
 }
 
-// What an answered session adds belongs to the next turn.
+// Persists the log or starts a wait for the writes collected in this iteration of the event loop.
+// Writes that the waiters' callbacks add are left for the next iteration.
 void AckBatch::EndTurn() {
   for (const auto& wait : std::exchange(waits_, {})) {
     try {
@@ -63,13 +65,13 @@ void AckBatch::EndTurn() {
         wait->End(begun);
       }
     } catch (const std::bad_alloc&) {
-      wait->End(absl::ResourceExhaustedError(""));  // allocates nothing
+      wait->End(absl::ResourceExhaustedError(""));  // An empty message needs no allocation.
     }
   }
 }
 
-// The node's own thread persists the log for these, so that a disk which hangs or is full
-// holds up neither a quorum of replicas, nor write_timeout, nor other clients.
+// Starts waiting asynchronously until the last write of `wait` is durable enough. A thread of the
+// node writes the log meanwhile, so a hanging disk cannot block this event loop.
 absl::Status AckBatch::Begin(const std::shared_ptr<SharedWait>& wait) {
   const auto ended = [loop = loop_, wait](const absl::Status& status) {
     loop->Schedule([wait, status] { wait->End(status); });

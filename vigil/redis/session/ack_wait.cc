@@ -3,7 +3,8 @@
 namespace vigil::redis {
 namespace {
 
-// Of IfMissed::kWaitOn, once the input has ended: the client may be gone.
+// A reply marked IfMissed::kWaitOn waits until the outcome of its write is known. If the client has
+// stopped sending, and so may be gone, that wait is abandoned after this time.
 constexpr absl::Duration kAckOvertime = absl::Minutes(10);
 constexpr absl::Duration kAckRetryPause = absl::Milliseconds(100);
 
@@ -17,7 +18,7 @@ void AckWait::Ask(absl::Time now) {
 }
 
 void AckWait::OnAnswer(const absl::Status& status, absl::Time now, bool input_ended) {
-  // A command that was under way may have added its reply.
+  // Start a new wait if a command that was in flight has added a later write in the meantime.
   if (output_.last().receipt != asked_) return Ask(now);
   const bool undecided = absl::IsDeadlineExceeded(status) || absl::IsUnavailable(status) ||
                          absl::IsResourceExhausted(status);

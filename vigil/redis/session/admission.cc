@@ -17,7 +17,7 @@ void LogDenial(ClientConnection& client, LoggedDenial entry) {
   entry.at = client.now();
   client.PublishInfo();
   entry.client = ClientLine(client.mailbox(), client.now());
-  entry.client.pop_back();  // the line break
+  entry.client.pop_back();  // Removes the trailing line break.
   client.service().users().AddDenial(std::move(entry), client.options().acl_log_length);
 }
 
@@ -32,8 +32,9 @@ std::optional<acl::Denial> CheckAndLog(ClientConnection& client, const RedisComm
   return denial;
 }
 
-// A write is not among them: a replica refuses or forwards it anyway. Nor is a script,
-// whose flags decide.
+// Returns true if a stale replica must refuse `command` under `replica-serve-stale-data no`. Writes
+// are exempt, because a replica refuses or forwards them anyway. Scripts are exempt, because a
+// script's own flags decide.
 bool NeedsLinkedReplica(const SessionState& state, const RedisCommand& command) {
   if (command.name == "exec") return (state.queue.flags() & (kReadOnly | kAllKeys)) != 0;
   return !command.has(kWrite | kStale);

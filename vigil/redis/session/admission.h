@@ -1,7 +1,7 @@
-// What a client may do: log in, and run a command. A refusal is Redis' error;
-// empty: it may. What a user is refused goes to ACL LOG.
+// Decides whether a client may log in or run a command. A function named ...Refusal returns Redis'
+// error reply, or an empty string if the command is allowed. ACL denials are recorded in ACL LOG.
 //
-// Thread-safety: on the thread of the session.
+// Thread-safety: call these functions only on the thread of the client's session.
 #ifndef VIGIL_REDIS_SESSION_ADMISSION_H_
 #define VIGIL_REDIS_SESSION_ADMISSION_H_
 
@@ -15,17 +15,19 @@ namespace vigil::redis {
 
 std::string CommandRefusal(ClientConnection& client, const RedisCommand& command,
                            Arguments arguments);
-// The end of the CLIENT PAUSE that holds the command back, if one does.
+// If CLIENT PAUSE delays the command, returns when the pause ends. Otherwise returns nullopt.
 std::optional<absl::Time> PausedUntil(ClientConnection& client, const RedisCommand& command,
                                       Arguments arguments);
-// The part of CommandRefusal that is about the user's rights.
+// Performs only the ACL check of CommandRefusal().
 std::string RightsRefusal(ClientConnection& client, const RedisCommand& command,
                           Arguments arguments);
-// Before EXEC: refuses the queued commands to which the user has lost the right since.
+// Called before EXEC. Marks each queued command as refused if the user has lost the permission for
+// it since it was queued.
 void RecheckQueue(ClientConnection& client);
 void LogScriptDenials(ClientConnection& client, const Context::Effects& effects);
 
-// If it fails, the client stays who it was. `command` is AUTH or HELLO, for the log.
+// Logs the client in as `user`. On failure, returns false, and the client keeps its previous login.
+// `command` is AUTH or HELLO, and is recorded in ACL LOG.
 bool LogIn(ClientConnection& client, std::string_view command, std::string_view user,
            std::string_view password);
 

@@ -68,7 +68,8 @@ WriteReply BlockedClient::Unblock(bool with_error) {
   return suspension_.Interrupt(with_error);
 }
 
-// Nothing is popped for a client that is leaving.
+// Returns true if the command may run again now. No element may be popped for a client that is
+// disconnecting, or whose earlier replies are held back until their writes are durable.
 bool BlockedClient::MayRun() const {
   return !client_.output().held() && client_.is_open() && !client_.is_leaving();
 }

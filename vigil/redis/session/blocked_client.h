@@ -1,13 +1,15 @@
-// BlockedClient: the session's side of a command such as BLPOP. It decides whether the command
-// waits, who runs it again, and when. blocking_command.h has the side that other threads see.
+// BlockedClient is the session's side of a blocking command such as BLPOP. It decides whether the
+// command waits, and when and on which thread the command runs again. blocking_command.h has the
+// side that other threads see.
 //
 //   idle ── Begin ─▶ running ── Blocks ─┬─ no ──▶ idle
 //                       ▲               └─ yes ─▶ waiting ── Recall, Unblock ─▶ idle
 //                       └───────── Retry ───────────┘
 //
-// The functions that end a wait return what the session is to resume with; empty: it waits on.
+// Retry(), Recall() and Unblock() return the function with which the session resumes the command.
+// An empty function means that the command keeps waiting.
 //
-// Thread-safety: on the thread of its session.
+// Thread-safety: used only on the thread of its session.
 #ifndef VIGIL_REDIS_SESSION_BLOCKED_CLIENT_H_
 #define VIGIL_REDIS_SESSION_BLOCKED_CLIENT_H_
 
@@ -33,21 +35,23 @@ class BlockedClient {
         jobs_(jobs),
         pipeline_(pipeline) {}
 
-  // Before the first run of a data command that is kBlocking.
+  // Must be called before the first run of a data command that has the flag kBlocking.
   void Begin(const RedisCommand& command, Arguments arguments);
-  // After each run of any command. True: it has asked to wait, and its reply was taken back.
+  // Must be called after each run of any command. Returns true if the command has asked to wait, in
+  // which case its reply has been discarded.
   bool Blocks() { return command_ && WaitOrEnd(); }
-  // Gives up the command's place in its queue, which it would hold up.
+  // Removes the command from its wait queue, so that it does not delay the clients behind it.
   void Abandon() { command_.reset(); }
 
   bool is_waiting() const { return command_ && suspension_.is_deferred(); }
-  // Also while a later run is on a worker.
+  // Returns true once the command has blocked, even while a retry is running on a worker thread.
   bool has_waited() const { return command_ && command_->has_waited(); }
 
-  // Looks whether it is the command's turn, or another thread has run it.
+  // Resumes the command if its turn to run again has come, or if another thread has already run it.
   // REQUIRES: is_waiting().
   WriteReply Retry();
-  // Keeps other threads from running the command. Not empty: one has.
+  // Stops other threads from running the command. If another thread has already run the command,
+  // returns the function that writes the reply.
   WriteReply Recall();
   // Ends any deferred command as if it had timed out, or with an error.
   WriteReply Unblock(bool with_error);
@@ -63,8 +67,8 @@ class BlockedClient {
   Completion& completion_;
   JobRunner& jobs_;
   Pipeline& pipeline_;
-  std::unique_ptr<BlockingCommand> command_;  // null: idle
-  // CLIENT UNBLOCK came during a run, with or without ERROR.
+  std::unique_ptr<BlockingCommand> command_;  // Null in the state "idle".
+  // Set if CLIENT UNBLOCK arrived while the command was running. True if it had the option ERROR.
   std::optional<bool> unblock_;
 };
 

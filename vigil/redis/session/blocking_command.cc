@@ -31,14 +31,16 @@ absl::Time BlockingCommand::Wait(Context::Effects::Block block, std::optional<Pr
     place_ = Hooks(node_).WakeOnChange(AwaitedKeys(), Queue(), [this] {
       if (woken_.exchange(true)) return;
       service_.ready_clients().Add(*this);
-      mailbox_.Post([](Session&) {});  // the writer may be no session
+      // Wake this command's session, so that it processes the queue of ready clients. If the
+      // application or replication changed the key, no other session may be running to do so.
+      mailbox_.Post([](Session&) {});
     });
   });
   return *deadline_;
 }
 
 void BlockingCommand::SetProxy(std::optional<Proxy> proxy) {
-  proxy_.reset();  // it cannot be assigned
+  proxy_.reset();  // Proxy is not assignable.
   if (proxy) proxy_.emplace(*std::move(proxy));
 }
 
@@ -57,7 +59,8 @@ bool BlockingCommand::Serve() {
   try {
     if (RunByProxy() && !served_) return false;
   } catch (const std::bad_alloc&) {
-    // That must end its own session, if any, and not the one of this thread.
+    // Leave the command to its own session. The exception must not end the unrelated session that
+    // is running on this thread.
   }
   if (served_) place_.Cancel();
   has_news_ = true;
@@ -65,14 +68,15 @@ bool BlockingCommand::Serve() {
   return served_.has_value();
 }
 
-// False: only the session can do it.
+// Tries the command on behalf of its session. Returns false if only the session itself can run it.
 bool BlockingCommand::RunByProxy() {
   if (!proxy_ || mailbox_.interrupted() || service_.draining() ||
       service_.clients().PausedUntil(command_.has(kWrite)) > SteadyNow() ||
       !service_.users().IsCurrent(proxy_->login) ||
       CheckRights(*proxy_->login.user, command_, arguments_))
     return false;
-  // The invalidation of what it reads could overtake the reply.
+  // Leave a read under CLIENT TRACKING to its own session. If it ran here, an invalidation of the
+  // key could reach the client before the reply.
   if (proxy_->job.context.tracker != 0 && command_.has(kReadOnly)) return false;
   if (!IsWorthARun(proxy_->mode.forward)) return true;
   OwnedRun job = proxy_->job;
@@ -90,7 +94,9 @@ bool BlockingCommand::TakeTurn(bool forwards) {
 
 bool BlockingCommand::IsWorthARun(bool forwards) const {
   const bool demoted = command_.has(kWrite) && !forwards && node_.role().role != NodeRole::kMaster;
-  // As in Redis, only a consumer group minds if its key is deleted or gets another type.
+  // Run again if the node can no longer write (to report the error), or if an awaited key exists
+  // with the right type. Always run XREADGROUP: as in Redis, it fails when its key is deleted or
+  // changes its type.
   return demoted || reads_group() ||
          std::ranges::any_of(AwaitedKeys(), std::bind_front(&BlockingCommand::HasType, this));
 }
@@ -110,8 +116,8 @@ std::vector<KeyName> BlockingCommand::AwaitedKeys() const {
   std::vector<KeyName> keys;
   command_.ForEachKey(arguments_,
                       [&](std::string_view key) { keys.emplace_back(key, KeyOptions{database_}); });
-  if (command_.name == "blmove" || command_.name == "brpoplpush")
-    keys.pop_back();  // the destination
+  // The command does not wait for its destination key.
+  if (command_.name == "blmove" || command_.name == "brpoplpush") keys.pop_back();
   return keys;
 }
 

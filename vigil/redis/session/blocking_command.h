@@ -1,12 +1,13 @@
-// BlockingCommand: a command such as BLPOP, from its first run to its reply. After a run
-// that has found nothing (Call::Block) it waits for its keys on this node, and runs again when
-// it is its turn.
+// A BlockingCommand represents a command such as BLPOP, from its first run until its reply. If a
+// run finds no data (Call::Block), the command joins a wait queue for its keys on this node. The
+// command runs again when its turn comes.
 //
 //   its key changes ─▶ ReadyClients ─▶ any session's thread ─┬─ runs it ─▶ its session replies
 //                                                            └─ cannot ──▶ its session runs it
 //
-// Thread-safety: for the session's thread; what others use is under ReadyClients' lock.
-// Lifetime: the service and the mailbox outlive it.
+// Thread-safety: the public methods are for the session's thread. The members that other threads
+// use are protected by the lock of ReadyClients.
+// Lifetime: the service and the mailbox must outlive the command.
 #ifndef VIGIL_REDIS_SESSION_BLOCKING_COMMAND_H_
 #define VIGIL_REDIS_SESSION_BLOCKING_COMMAND_H_
 
@@ -30,9 +31,9 @@ inline constexpr std::string_view kDemotedError =
 
 class BlockingCommand final : private ReadyClients::Waiter {
  public:
-  // What another thread needs to run the command in the session's stead.
+  // The state that another thread needs to run the command on behalf of the session.
   struct Proxy {
-    OwnedRun job;  // without commands
+    OwnedRun job;  // The client's context. The job's command queue is empty.
     RunMode mode;
     Login login;
   };
@@ -51,22 +52,25 @@ class BlockingCommand final : private ReadyClients::Waiter {
         words_(arguments.begin(), arguments.end()) {}
   ~BlockingCommand();
 
-  // Grants what the last run has asked for, and returns when the waiting ends. The mailbox is
-  // woken at each turn.
+  // Starts or continues the wait that the last run has requested in `block`, and returns the
+  // deadline of the wait. The mailbox is woken each time the command's turn comes.
   absl::Time Wait(Context::Effects::Block block, std::optional<Proxy> proxy, absl::Time now);
   bool has_waited() const { return deadline_.has_value(); }
-  // Some errors have other words for a client that has waited. The reply is from `begin` on.
+  // If the client has waited, replaces a READONLY error with kDemotedError, as Redis does. The
+  // command's reply starts at offset `begin`.
   void RewordError(Reply& reply, size_t begin) const;
 
-  // --- These REQUIRE: has_waited().
+  // --- The following functions require has_waited().
 
-  // With a proxy other threads may run it, until Recall().
+  // If `proxy` is set, allows other threads to run the command until Recall() is called.
   void Delegate(std::optional<Proxy> proxy);
-  // Whether another thread has run it, or has left its turn to the session.
+  // Returns true if another thread has run the command, or has found that the session must run it.
   bool has_news() const { return has_news_; }
-  // Returns what became of it, if another thread has run it to its end.
+  // Stops other threads from running the command. Returns the result if one of them has completed
+  // it.
   std::optional<Served> Recall();
-  // After Recall(): whether to run it again now. `forwards`: a replica sends writes to its master.
+  // Called after Recall(). Returns true if the session should run the command again now. `forwards`
+  // is true if a replica forwards writes to its master.
   bool TakeTurn(bool forwards);
   const RedisCommand& command() const { return command_; }
   Arguments arguments() const { return arguments_; }
@@ -88,11 +92,11 @@ class BlockingCommand final : private ReadyClients::Waiter {
   const RedisCommand& command_;
   const int database_;
   std::vector<std::string> words_;
-  std::vector<std::string_view> arguments_;  // in words_
+  std::vector<std::string_view> arguments_;  // Views into `words_`.
   std::optional<absl::Time> deadline_;
   std::optional<Proxy> proxy_;
   std::optional<Served> served_;
-  std::atomic<bool> woken_{false};  // it is among the ReadyClients
+  std::atomic<bool> woken_{false};  // True while the command is queued in ReadyClients.
   std::atomic<bool> has_news_{false};
   Subscription place_;
 };

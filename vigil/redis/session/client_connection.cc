@@ -12,7 +12,7 @@
 namespace vigil::redis {
 namespace {
 
-// A stranger gets no more than this of our memory by never reading.
+// Limits the memory that an unauthenticated client can occupy by never reading its replies.
 constexpr size_t kUnauthenticatedOutputBytesMax = 64 << 10;
 
 constexpr std::string_view kProtectedModeError =
@@ -20,11 +20,13 @@ constexpr std::string_view kProtectedModeError =
     "its own machine. Set a password (requirepass), or, if no stranger can reach this port, turn "
     "protected-mode off.";
 
-// Empty: none. It may evict a stranger to make room.
+// Returns the error with which a new connection is refused, or an empty string if it is accepted.
+// May evict an unauthenticated client to make room.
 std::string_view ConnectionRefusal(const ClientConnection& client) {
   const RedisServerOptions& options = client.options();
   Clients& clients = client.service().clients();
-  // Where nobody has to authenticate, a silent client is as good as a new one.
+  // At max_clients, evict an unauthenticated client only if the port uses passwords or TLS.
+  // Otherwise a client that has sent nothing yet is as legitimate as the new client.
   const bool may_evict = client.needs_auth() || options.tls_port;
   if (clients.size() > options.max_clients && !(may_evict && clients.EvictStranger()))
     return kMaxClientsError;
@@ -71,7 +73,8 @@ ClientConnection::~ClientConnection() {
 
 void ClientConnection::Admit() {
   if (const std::string_view refusal = ConnectionRefusal(*this); !refusal.empty()) {
-    // It is no stranger: it has no place that it could give to another.
+    // A refused client is not registered as unauthenticated, because evicting it would free no
+    // slot.
     NewReply().Error(refusal);
     CloseAfterReply();
     return service_.statistics().Add(Counter::kRejectedConnections);
@@ -127,7 +130,8 @@ void ClientConnection::RenewOptions() {
 
 void ClientConnection::RenewLogin() {
   if (service_.users().Renew(state_.login) && MayKeepSubscriptions(state_)) return;
-  // A subscriber must not get what was pushed since.
+  // Close a subscriber immediately, so that it gets no messages pushed after it lost its
+  // permission.
   if (state_.is_subscriber()) {
     Close();
   } else {
@@ -159,10 +163,12 @@ Context ClientConnection::NewContext() const {
 }
 
 Ack ClientConnection::AckFor(uint32_t flags) const {
-  // A port whose ack is a number has chosen that in place of a quorum. A vigil-server with
-  // such a write-ack is in the available mode, and would refuse a quorum.
+  // Ordinary commands use the connection's durability level. Lock, queue, rate limiter and cache
+  // commands (kRecipe) do so too if write-ack is a number of replicas, because a vigil-server with
+  // that setting refuses quorum writes.
   if ((flags & kRecipe) == 0 || options_->ack.level() == Ack::kReplicas) return ack();
-  // As CacheOptions::ack: an invalidation waits for a quorum only if the group's mode has one.
+  // Cache commands also use the connection's level if the group may fail over without a majority
+  // (takeover_after). In all remaining cases the default is a quorum.
   if ((flags & kNeedsQuorum) == 0 && service_.node()->admin().GetOptions().sentinel.takeover_after)
     return ack();
   return internal::Resolve(state_.ack.value_or(Ack::kDefault), options_->ack, internal::kRecipeAck);
@@ -180,7 +186,7 @@ OwnedRun ClientConnection::NewJob(CommandQueue queue, bool is_exec) const {
 
 void ClientConnection::SetTime(absl::Time now) {
   now_ = now;
-  // It has sent or read something since the info was published.
+  // The client counts as active if it has sent or read bytes since the last PublishInfo().
   if (input_.bytes().size() != info_.input_bytes || output_.size() < info_.output_bytes)
     NoteActivity();
 }
@@ -226,7 +232,7 @@ void ClientConnection::EnforceLimits(size_t parser_bytes, Waits waits) {
 
 absl::Time ClientConnection::silence_deadline(Waits waits) const {
   absl::Time deadline = absl::InfiniteFuture();
-  // CLIENT PAUSE holds back AUTH, too.
+  // No timeout applies while a command waits, not even auth_timeout: CLIENT PAUSE also delays AUTH.
   if (waits.for_command) return deadline;
   if (stranger_ && needs_auth()) deadline = info_.connected_at + options_->auth_timeout;
   if (options_->idle_timeout == absl::ZeroDuration() || waits.for_ack ||

@@ -1,10 +1,11 @@
-// ClientConnection: who a client is, what it has sent and is to get, and when it must go. It
-// runs no command, and knows no socket.
+// A ClientConnection holds a client's identity and its input and output buffers, and decides when
+// the client is disconnected. It runs no commands and does not use a socket.
 //
 //   open ─▶ closing: no command begins, and the last replies are sent ─▶ done
 //     └───▶ closed: killed, over a limit, or silent for too long ──────▶ done
 //
-// Thread-safety: on the thread of its session. Lifetime: the service outlives it.
+// Thread-safety: used only on the thread of its session.
+// Lifetime: the service must outlive the connection.
 #ifndef VIGIL_REDIS_SESSION_CLIENT_CONNECTION_H_
 #define VIGIL_REDIS_SESSION_CLIENT_CONNECTION_H_
 
@@ -29,8 +30,9 @@ namespace vigil::redis {
 
 class ClientConnection {
  public:
-  // Enters the client among those of `service`, or is closing with the reason as its output.
-  // `from`: what its session in another service has left, if it had one.
+  // Registers the client with `service`. If the client is refused, the connection starts in the
+  // state "closing", with the error in output(). `from` is the state of the client's previous
+  // session in another service, or null for a new client.
   ClientConnection(Service& service, Peer peer, std::function<void()> wake, absl::Time now,
                    const Handoff* from);
   ~ClientConnection();
@@ -49,20 +51,22 @@ class ClientConnection {
   const SessionState& state() const { return state_; }
   absl::Time now() const { return now_; }
 
-  // --- Who it is.
+  // --- Identity and settings.
 
   bool needs_auth() const { return state_.login.needs_auth(); }
   const acl::User& user() const { return *state_.login.user; }
   Ack ack() const { return state_.ack.value_or(options_->ack); }
-  // Of commands with these flags. A recipe gets a quorum, unless somebody has chosen otherwise.
+  // Returns the durability level for commands that have `flags`. Lock, queue, rate limiter and
+  // cache commands (kRecipe) normally default to a quorum. All other commands use ack().
   Ack AckFor(uint32_t flags) const;
-  // Takes the present options and, if `of_users`, the present rights. A client that has lost
-  // its user, or a channel that it is subscribed to, must go.
+  // Picks up changes of the options and, if `of_users` is true, of the ACL users. Closes the
+  // connection if its user was deleted, or may no longer use a channel to which it is subscribed.
   void TakeChanges(bool of_users) {
     if (options_version_ != service_.options_version()) RenewOptions();
     if (!service_.users().IsCurrent(state_.login) && of_users) RenewLogin();
   }
-  // After each command: a client that has authenticated is no stranger (see Clients).
+  // Must be called after each command. Once the client has authenticated, removes it from the
+  // unauthenticated clients that may be evicted (see Clients).
   void NoteLogin() {
     if (!stranger_ || needs_auth()) return;
     stranger_ = false;
@@ -71,13 +75,13 @@ class ClientConnection {
   // Ends subscriptions, MONITOR and tracking, and restores the state of a new connection.
   void Reset();
 
-  // --- What its commands run with.
+  // --- The context in which the client's commands run.
 
   Reply NewReply() { return Reply(output_.tail(), state_.protocol, max_output_bytes()); }
   Context NewContext() const;
   RunMode run_mode() const { return run_mode(ack()); }
   RunMode run_mode(Ack ack) const;
-  // One transaction of these commands, which can outlast the input.
+  // Returns a transaction that owns the commands in `queue`, and so can outlive the input buffer.
   OwnedRun NewJob(CommandQueue queue = {}, bool is_exec = false) const;
 
   // --- What CLIENT LIST shows.
@@ -85,45 +89,50 @@ class ClientConnection {
   void SetTime(absl::Time now);
   void NoteActivity() { info_.active_at = now_; }
   void NoteCommand(const RedisCommand* command) { info_.last_command = command; }
-  // While one of its commands runs, a client is neither blocked nor paused.
+  // Copies the client's state to its mailbox, where other threads can read it. The default
+  // arguments suit a running command, during which the client is neither blocked nor paused.
   void PublishInfo(bool blocked = false, bool paused = false);
 
-  // --- Its limits.
+  // --- Limits.
 
   size_t max_output_bytes() const;
   void CheckOutput(size_t bytes_max) {
     if (output_.size() > bytes_max) OutputOverflowed();
   }
   void OutputOverflowed();
-  // Closes a client that is over a limit of memory or time. `parser_bytes` count as its input.
-  // While it `waits` for the server, it is not idle.
+  // EnforceLimits() closes a client that exceeds a memory or time limit. `parser_bytes` counts
+  // towards the input limit. `waits` says whether the client is waiting for a command to finish or
+  // for a write to become durable. A waiting client does not count as idle.
   struct Waits {
     bool for_command;
     bool for_ack;
   };
   void EnforceLimits(size_t parser_bytes, Waits waits);
-  // When that is due next.
+  // Returns when EnforceLimits() must be called next.
   absl::Time deadline(Waits waits) const {
     return std::min(silence_deadline(waits), output_.soft_deadline());
   }
 
-  // --- Its end.
+  // --- Closing.
 
   void EndInput() { input_ended_ = true; }
   bool input_ended() const { return input_ended_; }
-  // The client will send no more, or the port is draining.
+  // Returns true if the client will send no more input, or if the port is draining.
   bool is_leaving() const { return input_ended_ || service_.draining(); }
   void CloseAfterReply() { phase_ = std::max(phase_, Phase::kClosing); }
   void Close() { phase_ = Phase::kClosed; }
-  // Closes, and logs `why`.
+  // Closes the connection, and logs `why`.
   void Disconnect(std::string_view why);
   bool is_open() const { return phase_ == Phase::kOpen; }
   bool done() const {
     return phase_ == Phase::kClosed || (phase_ == Phase::kClosing && output_.size() == 0);
   }
-  // Whether the service hands its clients off, and this one would notice nothing.
+  // Returns true if the service is handing its clients to another service, and this client can move
+  // without noticing.
   bool CanHandOff() const;
-  // REQUIRES: CanHandOff(). Nothing but the destructor may follow.
+  // Returns the state from which another service can continue the connection. Afterwards this
+  // object may only be destroyed.
+  // REQUIRES: CanHandOff().
   Handoff HandOff();
 
  private:

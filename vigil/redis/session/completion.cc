@@ -77,7 +77,7 @@ void Completion::End() {
     client_.output().Hold(begin_, *unacknowledged_);
     unacknowledged_.reset();
   }
-  block_.reset();  // within EXEC or a script, a command asks in vain
+  block_.reset();  // A request to block from within EXEC or a script is ignored.
   has_blocked_ = false;
 }
 

@@ -1,5 +1,5 @@
-// Handoff: what a client's session leaves to its next one, when the connection moves to another
-// Service. It refers to nothing of the former.
+// A Handoff carries the state of a client's session when the connection moves to another Service.
+// It holds no references to the old service.
 #ifndef VIGIL_REDIS_SESSION_HANDOFF_H_
 #define VIGIL_REDIS_SESSION_HANDOFF_H_
 
@@ -16,10 +16,10 @@ struct Handoff {
   uint64_t id = 0;
   absl::Time connected_at;
   ClientLibrary library;
-  std::string user;    // the client is logged in to that of this name
-  SessionState state;  // is_portable(); without its user and its last write
-  std::string input;   // which has not run
-  std::string output;  // which was not sent
+  std::string user;    // The name of the user that the client is logged in as.
+  SessionState state;  // Satisfies is_portable(). `login.user` and `last_write` are cleared.
+  std::string input;   // Received bytes that have not been executed.
+  std::string output;  // Replies that have not been sent.
 };
 
 }  // namespace vigil::redis

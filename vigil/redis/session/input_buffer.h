@@ -1,5 +1,5 @@
-// InputBuffer: what a client has sent and its session has not yet run. It is small
-// for an idle client, and grows for one that fills it.
+// An InputBuffer holds the bytes that a client has sent and its session has not executed yet. The
+// buffer is small for an idle client, and grows when a read fills it.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_SESSION_INPUT_BUFFER_H_
@@ -18,11 +18,11 @@ namespace vigil::redis {
 
 class InputBuffer {
  public:
-  // The most that is read at once, and so run before another client's turn.
+  // The largest size of one read. This also bounds the work done before another client gets a turn.
   static constexpr size_t kReadBytesMax = 64 << 10;
 
-  // Room for the next read. Only this call moves bytes, so a read may be under way
-  // while others are consumed.
+  // Returns the space for the next read. Only this function moves bytes, so Consume() may be called
+  // while a read is in flight.
   std::span<char> Space() {
     const size_t size = end_ - begin_;
     if (size == 0) begin_ = end_ = 0;
@@ -35,7 +35,7 @@ class InputBuffer {
     }
     return {bytes_.get() + end_, read_bytes_};
   }
-  // So many bytes of Space() were filled.
+  // Records that a read has filled the first `size` bytes of Space().
   void Commit(size_t size) {
     end_ += size;
     if (size == read_bytes_) read_bytes_ = std::min(4 * size, kReadBytesMax);
@@ -46,8 +46,8 @@ class InputBuffer {
   void Consume(size_t size) { begin_ += size; }
 
  private:
-  // By realloc, which moves the pages of a large block: a copy would double the memory of a
-  // long argument.
+  // Uses realloc, which remaps the pages of a large block. Copying would double the memory that a
+  // long argument needs.
   void Resize(size_t capacity) {
     void* const resized = std::realloc(bytes_.get(), capacity);
     if (resized == nullptr) throw std::bad_alloc();

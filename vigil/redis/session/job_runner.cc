@@ -27,12 +27,14 @@ void JobRunner::Exec(Reply& reply) {
   const auto job =
       std::make_shared<OwnedRun>(client_.NewJob(std::move(state.queue), /*is_exec=*/true));
   state.EndMulti();
-  // A job and the writes beside it go together.
+  // A transaction with a queue or cache command is all-or-nothing, so any refused command aborts
+  // it.
   for (const CommandQueue::Entry& entry : job->queue.entries()) {
     if (!entry.refusal.empty() && (job->queue.flags() & kRecipe) != 0)
       return reply.Error(ExecAbortError(entry.refusal));
   }
-  // A CLIENT CACHING runs after the reads, so all of them are tracked.
+  // In OPTIN mode, track all reads of a transaction that contains CLIENT CACHING. That command runs
+  // only after the transaction's reads, too late to enable tracking itself.
   if (state.tracking && state.tracking->opt_in &&
       std::ranges::any_of(job->queue.entries(), [](const auto& entry) {
         return entry.command->name == "client|caching";
@@ -70,7 +72,8 @@ void JobRunner::RunElsewhere(std::shared_ptr<OwnedRun> job, Reply& reply) {
 }
 
 void JobRunner::RunOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
-  // `this` is used only by what is returned, which runs only if the session is there.
+  // Capturing `this` is safe: only the returned lambda uses it, and that lambda runs only if the
+  // session still exists.
   suspension_.Offload(
       reply, [this, job, ack = ModeOf(*job).ack, timeout = client_.options().write_timeout] {
         const RunResult result = RunWaiting(job->context, job->MakePlan(), ack, timeout,
@@ -87,7 +90,8 @@ void JobRunner::ReadFresh(const RedisCommand& command, Arguments arguments) {
 }
 
 void JobRunner::ReadOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
-  // A fresh read may run twice, and may fail when it has run.
+  // Writes are refused because a read with CLIENT FRESHNESS may run twice, or fail after it has
+  // run.
   if ((job->MakePlan().flags & (kWrite | kMayWrite)) != 0)
     return Finish(*job,
                   {"ERR with CLIENT FRESHNESS, a script or transaction that reads must be "
@@ -105,7 +109,8 @@ void JobRunner::ReadOnWorker(std::shared_ptr<OwnedRun> job, Reply& reply) {
 
 void JobRunner::Finish(OwnedRun& job, const RunResult& result, Reply& reply) {
   if (!result.error.empty()) {
-    // EXECABORT would say that nothing was applied.
+    // Avoid EXECABORT if the outcome is unknown, because that error promises that nothing was
+    // applied.
     return reply.Error(job.is_exec && !result.outcome_unknown ? ExecAbortError(result.error)
                                                               : result.error);
   }

@@ -1,14 +1,14 @@
-// JobRunner: runs a client's *jobs*: transactions that own their commands (OwnedRun), because
-// they are those of an EXEC, or have to wait.
+// A JobRunner runs a client's *jobs*. A job is a transaction that owns its commands (OwnedRun),
+// either because the commands were queued for EXEC or because they have to wait.
 //
 //   Exec ─▶ on this thread ────────────────────────────┬─▶ Finish
-//              │ it must wait                          │
+//              │ the job must wait                     │
 //   RunElsewhere ─┬─▶ the master, if this is a replica ┤
-//                 │      │ it cannot                   │
+//                 │      │ the master cannot run it    │
 //                 └──────┴─▶ a worker ─────────────────┤
 //   a read with CLIENT FRESHNESS ─▶ a worker ──────────┘
 //
-// Thread-safety: on the thread of its session.
+// Thread-safety: used only on the thread of its session.
 #ifndef VIGIL_REDIS_SESSION_JOB_RUNNER_H_
 #define VIGIL_REDIS_SESSION_JOB_RUNNER_H_
 
@@ -24,12 +24,12 @@
 
 namespace vigil::redis {
 
-// The reply to an EXEC of which nothing was applied.
+// Returns the error reply for an EXEC that applied nothing.
 std::string ExecAbortError(std::string_view cause);
 
 class JobRunner {
  public:
-  // `session` is only handed to commands.
+  // The runner does not use `session` itself, but only passes it to commands.
   JobRunner(Session& session, ClientConnection& client, Suspension& suspension,
             Completion& completion)
       : session_(session), client_(client), suspension_(suspension), completion_(completion) {}
@@ -39,15 +39,17 @@ class JobRunner {
   JobRunner(const JobRunner&) = delete;
   JobRunner& operator=(const JobRunner&) = delete;
 
-  // These three write the reply, or suspend the client until it is known.
+  // Exec(), RunElsewhere() and ReadFresh() write the reply, or suspend the client until the reply
+  // is known.
   void Exec(Reply& reply);
   void RunElsewhere(std::shared_ptr<OwnedRun> job, Reply& reply);
-  // REQUIRES: the client has a freshness.
+  // REQUIRES: the client has set CLIENT FRESHNESS.
   void ReadFresh(const RedisCommand& command, Arguments arguments);
 
-  // After the job's transaction: runs its other commands, and writes the replies of all.
+  // Called after the job's transaction. Runs the commands that cannot run within a transaction, and
+  // writes the replies of all commands.
   void Finish(OwnedRun& job, const RunResult& result, Reply& reply);
-  // A command that runs meanwhile is within EXEC.
+  // Returns true while Finish() is running commands. Such commands are part of an EXEC.
   bool is_finishing() const { return is_finishing_; }
 
  private:
@@ -61,7 +63,8 @@ class JobRunner {
   ClientConnection& client_;
   Suspension& suspension_;
   Completion& completion_;
-  std::optional<AsyncOperation> forwarded_;  // what Forward() has returned last
+  // The last job that was forwarded to the master. The destructor cancels it.
+  std::optional<AsyncOperation> forwarded_;
   bool is_finishing_ = false;
 };
 

@@ -8,7 +8,7 @@
 namespace vigil::redis {
 namespace {
 
-// A buffer that has grown beyond this is freed when it is empty.
+// A buffer whose capacity exceeds this size is freed when it becomes empty.
 constexpr size_t kOutputBytesKept = 128 << 10;
 
 constexpr std::string_view kUnacknowledgedReply =

@@ -1,6 +1,6 @@
-// OutputBuffer: the replies that a client has not been sent. While one of them is
-// for a write that has not reached its Ack, all are held, so that a pipeline of
-// writes waits once.
+// An OutputBuffer holds the replies that have not been sent to a client yet. Each write has an Ack,
+// which is the durability level that it must reach before its reply is sent. While any write is
+// short of that level, all replies are held back. So a pipeline of writes waits only once.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_REDIS_SESSION_OUTPUT_BUFFER_H_
@@ -21,12 +21,15 @@ namespace vigil::redis {
 
 class OutputBuffer {
  public:
-  // What becomes of a reply whose write misses its Ack.
+  // Says what happens to a reply whose write fails to reach its Ack.
   enum class IfMissed {
-    kFail,  // an error takes its place
-    kSend,  // it has only popped: the element is gone, and at worst a failover brings it back
-    // It has popped, and written more. An error would lose the element, and the reply would
-    // be untrue. So it waits until the write is decided. If it fails, the error quotes it.
+    kFail,  // An error replaces the reply.
+    // The reply is sent anyway. This is for a command that has only popped: the element is already
+    // removed, and at worst a failover restores it.
+    kSend,
+    // The reply waits until the outcome of the write is known. This is for a transaction that has
+    // popped and also written. An error would lose the element, and the normal reply would falsely
+    // confirm the writes. If the write finally fails, the error quotes the reply.
     kWaitOn,
   };
   struct Write {
@@ -35,24 +38,29 @@ class OutputBuffer {
     IfMissed if_missed = IfMissed::kFail;
   };
 
-  // Where replies are appended.
+  // Returns the string to which new replies are appended.
   std::string& tail() { return tail_; }
   size_t size() const { return tail_.size() + sending_.size() - sent_; }
 
-  // The reply from `begin` to the end of tail() is true only once `write` has reached its Ack. REQUIRES: CanHold(write.ack).
+  // Holds back the output until `write` has reached its Ack. The reply to `write` extends from
+  // `begin` to the end of tail().
+  // REQUIRES: CanHold(write.ack).
   void Hold(size_t begin, const Write& write);
-  // Whether one wait can cover a further write.
+  // Returns true if a further write with `ack` can share the wait of the replies already held.
   bool CanHold(Ack ack) const {
     return !held() || (last_.ack == ack && last_.if_missed != IfMissed::kWaitOn);
   }
   bool held() const { return !holds_.empty(); }
-  // What to wait for. REQUIRES: held().
+  // Returns the last held write, which is the write to wait for.
+  // REQUIRES: held().
   const Write& last() const { return last_; }
-  // The wait has ended. If it has not `reached` the Ack, the replies of the writes
-  // become errors; so do those of an earlier epoch, which it says nothing about.
+  // Releases the held replies when the wait has ended. If `reached` is false, the replies to the
+  // writes become errors (see IfMissed). Replies to writes from an earlier epoch also become
+  // errors, because the wait proves nothing about those writes.
   void Release(bool reached);
 
-  // Returns when the client will have been over `limit` for too long, unless it reads.
+  // Returns the time at which the output will have exceeded `limit` for too long, unless the client
+  // reads before then.
   absl::Time WatchSoftLimit(const RedisServerOptions::SoftLimit& limit, absl::Time now) {
     const bool over = limit.bytes != 0 && size() > limit.bytes;
     over_since_ = over ? std::min(over_since_, now) : absl::InfiniteFuture();
@@ -60,7 +68,7 @@ class OutputBuffer {
   }
   absl::Time soft_deadline() const { return soft_deadline_; }
 
-  // What may be sent now. It stays in place until Sent().
+  // Returns the bytes that may be sent now. The view stays valid until Sent() is called.
   std::string_view Sendable();
   void Sent(size_t size) { sent_ += size; }
   size_t capacity() const { return tail_.capacity() + sending_.capacity(); }
@@ -75,7 +83,7 @@ class OutputBuffer {
 
   std::string tail_;
   std::string sending_;
-  size_t sent_ = 0;  // of `sending_`
+  size_t sent_ = 0;  // The number of bytes of `sending_` that have been sent.
   std::vector<HeldReply> holds_;
   Write last_;
   absl::Time over_since_ = absl::InfiniteFuture();

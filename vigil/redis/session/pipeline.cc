@@ -9,7 +9,8 @@
 namespace vigil::redis {
 
 Pipeline::Result Pipeline::Parse() {
-  // A stranger's limits may end with any command.
+  // Parse an unauthenticated client's commands one at a time, because any of them may authenticate
+  // the client and so lift its size limits.
   const bool trusted = !client_.needs_auth();
   const Result result =
       parser_.Parse(client_.input().bytes(), {client_.options().max_bulk_bytes, trusted},
@@ -36,7 +37,9 @@ void Pipeline::Execute(const RedisCommand& command, Arguments arguments) {
                      reply.Since(completion_.begin()));
 }
 
-// Whether the next command needs nothing that Session::Dispatch does for each.
+// Returns true if the following commands may join the current command in a run: a batch that locks
+// all its keys once. CLIENT TRACKING and MONITOR rule that out, because they need work between
+// commands.
 bool Pipeline::MayShareLocks() const {
   return !parser_.Ahead(1).empty() && !client_.state().tracking &&
          !client_.service().clients().monitored();
@@ -47,9 +50,10 @@ void Pipeline::ExecuteRun() {
   Reply reply = client_.NewReply();
   Context context = client_.NewContext();
   const RunMode mode = client_.run_mode();
-  // After an eviction, which the next command would need, too.
+  // True if the node is retrying the transaction after evicting keys. The run then ends with the
+  // current command, because the next command would also need an eviction.
   bool is_repeated = false;
-  // Blocked clients come before the present command, which has not run.
+  // True if blocked clients must be served before the current command, which has not run yet.
   bool yields = false;
   const std::optional<RunResult> result = RunNow(context, run_.plan(), mode, [&] {
     if (is_repeated) reply.Truncate(completion_.begin());
@@ -65,7 +69,9 @@ void Pipeline::ExecuteRun() {
   const int database = client_.state().database;
   const bool failed = !result || !result->error.empty();
   if (failed) reply.Truncate(completion_.begin());
-  // The keys of the other commands were locked, too, so they could not be evicted for it.
+  // Serve the blocked clients, and then execute the current command alone, if it has yielded to
+  // them or has failed as part of a longer run. It may have failed only because the keys of the
+  // other commands were locked too, and so could not be evicted to make room.
   if (yields || (result && failed && !result->outcome_unknown && !run_.is_single())) {
     service.ready_clients().Serve();
     run_.Begin(command, arguments, database, service);
@@ -82,7 +88,8 @@ void Pipeline::ExecuteRun() {
   completion_.Commit(context, *result, mode);
 }
 
-// Ends the present command of the run within its locks, if it can.
+// Tries to commit the current command and advance to the next one without releasing the locks.
+// Returns false if the run must end with the current command.
 bool Pipeline::GoesOn(const Context& context, const RunMode& mode, Reply& reply) {
   ClientConnection& client = client_;
   Completion& completion = completion_;
@@ -94,7 +101,9 @@ bool Pipeline::GoesOn(const Context& context, const RunMode& mode, Reply& reply)
   const std::optional<CommitResult> applied = CommitAndContinue(*context.data);
   if (!applied) return false;
   if (command.has(kWrite)) {
-    // That it has changed nothing must be confirmed, too, which only the usual commit does.
+    // End the run at a write that changed nothing but whose reply must still wait for replication
+    // or the disk. Only the final commit in RunNow() sets up that wait; CommitAndContinue() does
+    // not.
     if (applied->pending && !applied->changed) return false;
     completion.NoteWrite(*applied, /*one_write=*/true, mode);
   }

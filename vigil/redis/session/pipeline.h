@@ -1,9 +1,10 @@
-// Pipeline: the commands in a client's input. It parses them, and executes them on this thread:
-// data commands in *runs* (run.h), which share their locks, and the others one by one.
+// A Pipeline parses the commands in a client's input, and executes them on the current thread.
+// Consecutive data commands execute as a *run* (run.h), which locks all their keys once. Other
+// commands execute one by one.
 //
 //   Next ─▶ Execute ─▶ Consume ─▶ Next ─▶ ... ─▶ EndTurn
 //
-// Thread-safety: on the thread of its session.
+// Thread-safety: used only on the thread of its session.
 #ifndef VIGIL_REDIS_SESSION_PIPELINE_H_
 #define VIGIL_REDIS_SESSION_PIPELINE_H_
 
@@ -23,29 +24,32 @@ class Pipeline {
  public:
   using Result = RequestParser::Result;
 
-  // `session` is only handed to commands.
+  // The pipeline does not use `session` itself, but only passes it to commands.
   Pipeline(Session& session, ClientConnection& client, Completion& completion, JobRunner& jobs)
       : session_(session), client_(client), completion_(completion), jobs_(jobs) {}
 
-  // Goes on to the next command. After kComplete it has arguments(), after kError an error().
+  // Advances to the next command. arguments() is valid after kComplete, and error() after kError.
   Result Next() { return parser_.Next() ? Result::kComplete : Parse(); }
   Arguments arguments() const { return parser_.arguments(); }
   const std::string& error() const { return parser_.error(); }
 
-  // Runs an admitted command, or hands it to the JobRunner. The commands that follow may run
-  // with it. Then the last of them is the present one, and only its Completion has not ended.
+  // Executes a command that has passed the checks in admission.h, or hands it to the JobRunner if
+  // it has to wait. The following commands may execute in the same run. The last executed command
+  // then becomes the current command, and the caller must call Completion::End() only for that
+  // command.
   void Execute(const RedisCommand& command, Arguments arguments);
-  // For a command that has left the input, and runs again.
+  // Executes a blocked command again. The command is no longer in the input buffer.
   void ExecuteAgain(const RedisCommand& command, Arguments arguments) {
     stopwatch_.Lap();
     Execute(command, arguments);
   }
 
-  // Takes the present command out of the input.
+  // Removes the current command from the input buffer.
   void Consume() { client_.input().Consume(parser_.consumed()); }
-  // Before the input may move. What was not consumed is parsed again.
+  // Must be called before the input buffer moves its bytes. Unconsumed commands are parsed again
+  // later.
   void EndTurn() { parser_.EndRun(); }
-  // What an incomplete command is going to take besides its input.
+  // Returns the memory that an incomplete command will need in addition to its input bytes.
   size_t memory_bytes() const { return parser_.memory_bytes(); }
   size_t allocated_bytes() const { return parser_.allocated_bytes(); }
 
@@ -61,7 +65,7 @@ class Pipeline {
   JobRunner& jobs_;
   RequestParser parser_;
   CommandRun run_;
-  Stopwatch stopwatch_;  // since the last command has ended
+  Stopwatch stopwatch_;  // Measures the time since the previous command ended.
 };
 
 }  // namespace vigil::redis

@@ -1,13 +1,16 @@
-// CommandRun: the data commands of a pipeline that share one admission, one locking, and one
-// wait for their cache misses. Each is still a transaction and a record of its own.
+// A CommandRun is a batch of pipelined data commands. Their keys are locked and prefetched
+// together, which is faster than doing so for each command. Each command is still a separate
+// transaction with its own log record.
 //
-//   lock all their keys ─▶ command ─▶ CommitAndContinue ─▶ command ─▶ ... ─▶ the usual commit
+//   lock all keys ─▶ command ─▶ commit, keep the locks ─▶ command ─▶ ... ─▶ commit and unlock
 //
-// Its commands all read, or all write. A single command is a run of one. A run ends early as soon as another thread waits for a
-// lock, so that one waits for one command, and not for the run. The next is then planned no
-// longer than this one was.
+// The commands of a run are either all reads or all writes. A single command is a run of length
+// one. A run ends early as soon as another thread waits for one of its locks, so that the other
+// thread waits for one command only. The next run is then limited to the length that this run
+// reached.
 //
-// Thread-safety: thread-compatible. Lifetime: it refers to the parser's commands.
+// Thread-safety: thread-compatible.
+// Lifetime: a run points into the commands of the parser.
 #ifndef VIGIL_REDIS_SESSION_RUN_H_
 #define VIGIL_REDIS_SESSION_RUN_H_
 
@@ -25,11 +28,12 @@ namespace vigil::redis {
 
 class CommandRun {
  public:
-  // What fits the first-level cache, with the values and the replies.
+  // The longest run. This many commands, with their values and replies, fit into the L1 cache.
   static constexpr size_t kCommandsMax = 32;
 
   void Begin(const RedisCommand& first, Arguments arguments, int database, const Service& service) {
-    // Adapts to how far the last one has come, if that was planned as long as it could be.
+    // Shrink the length limit if the previous run ended early. Double the limit if that run reached
+    // it.
     if (!is_last()) {
       length_max_ = present_ + 1;
     } else if (length_ == length_max_) {
@@ -43,7 +47,8 @@ class CommandRun {
     present_ = 0;
     nanoseconds_ = 0;
   }
-  // Adds those that follow in `parser`, as far as they are sure to be admitted.
+  // Adds the commands that follow in `parser`. Stops at the first one that cannot share the run's
+  // locks, has the wrong number of arguments, or is not allowed for `user`.
   void Extend(const RequestParser& parser, int database, Service& service, const acl::User& user) {
     const RedisCommand* command = commands_[0];
     if (parser.Ahead(1).empty() || !SharesLocks(*command)) return;
@@ -71,9 +76,10 @@ class CommandRun {
   Arguments arguments() const { return arguments_; }
   bool is_single() const { return length_ == 1; }
   bool is_last() const { return present_ + 1 >= length_; }
-  // So that many slow commands do not look like one that hangs (busy_after).
+  // Returns false once the run has taken 100 ms, and so must end. Otherwise many slow commands
+  // could look like one hung transaction, and trigger a failover (TransactOptions::busy_after).
   bool has_time() const { return nanoseconds_ < 100'000'000; }
-  // The present command has taken so long. `arguments` are those of the next.
+  // Advances to the next command, which has `arguments`. The finished command took `nanoseconds`.
   void Next(int64_t nanoseconds, Arguments arguments) {
     nanoseconds_ += nanoseconds;
     arguments_ = arguments;

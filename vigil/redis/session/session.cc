@@ -16,7 +16,8 @@ void Session::Run(absl::Time now) {
   while (RunNextCommand()) {
   }
   pipeline_.EndTurn();
-  // A caching client must get the invalidation of its own write with the reply.
+  // Under CLIENT TRACKING, flush the invalidations now, so that those caused by the client's own
+  // writes are sent together with the replies.
   if (state().tracking && MayPush()) FlushPushed();
   BeginWaits();
   client_.EnforceLimits(pipeline_.memory_bytes(), waits());
@@ -32,27 +33,31 @@ void Session::TakeMail() {
   if (mail.overflowed) client_.OutputOverflowed();
 }
 
-// An invalidation must not overtake the reply with the value that it is about.
+// Returns true if pushed messages may be sent now. They wait while a command runs on a worker
+// thread, or an invalidation could overtake the reply that carries the invalidated value.
 bool Session::MayPush() const { return client_.is_open() && !suspension_.is_on_worker(); }
 
 void Session::FlushPushed() {
   if (may_wait()) output().tail().append(mailbox().TakePushed());
 }
 
-// The Ack comes first: nothing is popped for a client whose replies are held. And a blocked
-// command that has its turn does not time out.
+// Ends the waits that are over. The wait for earlier writes to become durable is handled first,
+// because a blocked command may not pop during that wait. The timeout is handled last, so that a
+// blocked command whose turn has come does not time out.
 void Session::EndWaits() {
   ack_wait_.TakeAnswer(now(), client_.input_ended());
-  if (suspension_.is_paused()) suspension_.End();  // Dispatch looks again
+  if (suspension_.is_paused()) suspension_.End();  // Dispatch() checks the pause again.
   if (blocked_.is_waiting()) Resume(blocked_.Retry());
   if (suspension_.has_timed_out()) Unblock(/*with_error=*/false);
 }
 
 bool Session::RunNextCommand() {
   service().ready_clients().Serve();
-  // A command that is under way gets its reply, also if it deletes its own user.
+  // Pick up changed options and ACL users. Postpone the users while a command runs on a worker
+  // thread, so that the command gets its reply even if it deletes its own user.
   client_.TakeChanges(/*of_users=*/!suspension_.is_on_worker());
-  // The limit by which the reply is cut, even if the command raises it.
+  // Read the output limit before the command runs, and check against the same value afterwards. The
+  // command may raise the limit, but a reply that was truncated at the old one must not be sent.
   const size_t max_output_bytes = client_.max_output_bytes();
   client_.CheckOutput(max_output_bytes);
   if (!client_.is_open() || ack_wait_.active() || suspension_.active() ||
@@ -81,7 +86,8 @@ void Session::Dispatch(Arguments arguments) {
   const RedisCommand* command = service().commands().Resolve(arguments, why);
   client_.NoteCommand(command);
   if (command == nullptr) {
-    // A web page can make a browser send commands in the body of a request.
+    // Disconnect a client that speaks HTTP. A malicious web page can make a browser send Redis
+    // commands in the body of a request.
     if (Is(arguments[0], "post") || Is(arguments[0], "host:"))
       return client_.Disconnect("it speaks HTTP, perhaps for a cross-protocol attack");
     return Reject(service().commands().Find(arguments[0]), why.error);
@@ -90,7 +96,8 @@ void Session::Dispatch(Arguments arguments) {
   if (!refusal.empty()) return Reject(command, refusal);
   if (const auto until = PausedUntil(client_, *command, arguments))
     return suspension_.Pause(*until);
-  if (state().tracking) FlushPushed();  // what its own pipeline has invalidated
+  // Sends the invalidations caused by earlier commands of this pipeline.
+  if (state().tracking) FlushPushed();
 
   completion_.Begin();
   if (state().in_multi && !command->has(kNotQueued)) {
@@ -99,7 +106,8 @@ void Session::Dispatch(Arguments arguments) {
   } else {
     if (command->has(kBlocking) && command->is_data()) blocked_.Begin(*command, arguments);
     pipeline_.Execute(*command, arguments);
-    // SUBSCRIBE and its kin answer with pushes, which CLIENT REPLY does not silence.
+    // After a subscribe or unsubscribe command, move the start of the reply past its confirmations.
+    // They are pushed messages, which CLIENT REPLY must not suppress.
     if (command->has(kPubSub) && command->has(kSubscribed)) completion_.Begin();
   }
   if (state().tracking && !state().in_multi && !command->name.starts_with("client|"))
@@ -120,7 +128,7 @@ void Session::Reject(const RedisCommand* command, std::string_view error) {
   completion_.End();
 }
 
-// Goes on with the suspended command, unless `write` is empty.
+// Resumes the suspended command by calling `write`. Does nothing if `write` is empty.
 void Session::Resume(const WriteReply& write) {
   if (!write) return;
   suspension_.End();
@@ -131,24 +139,28 @@ void Session::Resume(const WriteReply& write) {
   EndReply();
 }
 
-// Unless the command has suspended itself, or blocks now.
+// Completes the current command, unless the command has suspended itself or now blocks.
 void Session::EndReply() {
   if (!suspension_.active() && !blocked_.Blocks()) completion_.End();
 }
 
 void Session::BeginWaits() {
   const bool leaves = client_.is_leaving();
-  // If another thread has popped an element for it, the client must get that.
+  // If the connection is ending, stop other threads from running its blocked command. If one of
+  // them has already popped an element, write that reply now.
   if (leaves || !client_.is_open()) Resume(blocked_.Recall());
   suspension_.Check();
   ack_wait_.AskIfDue(now());
-  // A client that has only shut its side still gets the replies that are under way.
+  // Close a connection whose input has ended or whose port is draining, unless it can move to
+  // another service. Let work in flight finish first, since a half-closed client still reads
+  // replies.
   if (leaves && !is_busy() && !CanHandOff()) client_.CloseAfterReply();
 }
 
 bool Session::wants_input() const {
   if (!client_.is_open() || client_.input_ended()) return false;
-  // Back-pressure. A wait without a bound reads on, to notice that the client left.
+  // While waiting for a worker thread or for durability, stop reading once the buffer is full.
+  // During a wait that may never end, such as BLPOP, keep reading in order to notice a disconnect.
   return !is_busy() || client_.input().bytes().size() < InputBuffer::kReadBytesMax;
 }
 
@@ -156,7 +168,7 @@ absl::Time Session::deadline() const {
   return std::min({suspension_.deadline(), ack_wait_.deadline(), client_.deadline(waits())});
 }
 
-// Here, because dispatch/ does not know what a session holds.
+// Defined here because the code in dispatch/ cannot see the definition of Session.
 bool Call::from_subscriber() const {
   return context_.session != nullptr && session().state().is_subscriber();
 }

@@ -1,22 +1,23 @@
-// Session: one client, from the bytes that it sends to the bytes that it gets. It
-// knows no socket: an EventLoop, or a test, fills input(), calls Run(), hands
-// TakeAckRequest() to an AckBatch, and empties output().
+// A Session serves one client: it turns the bytes of requests into the bytes of replies. It does
+// not use a socket. Instead, an EventLoop or a test fills input(), calls Run(), passes
+// TakeAckRequest() to an AckBatch, and drains output().
 //
-// The session decides the order of events. Its parts do the work, and each uses only those
-// above it:
+// The session decides the order of events, and its parts do the work. Each part uses only the parts
+// listed above it:
 //
-//   ClientConnection   who the client is, its buffers and limits, and its end
-//   AckWait            the held replies wait for their Ack
-//   Suspension         the present command waits for its reply
-//   Completion         what follows once a command has run
-//   JobRunner          EXEC, and commands that go to a worker or to the master
-//   Pipeline           parses commands, and executes them in runs
-//   BlockedClient      a command such as BLPOP, from run to run
+//   ClientConnection   holds the client's identity, buffers and limits, and closes the connection
+//   AckWait            waits for the Ack of the writes whose replies are held back
+//   Suspension         tracks a command that waits for its reply
+//   Completion         applies effects and records statistics after a command has run
+//   JobRunner          runs EXEC, and commands that go to a worker thread or to the master
+//   Pipeline           parses commands, and executes them in batches
+//   BlockedClient      retries a blocking command such as BLPOP
 //
-// Commands run in order. While one waits, or a pipeline waits for its Ack, the client's later
-// commands do, too; other clients' do not.
+// Commands run in order. Replies to writes are held back until the writes are as durable as the
+// client has asked for (their Ack). During that wait, or while a command waits, the client's later
+// commands also wait. Other clients are not delayed.
 //
-// Thread-safety: one thread at a time. Others reach it through its Mailbox.
+// Thread-safety: one thread at a time. Other threads reach the session through its Mailbox.
 #ifndef VIGIL_REDIS_SESSION_SESSION_H_
 #define VIGIL_REDIS_SESSION_SESSION_H_
 
@@ -39,13 +40,14 @@ namespace vigil::redis {
 
 class Session {
  public:
-  // `wake` asks for a call of Run(); see Mailbox::SetWake. A client that is not
-  // admitted (max_clients, protected mode) has its error in output(), and is done.
-  // `from`: what HandOff() has returned in another service.
+  // The session calls `wake` to request a call of Run(); see Mailbox::SetWake. If the client is
+  // refused (max_clients, protected mode), output() holds the error, and the session is done once
+  // the error is sent. `from` is the result of HandOff() in another service, or null for a new
+  // client.
   Session(Service& service, Peer peer, std::function<void()> wake, absl::Time now,
           const Handoff* from = nullptr)
       : client_(service, std::move(peer), std::move(wake), now, from) {}
-  // The end of a part may bring mail.
+  // Closes the mailbox first, because destroying the members may post to it.
   ~Session() { mailbox().SetWake(nullptr); }
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -54,22 +56,25 @@ class Session {
 
   InputBuffer& input() { return client_.input(); }
   OutputBuffer& output() { return client_.output(); }
-  // Handles the mail, and runs the commands that are complete.
+  // Processes the mailbox, and runs the commands that have arrived completely.
   void Run(absl::Time now);
-  // After each Run(): the write for whose Ack the replies have begun to wait, if any.
-  // Answer it by EndAckWait() and another Run().
+  // Must be called after each Run(). Returns the write, if any, that must become durable before the
+  // replies can be sent. The caller must wait for that, and then call EndAckWait() and Run().
   std::optional<OutputBuffer::Write> TakeAckRequest() { return ack_wait_.TakeRequest(); }
   void EndAckWait(const absl::Status& status) { ack_wait_.SetAnswer(status); }
-  // The client will send no more. Run() then finishes what it has sent.
+  // Reports that the client will send no more. Run() still finishes the commands already received.
   void EndInput() { client_.EndInput(); }
   bool wants_input() const;
-  // Whether the socket is to be closed now.
+  // Returns true if the socket should be closed now.
   bool done() const { return client_.done(); }
-  // When Run() is due even if nothing happens.
+  // Returns the time at which Run() must be called even if no event occurs.
   absl::Time deadline() const;
-  // After Service::Drain with kHandOff: whether the client can go on in another service.
+  // Returns true if Service::Drain was called with kHandOff, and the client can continue in another
+  // service.
   bool CanHandOff() const { return !is_busy() && !suspension_.active() && client_.CanHandOff(); }
-  // REQUIRES: CanHandOff(). Nothing but the destructor may follow.
+  // Returns the state from which another service can continue the session. Afterwards this object
+  // may only be destroyed.
+  // REQUIRES: CanHandOff().
   Handoff HandOff() { return client_.HandOff(); }
 
   // --- For commands.
@@ -85,26 +90,28 @@ class Session {
   const RedisServerOptions& options() const { return client_.options(); }
   absl::Time now() const { return client_.now(); }
 
-  // False within EXEC, where a command such as WAIT answers at once.
+  // Returns true if the running command may defer its reply. Returns false within EXEC, where a
+  // command such as WAIT must reply immediately.
   bool may_wait() const { return !jobs_.is_finishing(); }
-  // The running command writes no reply now. It calls the result later, on any
-  // thread, even after the session has ended. If it has not by `deadline`, or
-  // CLIENT UNBLOCK comes first, `on_timeout` writes the reply instead.
+  // Defers the reply of the running command. The command later supplies the reply by calling the
+  // returned function. That call is safe on any thread, even after the session has ended. If
+  // `deadline` or CLIENT UNBLOCK comes first, `on_timeout` writes the reply instead.
   // REQUIRES: may_wait().
   Suspension::Answer Defer(absl::Time deadline = absl::InfiniteFuture(),
                            WriteReply on_timeout = {}) {
     return suspension_.Defer(deadline, std::move(on_timeout));
   }
-  // As Defer(), for what ends within a bounded time. Even a client that has shut its side gets that reply.
+  // Like Defer(), but for work that ends within a bounded time. The client gets the reply even if
+  // it has half-closed the connection.
   Suspension::Answer Delegate() { return suspension_.Delegate(); }
-  // After Defer(), until the reply: each Run() calls `check`, which returns when a Run() is
-  // due at the latest.
+  // May be called after Defer(). Until the reply is written, each Run() calls `check`. `check`
+  // returns the latest time at which it must be called again.
   void CheckWhileDeferred(std::function<absl::Time()> check) {
     suspension_.SetCheck(std::move(check));
   }
-  // Calls `work`, which may wait for a bounded time, on another thread; what it
-  // returns writes the reply. It must own what it uses, except the service and its
-  // node. Within EXEC it runs at once, and writes to `reply`.
+  // Calls `work` on a worker thread, where it may block for a bounded time. `work` returns the
+  // function that writes the reply. `work` must own everything that it uses, except the service and
+  // its node. Within EXEC, `work` runs immediately, and the reply is written to `reply`.
   void Offload(Reply& reply, std::function<WriteReply()> work) {
     if (may_wait()) {
       suspension_.Offload(reply, std::move(work));
@@ -112,13 +119,14 @@ class Session {
       work()(reply);
     }
   }
-  // Ends a Defer() that has an `on_timeout`: by that, or by an error.
+  // Ends a command that was deferred with an `on_timeout`. The reply is an error if `with_error` is
+  // true, and is otherwise written by `on_timeout`.
   void Unblock(bool with_error) { Resume(blocked_.Unblock(with_error)); }
 
-  // EXEC: runs the queue.
+  // Runs the commands that were queued since MULTI.
   void Exec(Reply& reply) { jobs_.Exec(reply); }
-  // Writes to the output what was pushed so far, such as the last messages of a
-  // subscription, which must come before the reply that ends it.
+  // Moves the pushed messages from the mailbox to the output. For example, the last messages of a
+  // subscription must precede the reply to UNSUBSCRIBE.
   void FlushPushed();
 
  private:
@@ -132,7 +140,7 @@ class Session {
   void BeginWaits();
 
   bool MayPush() const;
-  // Whether something is under way that ends within a bounded time.
+  // Returns true if the session waits for an operation that ends within a bounded time.
   bool is_busy() const { return ack_wait_.active() || suspension_.is_on_worker(); }
   ClientConnection::Waits waits() const {
     return {.for_command = suspension_.active(), .for_ack = ack_wait_.active()};

@@ -1,4 +1,5 @@
-// SessionState: what commands change about their connection. RESET restores it.
+// SessionState holds the per-connection state that commands can change. RESET restores the
+// defaults.
 #ifndef VIGIL_REDIS_SESSION_SESSION_STATE_H_
 #define VIGIL_REDIS_SESSION_SESSION_STATE_H_
 
@@ -28,19 +29,21 @@ struct SessionState {
   int database = 0;
   int protocol = 2;
   Login login;
-  std::optional<Ack> ack;              // else that of the options
-  Receipt last_write;                  // for WAIT and CLIENT RECEIPT; index 0: none
-  std::optional<Freshness> freshness;  // of its reads; never kLocal
+  // The durability level for writes, set by CLIENT ACK. If not set, the port's default applies.
+  std::optional<Ack> ack;
+  // The client's last write, for WAIT and CLIENT RECEIPT. The index is 0 if there was no write.
+  Receipt last_write;
+  std::optional<Freshness> freshness;  // Set by CLIENT FRESHNESS. Not set for local reads.
   Replies replies = Replies::kOn;
   bool monitor = false;
   bool no_evict = false;
   bool no_touch = false;
-  bool rdb_only = false;  // by REPLCONF: of SYNC it wants only the file
+  bool rdb_only = false;  // Set by REPLCONF RDB-ONLY: the client wants only the RDB file from SYNC.
   std::optional<TrackingMode> tracking;
 
   bool in_multi = false;
-  bool multi_failed = false;  // a command could not be queued
-  CommandQueue queue;         // with the watched keys
+  bool multi_failed = false;  // True if a command after MULTI could not be queued.
+  CommandQueue queue;         // The commands queued since MULTI, and the watched keys.
 
   std::array<std::set<std::string, std::less<>>, kTopics> subscriptions;
 
@@ -51,7 +54,8 @@ struct SessionState {
     in_multi = multi_failed = false;
     queue = {};
   }
-  // Whether it means the same on another node: nothing in it waits for news of this one.
+  // Returns true if the connection can move to another node with this state: it has no
+  // subscriptions, MONITOR, tracking, open MULTI, watched keys or unfinished cache reads.
   bool is_portable() const {
     return !has_subscriber_limits() && !tracking && !in_multi && queue.watched().empty() &&
            cache_reads.empty();

@@ -9,7 +9,7 @@ namespace vigil::redis {
 Suspension::Answer Suspension::Begin(Wait wait) {
   wait_ = std::move(wait);
   return [this, mailbox = client_.shared_mailbox(), number = ++number_](WriteReply write) {
-    // A task runs only while its session, and so this object, exists.
+    // Capturing `this` is safe: a task runs only while the session that owns this object exists.
     mailbox->Post([this, number, reply = std::move(write)](Session&) {
       if (number_ == number) resume_(reply);
     });
@@ -26,7 +26,7 @@ void Suspension::Offload(Reply& reply, std::function<WriteReply()> work) {
       [run = std::move(work), answer = Delegate(), mailbox = client_.shared_mailbox()] {
         try {
           answer(run());
-        } catch (const std::exception&) {  // no memory
+        } catch (const std::exception&) {  // Typically bad_alloc. Disconnect the client.
           mailbox->Kill();
         }
       });

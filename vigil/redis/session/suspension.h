@@ -1,12 +1,12 @@
-// Suspension: why a client's present command has no reply yet. No other command of that client
-// begins meanwhile.
+// A Suspension records why a client's current command has no reply yet. No other command of the
+// client starts meanwhile.
 //
 //   kNone ─┬─ Defer ────────────▶ kDeferred ── its answer, its deadline, CLIENT UNBLOCK ─┐
 //          ├─ Offload, Delegate ▶ kWorker ──── its answer ───────────────────────────────┼─▶ kNone
 //          └─ Pause ────────────▶ kPaused ──── the next Session::Run ────────────────────┘
 //
-// Thread-safety: on the thread of its session. An Answer may be called on any thread, even
-// after the session has ended; it counts only if its wait is still the present one.
+// Thread-safety: used only on the thread of its session. An Answer may be called on any thread,
+// even after the session has ended. The call is ignored if the Answer's wait has already ended.
 #ifndef VIGIL_REDIS_SESSION_SUSPENSION_H_
 #define VIGIL_REDIS_SESSION_SUSPENSION_H_
 
@@ -29,34 +29,37 @@ class Suspension {
   enum class Kind { kNone, kDeferred, kWorker, kPaused };
   using Answer = std::function<void(WriteReply)>;
 
-  // `resume` gets the answer on the session's thread. It calls End(), and writes the reply.
+  // `resume` is called with each answer on the session's thread. It must call End() and write the
+  // reply.
   Suspension(const ClientConnection& client, Answer resume)
       : client_(client), resume_(std::move(resume)) {}
 
-  // For something that may never happen. Without `on_timeout` it has no deadline.
+  // Waits for an event that may never happen. If `on_timeout` is empty, `deadline` is ignored.
   Answer Defer(absl::Time deadline, WriteReply on_timeout);
-  // For work that somebody else ends within a bounded time.
+  // Waits for work that another thread completes within a bounded time.
   Answer Delegate() { return Begin({Kind::kWorker}); }
-  // For `work`, on one of the service's workers. If there is none, it writes the error.
+  // Runs `work` on one of the service's worker threads, and waits for it. If no worker can be
+  // started, writes an error to `reply` instead.
   void Offload(Reply& reply, std::function<WriteReply()> work);
-  // For the end of CLIENT PAUSE. The command has not begun.
+  // Waits for the end of CLIENT PAUSE. The command has not started yet.
   void Pause(absl::Time until) { wait_ = {Kind::kPaused, until}; }
   void End() {
     ++number_;
     wait_ = {};
   }
 
-  // The reply that ends the wait before its answer. Empty: it cannot be ended so.
+  // Returns the reply for ending the wait early, at its deadline or by CLIENT UNBLOCK. Returns an
+  // empty function if the wait cannot be interrupted.
   WriteReply Interrupt(bool with_error);
   bool has_timed_out() const { return wait_.deadline <= client_.now(); }
 
-  // Until the wait ends, Check() calls `check`, which returns when it is due again.
+  // Makes Check() call `check` until the wait ends. `check` returns the time of its next call.
   void SetCheck(std::function<absl::Time()> check) { wait_.check = std::move(check); }
   void Check() {
     if (wait_.check) wait_.check_at = wait_.check();
   }
   void WakeAt(absl::Time time) { wait_.check_at = time; }
-  // When Session::Run is due.
+  // Returns when Session::Run must be called next.
   absl::Time deadline() const { return std::min(wait_.deadline, wait_.check_at); }
 
   bool active() const { return wait_.kind != Kind::kNone; }
@@ -78,7 +81,8 @@ class Suspension {
   const ClientConnection& client_;
   const Answer resume_;
   Wait wait_;
-  uint64_t number_ = 0;  // tells a late answer from the present wait's
+  // Identifies the current wait, so that answers to earlier waits are ignored.
+  uint64_t number_ = 0;
 };
 
 }  // namespace vigil::redis

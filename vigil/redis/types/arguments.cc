@@ -39,7 +39,8 @@ std::optional<double> ParseDouble(Call& call, size_t i, std::string_view error) 
   if (const auto integer = ParseInteger(call[i])) return static_cast<double>(*integer);
   const std::optional<long double> exact = ParseDecimal(call[i]);
   if (!exact) return Refuse(call, error);
-  const double number = ToDouble(std::string(call[i]));  // a cast would round twice
+  // Parse the text again, because casting `exact` to double would round twice.
+  const double number = ToDouble(std::string(call[i]));
   if ((number == 0 || std::isinf(number)) && number != *exact) return Refuse(call, error);
   return number;
 }
@@ -71,7 +72,7 @@ std::optional<absl::Duration> ParseTimeout(Call& call, size_t i) {
   const std::optional<long double> seconds = ParseDecimal(call[i]);
   if (!seconds) return Refuse(call, "ERR timeout is not a float or out of range");
   const long double ms = std::ceil(*seconds * 1000);
-  if (ms < 0 || ms >= 0x1p63L) {  // in Redis it overflows
+  if (ms < 0 || ms >= 0x1p63L) {  // Like Redis, report a timeout that overflows as negative.
     return Refuse(call, "ERR timeout is negative");
   }
   return ms == 0 ? absl::InfiniteDuration() : absl::Milliseconds(static_cast<int64_t>(ms));

@@ -14,10 +14,11 @@
 namespace vigil::redis {
 namespace {
 
-// Redis' values end at 512 MiB.
+// The number of bits in Redis' largest value, which has 512 MiB.
 constexpr int64_t kBitsMax = int64_t{1} << 32;
 
-// With a `width`, "#3" is the offset of the fourth field of that width.
+// Parses argument `i` as a bit offset. If `width` is given, the form "#3" is also allowed, and
+// means the offset of the fourth field of that width.
 std::optional<uint64_t> ParseBitOffset(Call& call, size_t i, int width = 0) {
   const bool in_fields = width > 0 && call[i].starts_with('#');
   const int64_t unit = in_fields ? width : 1;
@@ -46,7 +47,7 @@ void SetBit(Call& call) {
   call.reply.Integer(former->value);
 }
 
-// Argument `i`, if there is one: whether indexes count bits, not bytes.
+// Parses the optional BIT or BYTE at argument `i`. Returns true if indexes count bits.
 std::optional<bool> ParseCountsBits(Call& call, size_t i) {
   if (i >= call.size() || Is(call[i], "byte")) return false;
   if (Is(call[i], "bit")) return true;
@@ -99,7 +100,8 @@ void BitOp(Call& call) {
   });
 }
 
-// Of the operation at argument `i`, whose action is known.
+// Parses the operands of the BITFIELD operation at argument `i`. `field.action` must already be
+// set.
 bool ParseBitField(Call& call, size_t i, BitField& field) {
   const std::string_view type = call[i + 1];
   field.is_signed = type.starts_with('i');

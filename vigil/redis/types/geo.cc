@@ -1,4 +1,4 @@
-// The commands on places.
+// The geospatial commands: GEOADD, GEOSEARCH and related commands.
 #include "vigil/types/geo.h"
 
 #include <cstdint>
@@ -24,7 +24,7 @@ std::optional<GeoPoint> GeoParsePoint(Call& call, size_t i) {
   return Refuse(call, Sprintf("ERR invalid longitude,latitude pair %f,%f", *longitude, *latitude));
 }
 
-// In meters.
+// Parses the distance unit at argument `i`, and returns its length in meters.
 std::optional<double> GeoParseUnit(Call& call, size_t i) {
   if (Is(call[i], "m")) return 1;
   if (Is(call[i], "km")) return 1000;
@@ -94,7 +94,8 @@ void GeoDist(Call& call) {
 
 enum class GeoSyntax { kRadius, kRadiusByMember, kSearch };
 
-// One run of any of the six searches. A method that returns false has replied with an error.
+// Executes one call of GEOSEARCH, GEORADIUS or one of their variants. A parsing or validating
+// method that returns false has replied with an error.
 class GeoSearchCommand {
  public:
   GeoSearchCommand(Call& call, GeoSyntax syntax) : call_(call), syntax_(syntax) {
@@ -129,7 +130,7 @@ class GeoSearchCommand {
   bool Parse() {
     if (syntax_ == GeoSyntax::kRadius && !(ParseCenter() && ParseRadius())) return false;
     if (syntax_ == GeoSyntax::kRadiusByMember) {
-      if (!source_exists_) {  // Redis does not look at these three arguments then
+      if (!source_exists_) {  // Like Redis, skip the member, radius and unit of a missing key.
         query_ = {.member = "", .radius = 0};
         next_ += 3;
       } else if (!ParseMember() || !ParseRadius()) {
@@ -245,7 +246,7 @@ class GeoSearchCommand {
 
   Call& call_;
   const GeoSyntax syntax_;
-  size_t next_ = 1;  // among the arguments
+  size_t next_ = 1;  // The index of the next argument to parse.
   KeyName source_ = "";
   bool source_exists_ = false;
   GeoQuery query_{.order = GeoOrder::kUnsorted};

@@ -1,4 +1,5 @@
-// The commands on values: one group for each type, and those for a key of any type.
+// Functions that add the data commands to a CommandTable. There is a group of commands for each
+// data type, and there are groups for keys of any type.
 #ifndef VIGIL_REDIS_TYPES_GROUPS_H_
 #define VIGIL_REDIS_TYPES_GROUPS_H_
 
@@ -6,7 +7,7 @@
 
 namespace vigil::redis {
 
-// For their tables.
+// Key ranges and flags that many entries of the command table use.
 inline constexpr KeyRange kKey{1, 1, 1}, kSecondKey{2, 2, 1};
 inline constexpr KeyRange kTwoKeys{1, 2, 1}, kEachKey{1, -1, 1};
 inline constexpr uint32_t kGrows = kWrite | kDenyOom;

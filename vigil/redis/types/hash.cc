@@ -1,4 +1,4 @@
-// The commands of hashes, except those of hash_expiry.cc.
+// The hash commands. The commands for the expiry of fields are in hash_expiry.cc.
 #include "vigil/types/hash.h"
 
 #include <cmath>

@@ -1,5 +1,6 @@
-// The commands of hashes that take FIELDS: those of Redis 7.4 for the expiry of fields, and HSETEX,
-// HGETEX and HGETDEL. The errors are those of Redis 8.8. A wrong type comes first, except in HSETEX.
+// The hash commands that take the keyword FIELDS: Redis 7.4's commands for the expiry of fields,
+// and HSETEX, HGETEX and HGETDEL. The error texts match Redis 8.8. The key's type is checked before
+// the arguments, except in HSETEX.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -16,7 +17,8 @@ namespace vigil::redis {
 namespace {
 
 std::optional<absl::Time> ParseFieldExpiry(Call& call, size_t i, TimeUnit unit) {
-  constexpr int64_t kLatestMs = (int64_t{1} << 46) - 1;  // Redis has 46 bits for it
+  // Reject times that Redis rejects: it stores the expiry time of a field in 46 bits.
+  constexpr int64_t kLatestMs = (int64_t{1} << 46) - 1;
   if (ParseInteger(call[i]).value_or(0) < 0)
     return Refuse(call, "ERR invalid expire time, must be >= 0");
   const std::optional<absl::Time> at = ParseExpiry(call, i, unit, 0);
@@ -30,7 +32,7 @@ struct FieldsToExpire {
   ExpireIf when = ExpireIf::kAlways;
 };
 
-// "[NX | XX | GT | LT]" and "FIELDS count field ...", in either order.
+// Parses "[NX | XX | GT | LT]" and "FIELDS count field ...", which may come in either order.
 std::optional<FieldsToExpire> ParseFieldsToExpire(Call& call) {
   FieldsToExpire parsed;
   bool conflict = false;
@@ -62,7 +64,7 @@ std::optional<FieldsToExpire> ParseFieldsToExpire(Call& call) {
   return parsed;
 }
 
-// "key FIELDS count field ..."
+// Parses the arguments "key FIELDS count field ...", and returns the fields.
 std::optional<Arguments> ParseFieldList(Call& call, const HashHandle<>& hash) {
   if (!call.Check(hash.Size())) return std::nullopt;
   if (!Is(call[2], "fields"))
@@ -74,7 +76,8 @@ std::optional<Arguments> ParseFieldList(Call& call, const HashHandle<>& hash) {
   return call.arguments.subspan(4);
 }
 
-// `event` is that of kSet.
+// Sends the keyspace notification `event` if an expiry was changed, and "hdel" if a field was
+// deleted.
 void NotifyFieldExpiries(Call& call, const std::vector<FieldExpiry>& results,
                          std::string_view event) {
   if (std::ranges::count(results, FieldExpiry::kSet) > 0)
@@ -111,7 +114,7 @@ void HPersist(Call& call) {
   if (call.Check(results)) ReplyFieldExpiries(call, results->value, "hpersist", -1);
 }
 
-// Unlike TTL, it rounds up.
+// Implements HTTL and its variants. They round the time up, whereas TTL rounds to the nearest unit.
 template <TimeUnit unit>
 void HTtl(Call& call) {
   const auto hash = call.data().Hash(call.Key(1));
@@ -131,13 +134,14 @@ void HTtl(Call& call) {
 
 // The arguments of HSETEX and HGETEX.
 struct FieldsWithExpiry {
-  Arguments words;               // the fields; in HSETEX, each with its value
-  std::optional<absl::Time> at;  // infinite: PERSIST
+  Arguments words;               // The fields. In HSETEX, each field is followed by its value.
+  std::optional<absl::Time> at;  // The new expiry time. InfiniteFuture() stands for PERSIST.
   bool keep_ttl = false;
   When when = When::kAlways;
 };
 
-// "FIELDS count ..." at argument `i`, which becomes the last of them.
+// Parses "FIELDS count ..." at argument `i` into `words`, with `width` words per field. Advances
+// `i` to the last parsed argument.
 bool ParseCountedFields(Call& call, size_t& i, size_t width, Arguments& words) {
   if (!words.empty()) return Reject(call, "ERR FIELDS keyword specified multiple times");
   if (++i == call.size()) return Reject(call, "ERR wrong number of arguments");
@@ -198,7 +202,7 @@ void HSetEx(Call& call) {
   call.reply.Integer(1);
   if (!parsed->at) return;
   const auto results = hash.ExpireAt(fields, *parsed->at);
-  // The fields must not stay without their expiry.
+  // Roll back on failure, so that the fields are not stored without their expiry.
   if (!results.ok()) return call.Abort(ErrorOf(results.status()));
   NotifyFieldExpiries(call, results->value, "hexpire");
 }
@@ -213,7 +217,8 @@ void HGetEx(Call& call) {
   if (parsed->at) {
     const auto results = hash.ExpireAt(parsed->words, *parsed->at);
     if (!call.Check(results)) return;
-    // A field that is named twice may be gone the second time.
+    // Reply with null for each field that ExpireAt() did not find. This matters if a field is named
+    // twice with an expiry in the past: the first occurrence deletes the field.
     for (size_t i = 0; i < values->size(); ++i) {
       if (results->value[i] == FieldExpiry::kNoSuchField) (*values)[i].reset();
     }

@@ -11,7 +11,8 @@
 namespace vigil::redis {
 namespace {
 
-// As Call::Check, with Redis' codes for the two errors of this type.
+// Like Call::Check(), but uses Redis' error codes for a string that is not a HyperLogLog
+// (WRONGTYPE) and for a corrupt HyperLogLog (INVALIDOBJ).
 bool CheckHyperLogLog(Call& call, const absl::Status& status) {
   const bool foreign = absl::IsInvalidArgument(status) && ReasonOf(status) == Reason::kNone;
   if (!foreign && !absl::IsOutOfRange(status)) return call.Check(status);
@@ -26,7 +27,8 @@ void PfAdd(Call& call) {
 }
 
 void PfCount(Call& call) {
-  for (size_t i = 2; i < call.size(); ++i) call.Key(i);  // for tracking
+  // Call::Key() records each further key as read, for CLIENT TRACKING.
+  for (size_t i = 2; i < call.size(); ++i) call.Key(i);
   const auto count = call.data().HyperLogLog(call.Key(1)).Count(call.arguments.subspan(2));
   if (CheckHyperLogLog(call, count.status())) call.reply.Integer(static_cast<int64_t>(*count));
 }

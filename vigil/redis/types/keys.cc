@@ -1,4 +1,4 @@
-// The commands of the group "generic" that name their keys.
+// The commands that work on named keys of any type, such as DEL, EXPIRE and RENAME.
 #include <algorithm>
 #include <cstdint>
 #include <limits>
@@ -61,7 +61,8 @@ void Expire(Call& call) {
   const auto at = ParseExpiry(call, 2, unit, std::numeric_limits<int64_t>::min());
   if (!at) return;
   const auto key = call.Inspect(call[1]);
-  // A write takes one condition, and XX may come with another.
+  // XX is checked here because it may be combined with GT or LT, and ExpireAt() takes one
+  // condition.
   if (!key || (xx && key->expires_at == absl::InfiniteFuture())) return call.reply.Integer(0);
   SetExpiry(call, *at,
             nx   ? ExpireIf::kNoExpiry
@@ -138,7 +139,8 @@ void Dump(Call& call) {
   if (call.Check(payload)) call.reply.Bulk(*payload);
 }
 
-// The argument of IDLETIME or FREQ. They are hints for Redis' eviction, and only checked.
+// Validates the value of RESTORE's option IDLETIME or FREQ at argument `i`. Both options are hints
+// for Redis' eviction, which Vigil otherwise ignores.
 bool CheckUsageHint(Call& call, size_t i, bool frequency) {
   const auto hint = call.Integer(i);
   if (!hint) return false;
@@ -171,7 +173,8 @@ void Restore(Call& call) {
   if (!ttl) return;
   if (*ttl < 0) return call.reply.Error("ERR Invalid TTL value, must be >= 0");
   if (*ttl > 0) options.expires_at = base + absl::Milliseconds(*ttl);
-  // To write the key and delete it again would be a change for WATCH.
+  // If a new key is already expired, only validate the payload. Writing and then deleting the key
+  // would count as a change for WATCH.
   const bool only_checks = !existed && options.expires_at < call.data().now();
   rdb::Visitor nobody;
   const absl::Status restored = only_checks

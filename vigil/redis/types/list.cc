@@ -21,7 +21,7 @@ std::optional<ListEnd> ParseListEnd(Call& call, size_t i) {
   return Refuse(call, kSyntaxError);
 }
 
-// A negative number counts from the back.
+// Splits a signed number into a list end and a distance. A negative number counts from the back.
 struct ListDistance {
   explicit ListDistance(int64_t number)
       : from(number < 0 ? ListEnd::kBack : ListEnd::kFront),
@@ -43,7 +43,8 @@ void NotifyListPop(Call& call, ListEnd end, std::string_view key) {
 void LLen(Call& call) { ReplyCount(call, ListAt(call, 1).Size()); }
 
 void LIndex(Call& call) {
-  // The key is judged before the index.
+  // Look up the key even if the index is not a number, using index 0. As in Redis, a missing key or
+  // a wrong type is reported in preference to the invalid index.
   const auto value = ListAt(call, 1).Get(ParseInteger(call[2]).value_or(0));
   if (!CheckUnlessMissing(call, value)) return;
   if (!value.ok()) return call.reply.Null();
@@ -117,7 +118,8 @@ void LInsert(Call& call) {
 }
 
 void LSet(Call& call) {
-  // The key is judged before the index.
+  // Replace an index that is not a number by one that is out of range. So, as in Redis, a missing
+  // key or a wrong type is reported in preference to the invalid index.
   const auto set = ListAt(call, 1).Set(ParseInteger(call[2]).value_or(INT64_MAX), call[3]);
   if (absl::IsOutOfRange(set.status()) && !call.Integer(2)) return;
   if (!call.Check(set)) return;
@@ -148,7 +150,8 @@ void LTrim(Call& call) {
 
 // --- Popping
 
-// From the first of `keys` that exists. nullopt: the error is the reply.
+// Pops from the first of `keys` that exists. On failure, replies with the error and returns
+// nullopt.
 std::optional<PoppedValues> PopLists(Call& call, Arguments keys, ListEnd end, uint64_t count) {
   auto popped = call.data().List({keys[0], {call.database()}}).PopAny(keys.subspan(1), end, count);
   if (!call.Check(popped)) return std::nullopt;
@@ -186,7 +189,7 @@ void BLPop(Call& call) {
   call.reply.Bulks({popped->key, popped->values[0]});
 }
 
-// And BLMPOP.
+// Implements LMPOP and BLMPOP.
 void LMPop(Call& call) {
   const auto pop = ParseMultiPop(call, "left", "right");
   if (!pop) return;
@@ -219,14 +222,14 @@ void MoveBetweenLists(Call& call, ListEnd from, ListEnd to) {
   call.reply.Bulk(moved->value);
 }
 
-// And BLMOVE.
+// Implements LMOVE and BLMOVE.
 void LMove(Call& call) {
   const auto from = ParseListEnd(call, 3);
   if (!from) return;
   if (const auto to = ParseListEnd(call, 4)) MoveBetweenLists(call, *from, *to);
 }
 
-// And BRPOPLPUSH.
+// Implements RPOPLPUSH and BRPOPLPUSH.
 void RPopLPush(Call& call) { MoveBetweenLists(call, ListEnd::kBack, ListEnd::kFront); }
 
 }  // namespace

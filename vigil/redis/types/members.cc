@@ -21,7 +21,8 @@ std::optional<uint64_t> ParseScanCursor(std::string_view text) {
   return cursor;
 }
 
-// Unlike a score, a bound may be empty, begin with spaces, or overflow.
+// Parses one end of a score range. Unlike a score, a bound may be empty, begin with spaces, or
+// overflow.
 std::optional<double> ParseScoreBound(std::string_view text) {
   text.remove_prefix(text.starts_with('('));
   if (text.empty()) return 0;
@@ -44,7 +45,7 @@ std::optional<ScanArguments> ParseScan(Call& call, std::optional<ValueType> coll
   ScanArguments scan;
   scan.cursor = *cursor;
   if (collection) {
-    // Redis looks at the options only if there is something to scan.
+    // As in Redis, skip parsing the options if the key is missing or has the wrong type.
     const auto key = call.data().Inspect(call[1], {call.database()});
     if (!key || key->type != collection) return scan;
   }

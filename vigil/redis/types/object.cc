@@ -1,5 +1,5 @@
-// OBJECT. Vigil has none of Redis' encodings, so ENCODING tells the one that Redis 7.4
-// would choose if it were given the present content.
+// The OBJECT command. Vigil uses none of Redis' encodings. So OBJECT ENCODING reports the encoding
+// that Redis 7.4 would choose for the key's current content.
 #include <algorithm>
 #include <string>
 #include <string_view>
@@ -16,7 +16,8 @@
 namespace vigil::redis {
 namespace {
 
-// Whether it has at most `max_size` elements, and each `fits`. Not if it is too large to read.
+// Returns true if `collection` has at most `max_size` elements, and `fits` accepts each element.
+// Returns false if the collection is too large to read.
 bool IsCompact(const auto& collection, size_t max_size, const auto& fits) {
   if (collection.Size().value_or(0) > max_size) return false;
   const auto all = collection.Sample({.count = max_size});
@@ -42,7 +43,7 @@ std::string_view EncodingOf(Call& call, const KeyName& key, const ValueView& val
   const auto short_text = [&](std::string_view text) {
     return text.size() <= limits.max_set_value_bytes;
   };
-  constexpr size_t kListPackBytesMax = 8 << 10;  // Redis' default
+  constexpr size_t kListPackBytesMax = 8 << 10;  // Redis' default size limit for a listpack.
   Transaction& data = call.data();
   switch (value.type) {
     case ValueType::kHash:

@@ -15,7 +15,7 @@ namespace {
 
 SetHandle<> SetOf(Call& call, size_t i = 1) { return call.data().UnorderedSet(call.Key(i)); }
 
-// Each counts as looked up.
+// Returns the keys in the arguments [begin, end), and records a lookup of each key (see Call::Key).
 Arguments OtherSets(Call& call, size_t begin, size_t end) {
   for (size_t i = begin; i < end; ++i) call.Key(i);
   return call.arguments.subspan(begin, end - begin);

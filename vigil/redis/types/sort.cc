@@ -13,7 +13,8 @@
 namespace vigil::redis {
 namespace {
 
-// A pattern makes names of keys from the data. False: it has replied with the error.
+// Checks that the user may read every key, because a BY or GET pattern derives key names from the
+// data. Otherwise replies with an error and returns false.
 bool MaySortWith(Call& call, std::string_view option) {
   if (call.MayRun(call.command, call.arguments, /*reads_any_key=*/true)) return true;
   return Reject(call, Concat({"ERR ", option,
@@ -35,13 +36,13 @@ void Sort(Call& call) {
       const auto count = offset ? call.Integer(++i) : std::nullopt;
       if (!count) return;
       options.offset = static_cast<uint64_t>(std::max<int64_t>(*offset, 0));
-      options.count = static_cast<uint64_t>(*count);  // a negative one is all
+      options.count = static_cast<uint64_t>(*count);  // A negative count wraps, and so means all.
     } else if (Is(word, "store") && left >= 1 && call.command.has(kWrite)) {
       store = call[++i];
     } else if (Is(word, "by") && left >= 1) {
       const std::string_view pattern = call[++i];
       if (pattern.find('*') != pattern.npos && !MaySortWith(call, "BY")) return;
-      // No later pattern overrides one that keeps the order.
+      // The last BY wins, unless an earlier pattern had no *, which disables sorting for good.
       if (!options.by || options.by->find('*') != std::string::npos) options.by = pattern;
     } else if (Is(word, "get") && left >= 1) {
       if (!MaySortWith(call, "GET")) return;

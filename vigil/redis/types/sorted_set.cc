@@ -137,14 +137,15 @@ void ZScan(Call& call) {
   if (!call.Check(page)) return;
   BeginScanReply(call, page->cursor);
   const int protocol = call.reply.protocol();
-  call.reply.set_protocol(2);  // these scores are strings in RESP3, too
+  call.reply.set_protocol(2);  // ZSCAN returns scores as strings even in RESP3.
   ZReplyPairs(call, page->items, /*nested=*/false);
   call.reply.set_protocol(protocol);
 }
 
 // --- Ranges
 
-// `general`: ZRANGE or ZRANGESTORE, whose options may change `by` and `reverse`.
+// Implements all range queries. `general` is true for ZRANGE and ZRANGESTORE, whose options may
+// override `by` and `reverse`.
 void ZRangeWith(Call& call, RangeBy by, bool reverse, bool general) {
   const bool stores = call.command.has(kWrite);
   const size_t bounds = stores ? 3 : 2;
@@ -199,7 +200,8 @@ void ZRemRange(Call& call) {
 
 // --- Popping
 
-// It notifies, and blocks if there is nothing. nullopt: it has replied with an error.
+// Pops from the first non-empty key, and sends the keyspace notification. A blocking command asks
+// to block if all keys are empty. On failure, replies with the error and returns nullopt.
 std::optional<PoppedMembers> ZPopFrom(Call& call, const MultiPop& pop) {
   auto result =
       call.data()
@@ -251,7 +253,8 @@ void ZMPop(Call& call) {
 
 // --- Combining
 
-// "numkeys key [key ...]" from argument `i` on. Redis checks their types before the options.
+// Parses "numkeys key [key ...]" from argument `i` on. Also checks the types of the keys, because
+// Redis does so before it parses the options.
 std::optional<Arguments> ZParseOperands(Call& call, size_t i) {
   const std::optional<int64_t> count = call.Integer(i);
   if (!count) return std::nullopt;

@@ -23,14 +23,16 @@ void ReplyValue(Reply& reply, const std::optional<ValueView>& value) {
   }
 }
 
-// Of the key of argument 1; 0 if there is none. nullopt: it has replied with an error.
-// Unlike Call::Get, these two do not copy a value that the transaction has written.
+// Returns the length of the string whose key is argument 1, or 0 if the key is missing. For another
+// type, replies with an error and returns nullopt. Unlike Call::Get, StringSize() and StringPart()
+// do not copy a whole value that the transaction has written.
 std::optional<size_t> StringSize(Call& call) {
   const auto key = call.Inspect(call[1]);
   if (!CheckString(call, key)) return std::nullopt;
   return key ? key->size : 0;
 }
 
+// Returns a substring of the string whose key is argument 1.
 // REQUIRES: the key is not a collection.
 std::string StringPart(Call& call, uint64_t offset, uint64_t length) {
   return call.data().GetRange(call[1], offset, length, {call.database()}).value_or("");
@@ -44,13 +46,13 @@ struct StringOptions {
   bool persist = false;
   const TimeUnit* unit = nullptr;
   absl::Time expires_at = absl::InfiniteFuture();
-  size_t time_at = 0;   // the argument, if there is a unit
-  size_t equal_at = 0;  // the argument of IFEQ, if any
+  size_t time_at = 0;   // The index of the expiry argument. Valid only if `unit` is set.
+  size_t equal_at = 0;  // The index of IFEQ's argument, or 0 if there is no IFEQ.
 };
 
 enum class OptionsOf { kSet, kMSetEx, kGetEx };
 
-// From argument `i` on. An option may be repeated, but not contradicted.
+// Parses the options from argument `i` on. An option may be repeated, but not contradicted.
 std::optional<StringOptions> ParseStringOptions(Call& call, size_t i, OptionsOf command) {
   const bool is_set = command != OptionsOf::kGetEx;
   StringOptions o;
@@ -80,7 +82,8 @@ std::optional<StringOptions> ParseStringOptions(Call& call, size_t i, OptionsOf 
   return o;
 }
 
-// Sets `expires_at`. False: it has replied with an error.
+// Parses the expiry argument into `options.expires_at`. On failure, replies with an error and
+// returns false.
 bool ResolveExpiry(Call& call, StringOptions& options) {
   if (options.unit == nullptr) return true;
   const auto at = ParseExpiry(call, options.time_at, *options.unit, 1);
@@ -88,8 +91,8 @@ bool ResolveExpiry(Call& call, StringOptions& options) {
   return at.has_value();
 }
 
-// Returns whether it was applied; nullopt: it has replied with an error. With
-// `options.get` it replies with the former value.
+// Sets `key`, and returns true if its conditions were met. If `options.get` is true, replies with
+// the previous value. On failure, replies with an error and returns nullopt.
 std::optional<bool> Store(Call& call, std::string_view key, std::string_view value,
                           StringOptions options) {
   if (!ResolveExpiry(call, options)) return std::nullopt;
@@ -172,7 +175,8 @@ void MGet(Call& call) {
     ReplyValue(call.reply, call.Get(key));
 }
 
-// Sets all keys of `pairs`, or none if one fails `options.when`. False: the latter.
+// Sets all keys in `pairs`, and returns true. Sets no key and returns false if any key fails the
+// condition `options.when`, or if a write fails.
 bool StoreAll(Call& call, Arguments pairs, const StringOptions& options) {
   for (size_t i = 0; options.when != When::kAlways && i < pairs.size(); i += 2) {
     if (call.Inspect(pairs[i]).has_value() != (options.when == When::kIfPresent)) return false;
@@ -186,7 +190,7 @@ bool StoreAll(Call& call, Arguments pairs, const StringOptions& options) {
       call.Abort(ErrorOf(set.status()));
       return false;
     }
-    // In Redis' order, which is not that of SET.
+    // Notify "expire" before "set", as Redis' MSETEX does. SET uses the opposite order.
     if (options.unit) call.Notify(EventClass::kGeneric, "expire", pairs[i]);
     call.Notify(EventClass::kString, "set", pairs[i]);
   }
@@ -254,7 +258,7 @@ void Strlen(Call& call) {
   const auto size = StringSize(call);
   if (!size) return;
   call.reply.Integer(static_cast<int64_t>(*size));
-  StringPart(call, 0, 0);  // as in Redis, the key counts as used
+  StringPart(call, 0, 0);  // Read zero bytes, so that eviction counts the key as used, as in Redis.
 }
 
 void SetRange(Call& call) {

@@ -1,5 +1,5 @@
-// What `cmsgpack` and `struct` share: numbers as bytes, and a result that counts
-// against the Budget while it grows.
+// Code shared by the `cmsgpack` and `struct` libraries: conversions between numbers and bytes, and
+// an output buffer that counts against the script's Budget as it grows.
 #ifndef VIGIL_REDIS_LUA_SANDBOX_BINARY_H_
 #define VIGIL_REDIS_LUA_SANDBOX_BINARY_H_
 
@@ -29,7 +29,7 @@ inline int64_t ReadSigned(std::string_view bytes, std::endian order) {
   return static_cast<int64_t>(ReadUnsigned(bytes, order) << unused) >> unused;
 }
 
-// REQUIRES: 4 or 8 bytes.
+// REQUIRES: bytes.size() is 4 or 8.
 inline double ReadFloat(std::string_view bytes, std::endian order) {
   const uint64_t bits = ReadUnsigned(bytes, order);
   if (bytes.size() == sizeof(double)) return std::bit_cast<double>(bits);
@@ -50,7 +50,7 @@ class BinaryWriter {
     Budget::Of(L_).Check(L_, bytes_.size() + more.size());
     bytes_.append(more);
   }
-  // Cuts `bits` to `size` bytes, or fills them up with zeros.
+  // Appends `bits`, truncated or zero-extended to `size` bytes.
   void AppendNumber(uint64_t bits, size_t size, std::endian order) {
     std::string number;
     for (; number.size() < size; bits >>= 8) number += static_cast<char>(bits);

@@ -11,18 +11,19 @@
 namespace vigil::redis::lua {
 namespace {
 
-// One instruction, such as a comparison of strings, takes time in proportion
-// to its operands. So the hook runs more often once there is a large object,
-// and always in coroutines, which the allocator cannot reach.
+// Hook() checks the limits every kHookInterval Lua instructions. It switches to kShortHookInterval
+// once an object above kLargeBytes has been allocated, because one instruction, such as a string
+// comparison, can take time proportional to its operands. Coroutines always use the short interval,
+// because the allocator cannot change their hooks.
 constexpr size_t kLargeBytes = 256 << 10;
 constexpr int kHookInterval = 100;
 constexpr int kShortHookInterval = 8;
 constexpr int kHookEvents = LUA_MASKCALL | LUA_MASKCOUNT;
 
-// Room for thousands of compiled scripts.
+// A state below this size may be reused. The size allows for thousands of compiled scripts.
 constexpr size_t kLeanBytes = 16 << 20;
 
-// Precise to a few milliseconds, and cheap enough for each call of a function.
+// This clock is precise to a few milliseconds, and cheap enough to read at every Lua function call.
 absl::Duration CoarseNow() {
   timespec now{};
   clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
@@ -34,7 +35,8 @@ absl::Duration CoarseNow() {
 lua_State* Budget::NewState() {
   main_ = lua_newstate(Allocate, this);
   if (main_ == nullptr) return nullptr;
-  // Only if malloc fails while a coroutine is resumed. Lua would call exit().
+  // Turn a Lua panic into std::bad_alloc, because by default it would call exit(). Lua panics only
+  // if malloc fails while a coroutine is being resumed.
   lua_atpanic(main_, [](lua_State*) -> int { throw std::bad_alloc(); });
   lua_sethook(main_, Hook, kHookEvents, kHookInterval);
   return main_;
@@ -74,7 +76,8 @@ void Budget::Check(lua_State* L, size_t more_bytes) {
 
 void Budget::RaiseOutOfMemory(lua_State* L) {
   if (overrun_ == Overrun::kNone) overrun_ = Overrun::kMemory;
-  lua_newuserdata(L, 2 * kLargeBytes);  // refused, so it does not return
+  // Make Lua raise its memory error, by requesting a block that Grant() now refuses.
+  lua_newuserdata(L, 2 * kLargeBytes);
   throw std::bad_alloc();
 }
 
@@ -101,8 +104,9 @@ bool Budget::Grant(size_t size, size_t new_size) {
   if (!large) return true;
   had_large_ = true;
   Update(new_size - size);
-  // Lua makes short strings and doubles a coroutine's stack in places where it
-  // cannot raise an error. Such requests are granted, and the hook raises it.
+  // After a limit was exceeded, still grant a block that at most roughly doubles, and let Hook()
+  // raise the error afterwards. Lua doubles a coroutine's stack, and creates short strings, in
+  // places where it cannot raise an error.
   return overrun_ == Overrun::kNone || uninterrupted_ || new_size <= 2 * size + kLargeBytes;
 }
 
@@ -128,8 +132,9 @@ void Budget::Hook(lua_State* L, lua_Debug*) {
   if (lua_gethookcount(L) != interval) {
     lua_sethook(L, Hook, kHookEvents, interval);
   }
-  // Lua 5.1 does not collect when memory is short, and its incremental
-  // collector falls far behind a script that makes large strings.
+  // Force a full garbage collection as memory use approaches the limit. Lua 5.1 does not collect
+  // when memory is short, and its incremental collector falls far behind a script that makes large
+  // strings.
   if (self.used_bytes_ > self.collect_at_bytes_ && self.overrun_ == Overrun::kNone) {
     lua_gc(L, LUA_GCCOLLECT, 0);
     self.collect_at_bytes_ = (self.used_bytes_ + self.limit_bytes_) / 2;

@@ -1,13 +1,14 @@
-// Budget: holds a Lua state to its limits of time and memory.
+// Budget: enforces the time and memory limits of a Lua state. An "overrun" means that the script
+// has exceeded a limit or has been killed.
 //
-// It is the state's allocator, and a hook that runs at each call and every few
-// instructions. A C function that can run for long calls Check() itself.
+// The budget acts as the state's allocator, and as a hook that runs at each call and every few
+// instructions. A long-running C function must call Check() itself.
 //
-// An overrun is raised as Lua's memory error, because no handler of xpcall runs
-// for that, and a handler would run with the hook switched off. A script can
-// catch the error, but it is raised again until no frame is left.
+// An overrun is raised as Lua's memory error, because that error bypasses xpcall handlers. A
+// handler would run with the hook disabled. A script can catch the error, but the error is raised
+// again until the stack has fully unwound.
 //
-// Thread-safety: thread-compatible. Lifetime: it outlives the state.
+// Thread-safety: thread-compatible. Lifetime: the budget must outlive the Lua state.
 #ifndef VIGIL_REDIS_LUA_SANDBOX_BUDGET_H_
 #define VIGIL_REDIS_LUA_SANDBOX_BUDGET_H_
 
@@ -25,27 +26,29 @@ class Budget {
  public:
   explicit Budget(const KillSwitch& kill_switch) : kill_switch_(kill_switch) {}
 
-  // The one state of this budget, for the caller to close; or null.
+  // Creates this budget's only Lua state, which the caller must close. Returns null if memory runs
+  // out.
   lua_State* NewState();
   static Budget& Of(lua_State* L);
 
-  // Starts the clock. An overrun stays: the state is then good for nothing.
+  // Starts the time limit for a script. Does not clear an earlier overrun, which makes the state
+  // unusable.
   void Begin(const Limits& limits);
 
-  // Raises if there is an overrun, or if `more_bytes` do not fit.
+  // Raises a Lua error if there is an overrun, or if `more_bytes` would exceed the memory limit.
   void Check(lua_State* L, size_t more_bytes = 0);
   [[noreturn]] void RaiseOutOfMemory(lua_State* L);
 
-  // Calls `function` and refuses it no memory. For foreign code that would leak
-  // if it were interrupted; the caller has checked how much it can need.
+  // Calls `function` and grants all its allocations. This is for third-party code that would leak
+  // if it were interrupted. The caller must first check how much memory the function can need.
   int Uninterrupted(lua_State* L, lua_CFunction function);
-  // Whether such a function is running, and there is an overrun. `L` may be a
-  // state of the application.
+  // Returns true if an Uninterrupted() call is running after an overrun, so that its result will be
+  // discarded. `L` may be a state that the application created without a Budget.
   static bool WorksInVain(lua_State* L);
 
   size_t limit_bytes() const { return limit_bytes_; }
   Overrun overrun() const { return overrun_; }
-  // Whether the state is small, and has never held a large object.
+  // Returns true if the state is small and has never held a large object.
   bool lean() const;
 
  private:

@@ -1,5 +1,5 @@
-// `cjson`. The library cannot be interrupted, takes buffers from malloc, and
-// ends the process if it gets none. So what a call can need is checked first.
+// Wraps the `cjson` library. The library cannot be interrupted, allocates with malloc, and ends the
+// process if malloc fails. The wrappers therefore check each call's worst-case cost first.
 
 #include <algorithm>
 #include <cstddef>
@@ -15,15 +15,17 @@ extern "C" int luaopen_cjson(lua_State* L);
 namespace vigil::redis::lua {
 namespace {
 
-// The library counts in int, and reserves six bytes for each of a string.
+// The largest JSON text that may be encoded. The limit prevents an overflow in cjson, which stores
+// sizes in an int and reserves six output bytes for each byte of a string.
 constexpr double kMaxJsonBytes = 128 << 20;
-constexpr int kMaxJsonDepth = 1000;  // its default
-// It keeps its buffer for the next call.
+constexpr int kMaxJsonDepth = 1000;  // This is cjson's default.
+// After an output above this size the sandbox is discarded, to free the output buffer that cjson
+// keeps between calls.
 constexpr double kKeptBufferBytes = 1 << 20;
 constexpr char kSparseSettings[] = "cjson.encode_sparse_array";
 
-// An upper bound for the JSON of a value. Tables that share their parts can be
-// exponentially smaller than their text.
+// Computes an upper bound on the size of a value's JSON. The JSON can be exponentially larger than
+// the value if tables share subtables.
 class JsonSize {
  public:
   explicit JsonSize(lua_State* L) : L_(L) {
@@ -68,14 +70,16 @@ class JsonSize {
       if (!lua_istable(L_, key)) Add(key, depth);
       Add(key + 1, depth);
     }
-    // The gaps of an array become "null,", unless it is too sparse to be one.
+    // Add five bytes for each gap in an array, which is encoded as "null,". The number of gaps is
+    // capped, because cjson does not encode a very sparse table as an array.
     if (sparse_ratio_ > 0) {
       last = std::min(last, std::max(items * sparse_ratio_, sparse_safe_));
     }
     bytes_ += 3 + 5 * std::max(last - items, 0.0);
     if (last <= items || bytes_ > kMaxJsonBytes) return;
-    // The search for a missing index may pass all keys of the table. If these
-    // searches end in time, the library's will, too.
+    // Rehearse cjson's lookups of all indexes here, where the time limit can interrupt them.
+    // Looking up a missing index may visit every key of the table. If these lookups finish in time,
+    // cjson's will take no longer.
     for (int i = 1; i <= last; ++i) {
       if (i % 16 == 0) Budget::Of(L_).Check(L_, static_cast<size_t>(bytes_));
       lua_rawgeti(L_, table, i);
@@ -99,7 +103,8 @@ int EncodeJson(lua_State* L) {
 }
 
 int DecodeJson(lua_State* L) {
-  // Each of these begins a value, which takes about this much in a table.
+  // Check that the decoded values will fit in the memory limit. Each character counted below starts
+  // a value, which takes about kValueBytes in a table.
   constexpr size_t kValueBytes = 64;
   const std::string_view text = ToString(L, 1);
   const size_t values = std::ranges::count_if(
@@ -108,7 +113,8 @@ int DecodeJson(lua_State* L) {
   return Budget::Of(L).Uninterrupted(L, CallWrapped);
 }
 
-// A setting holds only for the script that makes it.
+// Wraps cjson's configuration functions. If the call changes a setting, the sandbox is not reused,
+// so that later scripts are not affected.
 int ConfigureJson(lua_State* L) {
   if (lua_gettop(L) > 0) Sandbox::Of(L).Retire();
   return CallWrapped(L);
@@ -128,7 +134,7 @@ void OpenCjson(lua_State* L) {
     Wrap(L, name, ConfigureJson);
   }
   lua_pushnil(L);
-  lua_setfield(L, -2, "new");  // a copy would have none of these checks
+  lua_setfield(L, -2, "new");  // Remove cjson.new, whose instances would bypass the wrappers.
 }
 
 }  // namespace vigil::redis::lua

@@ -1,5 +1,5 @@
-// `cmsgpack`: MessagePack (https://msgpack.org), as in Redis without the types bin
-// and ext.
+// The `cmsgpack` library, which implements MessagePack (https://msgpack.org). As in Redis, the
+// types bin and ext are not supported.
 
 #include <algorithm>
 #include <bit>
@@ -16,8 +16,8 @@ namespace vigil::redis::lua {
 namespace {
 namespace msgpack {
 
-// The first byte of a value. A "fix" tag has a small number added to it. A tag with
-// a width is followed by the tags of the same type with twice that width.
+// The first byte of an encoded value. A "fix" tag has a small length or value added to it. Adding 1
+// to a tag with a width doubles the width: kUint8 + 1 is the tag for uint16.
 enum Tag : uint8_t {
   kFixMap = 0x80,
   kFixArray = 0x90,
@@ -37,9 +37,9 @@ enum Tag : uint8_t {
 };
 
 constexpr std::endian kOrder = std::endian::big;
-// As in Redis, a deeper table is packed as nil. That also ends cycles.
+// As in Redis, a table that is nested more deeply is packed as nil. The limit also breaks cycles.
 constexpr int kPackDepthMax = 16;
-constexpr int kUnpackDepthMax = 1000;  // as for JSON
+constexpr int kUnpackDepthMax = 1000;  // The same limit as in cjson.
 
 class Encoder {
  public:
@@ -58,7 +58,8 @@ class Encoder {
  private:
   void Byte(uint64_t byte) { out_.AppendNumber(byte, 1, kOrder); }
 
-  // In the narrowest form that holds `bits`, from `tag` with `size` bytes on.
+  // Writes `bits` in the narrowest encoding that fits. `tag` and `size` describe the type's
+  // smallest encoding.
   void Narrowest(uint8_t tag, size_t size, uint64_t bits) {
     // A negative number needs one bit for its sign.
     const uint64_t significant = tag == kInt8 ? ~bits << 1 : bits;
@@ -87,7 +88,7 @@ class Encoder {
     out_.Append(text);
   }
 
-  // An array if its keys are 1 to n, else a map.
+  // Writes the table as an array if its keys are exactly 1 to n, and as a map otherwise.
   void Table(int table, int depth) {
     luaL_checkstack(L_, 3, "too many arguments");
     const int top = lua_gettop(L_);
@@ -147,7 +148,7 @@ class Decoder {
     if (tag >= kString8) return Push(L_, Take(Unsigned(1 << (tag - kString8))));
     if (tag < kFloat32 || tag > kInt64) luaL_error(L_, "Bad data format in input.");
     if (tag >= kInt8) return Integer(ReadSigned(Take(1 << (tag - kInt8)), kOrder));
-    // From 2^63 on it turns negative, as in Redis.
+    // As in Redis, an unsigned value of 2^63 or more becomes negative.
     if (tag >= kUint8) return Integer(static_cast<int64_t>(Unsigned(1 << (tag - kUint8))));
     lua_pushnumber(L_, ReadFloat(Take(tag == kFloat32 ? 4 : 8), kOrder));
   }
@@ -163,7 +164,7 @@ class Decoder {
   uint64_t Unsigned(size_t size) { return ReadUnsigned(Take(size), kOrder); }
   void Integer(int64_t number) { lua_pushnumber(L_, static_cast<double>(number)); }
 
-  // `count` may be a lie, so no room is reserved.
+  // `count` is untrusted input, so the table is not preallocated.
   void Array(uint64_t count, int depth) {
     lua_newtable(L_);
     for (uint64_t i = 1; i <= count; ++i) {
@@ -193,8 +194,8 @@ int Pack(lua_State* L) {
   return 1;
 }
 
-// Returns the offset of the rest (-1: there is none) and up to `limit` values. If
-// `limit` and `offset` are both 0, it returns all values and no offset.
+// Returns to Lua the offset of the remaining input (-1 if none remains), followed by up to `limit`
+// values. If `limit` and `offset` are both 0, returns all values and no offset.
 int Unpack(lua_State* L, int limit, int offset) {
   const std::string_view bytes = CheckString(L, 1);
   const int size = static_cast<int>(bytes.size());

@@ -1,5 +1,6 @@
-// The libraries that scripts get, without what could crash the process, run on
-// beyond the Budget, or outlast the script. Each function pushes its table.
+// The Lua libraries that are available to scripts. They omit or replace every function that could
+// crash the process, escape the Budget, or affect later scripts. Each Open function pushes its
+// library's table.
 #ifndef VIGIL_REDIS_LUA_SANDBOX_LIBRARIES_H_
 #define VIGIL_REDIS_LUA_SANDBOX_LIBRARIES_H_
 
@@ -7,11 +8,11 @@
 
 namespace vigil::redis::lua {
 
-void OpenBase(lua_State* L);  // the globals; also defines `coroutine`
+void OpenBase(lua_State* L);  // Pushes the table of globals, and also defines `coroutine`.
 void OpenTable(lua_State* L);
 void OpenMath(lua_State* L);
 void OpenBit(lua_State* L);
-void OpenOs(lua_State* L);  // only `clock`
+void OpenOs(lua_State* L);  // Provides only os.clock.
 void OpenString(lua_State* L);
 void OpenCjson(lua_State* L);
 void OpenCmsgpack(lua_State* L);

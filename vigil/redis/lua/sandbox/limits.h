@@ -1,4 +1,4 @@
-// What one run of a script may use, and the switch that ends it early.
+// The resource limits for one run of a script, and the switch that kills a running script.
 #ifndef VIGIL_REDIS_LUA_SANDBOX_LIMITS_H_
 #define VIGIL_REDIS_LUA_SANDBOX_LIMITS_H_
 
@@ -11,11 +11,11 @@ namespace vigil::redis::lua {
 
 struct Limits {
   absl::Duration time = absl::Seconds(5);
-  // Lua's heap and the reply. Room for a few values of the largest size.
+  // Limits Lua's heap plus the reply. The default has room for a few values of the maximum size.
   size_t memory_bytes = size_t{256} << 20;
 };
 
-// SCRIPT KILL. Thread-safe.
+// The flag with which SCRIPT KILL stops a running script. Thread-safe.
 class KillSwitch {
  public:
   void Arm() { state_ = State::kArmed; }

@@ -7,10 +7,10 @@
 namespace vigil::redis::lua {
 namespace {
 
-constexpr int kMaxMatchDepth = 1000;  // well under a megabyte of stack
+constexpr int kMaxMatchDepth = 1000;  // This depth uses well under a megabyte of stack.
 constexpr size_t kStepsPerCheck = 10000;
 
-// Whether `c` is in the class "%name".
+// Returns true if `c` is in the character class "%name".
 bool InClass(unsigned char c, unsigned char name) {
   const bool wanted = !absl::ascii_isupper(name);
   switch (absl::ascii_tolower(name)) {
@@ -30,7 +30,7 @@ bool InClass(unsigned char c, unsigned char name) {
   }
 }
 
-// Whether `c` is in the set from `p` to `end`, brackets included.
+// Returns true if `c` is in the set "[...]" that spans from `p` to `end`, including the brackets.
 bool InSet(unsigned char c, const char* p, const char* end) {
   std::string_view items(p + 1, end - 1);
   const bool wanted = !items.starts_with('^');
@@ -102,7 +102,7 @@ const char* Matcher::Match(const char* s, const char* p, int depth) {
       p += 2;
       if (*p != '[') luaL_error(L_, "missing '[' after '%%f' in pattern");
       const char* end = ClassEnd(p);
-      // A zero byte follows each Lua string.
+      // Reading *s at the end of the subject is safe, because Lua strings are zero-terminated.
       const char before = s == subject_.data() ? '\0' : s[-1];
       if (InSet(before, p, end) || !InSet(*s, p, end)) return nullptr;
       p = end;
@@ -187,7 +187,7 @@ const char* Matcher::BackReference(const char* s, int number) {
   return rest.starts_with({capture.begin, capture.size}) ? s + capture.size : nullptr;
 }
 
-// Where the class of single characters that begins at `p` ends.
+// Returns the end of the character class that begins at `p`.
 const char* Matcher::ClassEnd(const char* p) {
   if (*p == '%') {
     if (p[1] == '\0') luaL_error(L_, "malformed pattern (ends with '%%')");

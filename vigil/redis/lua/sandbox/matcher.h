@@ -1,10 +1,11 @@
-// Matcher: the patterns of Lua 5.1 (its manual, section 5.4.1), within a Budget.
+// Matcher: implements the patterns of Lua 5.1 (section 5.4.1 of its manual) within a Budget.
 //
-// Lua's own matcher cannot be interrupted, though a short pattern can keep it
-// busy for years, and a long one overflows the C stack.
+// Lua's own matcher is unsafe. It cannot be interrupted, a short pattern can keep it busy for
+// years, and a long pattern overflows the C stack.
 //
-// Errors: raised in Lua's words, and like Lua only when matching gets there.
-// Lifetime: subject and pattern are Lua strings that outlive it.
+// Errors: raised with Lua's messages. As in Lua, a malformed part of a pattern is reported only
+// when matching reaches that part.
+// Lifetime: the subject and the pattern must be Lua strings that outlive the matcher.
 #ifndef VIGIL_REDIS_LUA_SANDBOX_MATCHER_H_
 #define VIGIL_REDIS_LUA_SANDBOX_MATCHER_H_
 
@@ -17,23 +18,23 @@ namespace vigil::redis::lua {
 
 class Matcher {
  public:
-  // The pattern ends at its first zero byte. '^' is the caller's business.
+  // The pattern ends at its first zero byte. The caller must handle a leading '^'.
   Matcher(lua_State* L, std::string_view subject, const char* pattern)
       : L_(L), subject_(subject), pattern_(pattern) {}
 
-  // Whether the pattern matches at this offset of the subject.
+  // Returns true if the pattern matches at `offset` in the subject.
   bool MatchAt(size_t offset);
 
-  // Of the last match.
+  // The following methods describe the last successful match.
   std::string_view match() const { return match_; }
   size_t match_end() const { return Offset(match_.data()) + match_.size(); }
   int captures() const { return captures_; }
-  // Without captures, number 0 is the whole match.
+  // Pushes one capture. If the pattern has no captures, number 0 is the whole match.
   void PushCapture(int number);
-  // Pushes the first `count`, and returns that.
+  // Pushes the first `count` captures, and returns `count`.
   int PushCaptures(int count);
 
-  // Accounts for work, and checks the budget now and then.
+  // Counts `steps` units of work, and periodically checks the budget.
   void Charge(size_t steps);
 
  private:
@@ -43,7 +44,8 @@ class Matcher {
     size_t size;
   };
 
-  // These return where the match of `p` at `s` ends, or null.
+  // These methods match the pattern `p` against the subject at `s`. They return the end of the
+  // match, or null if there is no match.
   const char* Match(const char* s, const char* p, int depth);
   const char* Repeat(const char* s, const char* p, const char* end, int depth);
   const char* Open(const char* s, const char* p, int depth);

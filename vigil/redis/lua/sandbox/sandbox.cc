@@ -8,8 +8,8 @@
 namespace vigil::redis::lua {
 namespace {
 
-// Its address is a key that no script can make: in the registry of the Sandbox,
-// and in the metatable of a proxy of the contents.
+// The address of this variable is a table key that no script can forge. In the registry, the key
+// maps to the Sandbox. In a proxy's metatable, it maps to the underlying table.
 char private_key;
 
 int RefuseWrite(lua_State* L) { return RaiseReadOnly(L, /*level=*/1); }
@@ -22,8 +22,8 @@ int RefuseUnknownGlobal(lua_State* L) {
   return luaL_error(L, "Script attempted to access nonexistent global variable '%s'", name.data());
 }
 
-// Replaces the table on top of the stack by its proxy. getmetatable returns
-// the value at `facade` for it, or false if that is 0.
+// Replaces the table on top of the stack with a read-only proxy. getmetatable(proxy) returns the
+// value at stack index `facade`, or false if `facade` is 0.
 void MakeReadOnly(lua_State* L, int facade) {
   const int contents = lua_gettop(L);
   lua_newtable(L);
@@ -72,7 +72,7 @@ void OpenLibraries(lua_State* L, const std::function<void(lua_State*)>& open_red
   add("struct", OpenStruct);
   add("redis", open_redis);
 
-  // The metatable of strings leads to the contents of `string`.
+  // Hide the metatable of strings, which would expose the writable `string` table.
   lua_pushliteral(L, "");
   lua_getmetatable(L, -1);
   lua_pushvalue(L, kFacade);
@@ -114,7 +114,8 @@ Sandbox& Sandbox::Of(lua_State* L) {
 
 Sandbox::~Sandbox() {
   if (state_ == nullptr) return;
-  // Or an overrun would keep cjson's finalizer from freeing its buffer.
+  // Remove the hook that enforces the limits. After an exceeded limit, it would stop cjson's
+  // finalizer from freeing its buffer.
   lua_sethook(state_, nullptr, 0, 0);
   lua_close(state_);
 }
@@ -134,8 +135,9 @@ void Sandbox::SetGlobal(const char* name) {
 
 bool Compile(lua_State* L, std::string_view source, const char* name) {
   if (source.starts_with(LUA_SIGNATURE[0])) Sandbox::Of(L).ReportViolation();
-  // Lua knows bytecode by its first byte, so it gets a space first. It gets the
-  // rest in small pieces, because some sources take quadratic time to parse.
+  // Lua recognizes bytecode by its first byte, so a leading space forces Lua to parse text. The
+  // source follows in small chunks with a budget check for each, because some sources take
+  // quadratic time to parse.
   struct Input {
     std::string_view next;
     std::string_view rest;

@@ -1,8 +1,7 @@
-// Lua's C API with C++ strings and closures.
+// Wrappers around Lua's C API that take C++ strings and closures.
 //
-// Lua is compiled as C++: its errors are exceptions, which run our destructors.
-// Every call that may allocate must be made below Protected(), or Lua ends the
-// process when it fails.
+// Lua is compiled as C++, so its errors are exceptions and run our destructors. Every call that may
+// allocate must run inside Protected(). Otherwise a failed allocation makes Lua end the process.
 #ifndef VIGIL_REDIS_LUA_SANDBOX_STACK_H_
 #define VIGIL_REDIS_LUA_SANDBOX_STACK_H_
 
@@ -15,7 +14,8 @@ inline void Push(lua_State* L, std::string_view text) {
   lua_pushlstring(L, text.empty() ? "" : text.data(), text.size());
 }
 
-// Empty unless the value is a string or a number, which becomes a string.
+// Returns the string at `index`. A number is converted in place. Any other type yields an empty
+// string.
 inline std::string_view ToString(lua_State* L, int index) {
   size_t size = 0;
   const char* data = lua_tolstring(L, index, &size);
@@ -28,7 +28,7 @@ inline std::string_view CheckString(lua_State* L, int argument) {
   return {data, size};
 }
 
-// Pushes table[name], without metamethods, if it has that type.
+// If table[name] has the Lua type `type`, pushes it and returns true. Ignores metamethods.
 // REQUIRES: `table` is a positive index.
 inline bool PushField(lua_State* L, int table, const char* name, int type) {
   lua_pushstring(L, name);
@@ -38,7 +38,7 @@ inline bool PushField(lua_State* L, int table, const char* name, int type) {
   return false;
 }
 
-// Returns false if `body` was ended by an error. Leaves the stack empty.
+// Runs `body` in protected mode. Returns false if `body` raised an error. Leaves the stack empty.
 template <typename Body>
 bool Protected(lua_State* L, Body body) {
   const auto call = [](lua_State* state) {
@@ -64,7 +64,7 @@ inline void Define(lua_State* L, const char* name, lua_CFunction function) {
 inline void Wrap(lua_State* L, const char* name, lua_CFunction wrapper) {
   lua_getfield(L, -1, name);
   if (lua_getupvalue(L, -1, 1) == nullptr) lua_pushnil(L);
-  lua_insert(L, -2);  // the wrapped function finds its upvalue in first place
+  lua_insert(L, -2);  // The wrapped function expects its own upvalue to be the first.
   lua_pushcclosure(L, wrapper, 2);
   lua_setfield(L, -2, name);
 }

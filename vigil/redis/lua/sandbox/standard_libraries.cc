@@ -17,7 +17,9 @@ extern "C" int luaopen_bit(lua_State* L);
 namespace vigil::redis::lua {
 namespace {
 
-// For functions that would bypass the metatable of a read-only table.
+// Writing() and Reading() wrap functions such as rawset and rawget, which ignore metamethods. If
+// the first argument is a read-only proxy (sandbox.h), Writing() raises an error, and Reading()
+// substitutes the table behind the proxy.
 int Writing(lua_State* L) {
   if (PushReadOnlyContents(L, 1)) RaiseReadOnly(L, /*level=*/0);
   return CallWrapped(L);
@@ -40,8 +42,8 @@ int LoadString(lua_State* L) {
   return LoadResult(L, Compile(L, source, luaL_optstring(L, 2, source.data())));
 }
 
-// Reads all pieces first: if Lua code runs during parsing, the collector can
-// free what the parser holds (CVE-2025-49844).
+// Implements `load`. Reads all chunks before parsing, because Lua code that runs during parsing can
+// make the collector free the parser's objects (CVE-2025-49844).
 int LoadPieces(lua_State* L) {
   const char* name = luaL_optstring(L, 2, "=(load)");
   luaL_checktype(L, 1, LUA_TFUNCTION);
@@ -58,7 +60,7 @@ int LoadPieces(lua_State* L) {
   return LoadResult(L, Compile(L, ToString(L, 3), name));
 }
 
-// As in Redis, it returns the error of a command as a string.
+// As in Redis, pcall returns a command's error as a string instead of a table.
 int Pcall(lua_State* L) {
   const int results = CallWrapped(L);
   if (!lua_toboolean(L, 1) && lua_istable(L, 2) && PushField(L, 2, "err", LUA_TSTRING)) {
@@ -67,7 +69,7 @@ int Pcall(lua_State* L) {
   return results;
 }
 
-// Lua's own check of the range overflows (CVE-2025-46817).
+// Replaces Lua's `unpack`, whose range check can overflow (CVE-2025-46817).
 int Unpack(lua_State* L) {
   luaL_checktype(L, 1, LUA_TTABLE);
   const int64_t first = luaL_optint(L, 2, 1);
@@ -77,14 +79,15 @@ int Unpack(lua_State* L) {
     return luaL_error(L, "too many results to unpack");
   }
   for (int64_t i = first; i <= last; ++i) {
-    // The search for a missing index may pass all keys of the table.
+    // Check the budget, because looking up a missing index may visit every key of the table.
     if (i % 16 == 0) Budget::Of(L).Check(L);
     lua_rawgeti(L, 1, static_cast<int>(i));
   }
   return static_cast<int>(count);
 }
 
-// Settings would outlast the script, and can make each allocation a full cycle.
+// Ignores changes to the collector's settings. They would affect later scripts, and can make every
+// allocation trigger a full collection.
 int CollectGarbage(lua_State* L) {
   const std::string_view option = luaL_optstring(L, 1, "collect");
   if (option != "stop" && !option.starts_with("set")) return CallWrapped(L);
@@ -92,9 +95,10 @@ int CollectGarbage(lua_State* L) {
   return 1;
 }
 
-// table.insert and table.remove move each index up to the length, present or not. A
-// few keys make a length of 2^30, a position may be negative, and each move may
-// rehash the whole table.
+// Moves one element for table.insert or table.remove, and checks the budget. Those functions can
+// run very long, because they move every index up to the table's length, even absent ones. A few
+// keys can give a length of 2^30, the start index may be negative, and each move may rehash the
+// table.
 void MoveElement(lua_State* L, int64_t from, int64_t to) {
   if (to % 16 == 0) Budget::Of(L).Check(L);
   lua_rawgeti(L, 1, static_cast<int>(from));
@@ -128,7 +132,8 @@ int TableRemove(lua_State* L) {
   return 1;
 }
 
-// With a function to call, each comparison passes the hook.
+// Wraps table.sort, and supplies a comparison function if the script gives none. Each comparison is
+// then a function call, at which the script's time limit is checked.
 int TableSort(lua_State* L) {
   if (lua_istable(L, 1) && lua_isnoneornil(L, 2)) {
     lua_settop(L, 1);
@@ -140,7 +145,8 @@ int TableSort(lua_State* L) {
   return CallWrapped(L);
 }
 
-// Redis' sequence for each seed. Lua's own would use the process' rand().
+// Implements math.random, with the same sequence as Redis for each seed. Lua's own version would
+// use the process-wide rand().
 int Random(lua_State* L) {
   const double fraction = static_cast<double>(Sandbox::Of(L).Random() % INT_MAX) / INT_MAX;
   const int arguments = lua_gettop(L);
@@ -161,7 +167,8 @@ int RandomSeed(lua_State* L) {
   return 0;
 }
 
-// The library overruns a buffer for -2^31 digits (CVE-2024-31449).
+// Wraps bit.tohex, and clamps its number of digits to between -8 and 8. The original overruns a
+// buffer when asked for -2^31 digits (CVE-2024-31449).
 int ToHex(lua_State* L) {
   if (lua_isnumber(L, 2)) {
     const double digits = lua_tonumber(L, 2);
@@ -188,7 +195,7 @@ void OpenBase(lua_State* L) {
   Wrap(L, "rawset", Writing);
   Wrap(L, "setmetatable", Writing);
   Define(L, "unpack", Unpack);
-  // pairs returns its upvalue as the iterator.
+  // Make `pairs` use the wrapped `next`. `pairs` returns its upvalue as the iterator.
   lua_getfield(L, -1, "pairs");
   lua_getfield(L, -2, "next");
   lua_setupvalue(L, -2, 1);

@@ -1,4 +1,5 @@
-// The functions of `string` whose work is not in proportion to their arguments.
+// Budget-checked replacements for the `string` functions whose running time is not bounded by the
+// size of their arguments.
 
 #include <algorithm>
 #include <cstring>
@@ -15,7 +16,7 @@
 namespace vigil::redis::lua {
 namespace {
 
-// What making a string may cost, in steps of the matcher.
+// The cost that is charged for creating a string, in matcher steps.
 constexpr size_t kStepsPerString = 500;
 
 int PushNil(lua_State* L) {
@@ -36,7 +37,7 @@ int Search(lua_State* L, bool find) {
   const lua_Integer first = luaL_optinteger(L, 3, 1);
   size_t offset = std::clamp<lua_Integer>(first < 0 ? size + first : first - 1, 0, size);
   if (find && (lua_toboolean(L, 4) || std::strpbrk(pattern.data(), "^$*+?.([%-") == nullptr)) {
-    // Unlike string_view::find, it takes linear time.
+    // Search for plain text with memmem, which takes linear time, unlike string_view::find.
     const void* found =
         memmem(subject.data() + offset, subject.size() - offset, pattern.data(), pattern.size());
     if (found == nullptr) return PushNil(L);
@@ -52,7 +53,7 @@ int Search(lua_State* L, bool find) {
   return 2 + matcher.PushCaptures(matcher.captures());
 }
 
-// Its upvalues are the subject, the pattern and the next offset.
+// The iterator of string.gmatch. Its upvalues are the subject, the pattern and the next offset.
 int NextMatch(lua_State* L) {
   const std::string_view subject = ToString(L, lua_upvalueindex(1));
   Matcher matcher(L, subject, lua_tostring(L, lua_upvalueindex(2)));
@@ -79,7 +80,8 @@ void AddTemplate(lua_State* L, Matcher& matcher, luaL_Buffer* out) {
   for (size_t i = 0; i < text.size(); ++i) {
     matcher.Charge(1);
     const bool escaped = text[i] == '%';
-    const char c = text.data()[escaped ? ++i : i];  // may be the final zero
+    // After a trailing '%' this reads the Lua string's terminating zero, which is safe.
+    const char c = text.data()[escaped ? ++i : i];
     if (!escaped || !absl::ascii_isdigit(c)) {
       luaL_addchar(out, c);
       continue;
@@ -121,7 +123,7 @@ int Gsub(lua_State* L) {
                 "string/function/table expected");
   const bool anchored = pattern.starts_with('^');
   Matcher matcher(L, subject, pattern.data() + anchored);
-  // Not on the stack: it has 8 KiB, and calls can nest 200 deep.
+  // The buffer is on the heap, because it takes 8 KiB and calls can nest 200 deep.
   const auto out = std::make_unique_for_overwrite<luaL_Buffer>();
   luaL_buffinit(L, out.get());
   int count = 0;

@@ -5,7 +5,8 @@
 // patches its Lua to hash all bytes. This is the same hash, so `pairs` and
 // cjson.encode also give keys in Redis' order.
 //
-// Lua installs no header for what follows. It is as in 5.1.5, the last release.
+// Lua installs no header for the internals declared below. They match Lua 5.1.5, the last 5.1
+// release.
 
 #include <cstddef>
 #include <cstdint>
@@ -20,8 +21,8 @@ static_assert(std::string_view(LUA_RELEASE) == "Lua 5.1.5");
 void* luaM_realloc_(lua_State* L, void* block, size_t size, size_t new_size);
 void luaS_resize(lua_State* L, int buckets);
 
-// Debian's archive is compiled for programs. To be fit for a shared library, too,
-// it must reach these through names that are hidden.
+// Debian's static Lua library is compiled for executables. To link it into a shared library, its
+// references to the following symbols must resolve to symbols with hidden visibility.
 extern "C" {
 FILE* __wrap_stdin = stdin;
 FILE* __wrap_stdout = stdout;
@@ -31,7 +32,7 @@ asm(".hidden _ZTIP11lua_longjmp");
 
 namespace vigil::redis::lua {
 
-// TString. Its bytes and a zero follow.
+// Mirrors Lua's TString. The string's bytes and a terminating zero follow the struct.
 struct InternedString {
   InternedString* next;
   uint8_t type;
@@ -48,7 +49,7 @@ InternedString* Intern(lua_State* L, const char* bytes,
 
 namespace {
 
-// The beginnings of global_State and lua_State.
+// The next two structs mirror the leading fields of Lua's global_State and lua_State.
 struct GlobalState {
   InternedString** buckets;
   uint32_t strings;
@@ -68,7 +69,8 @@ struct ThreadState {
   GlobalState* global;
 };
 
-// The collector has two whites. What has the one that is not current is garbage.
+// Lua's collector alternates between two "white" bits. An object with the non-current white bit is
+// garbage.
 constexpr uint8_t kWhites = 3;
 
 unsigned HashAllBytes(std::string_view text) {
@@ -82,7 +84,7 @@ InternedString* FindString(GlobalState& global, std::string_view text, unsigned 
   for (auto* each = global.BucketOf(hash); each != nullptr; each = each->next) {
     if (each->hash != hash || text != std::string_view(each->bytes(), each->size)) continue;
     const bool garbage = each->colour & kWhites & ~global.current_white;
-    if (garbage) each->colour ^= kWhites;  // not swept yet, so it lives again
+    if (garbage) each->colour ^= kWhites;  // Resurrect a dead string that is not swept yet.
     return each;
   }
   return nullptr;
@@ -93,9 +95,10 @@ InternedString* FindString(GlobalState& global, std::string_view text, unsigned 
 InternedString* Intern(lua_State* L, const char* bytes, size_t size) {
   GlobalState& global = *reinterpret_cast<ThreadState*>(L)->global;
   const std::string_view text(bytes, size);
-  // The hash has no seed, so strings can still be made to collide. Foreign code that
-  // has overrun the budget cannot be interrupted, but its result is dropped. So it
-  // gets strings that are all different, and ends soon.
+  // Skip the lookup and use distinct fake hashes if the caller is uninterruptible code, such as
+  // cjson, whose script has already exceeded a limit. Its result will be discarded, so it only has
+  // to finish quickly. The real hash has no seed, so an attacker could slow it down with colliding
+  // strings.
   unsigned hash = global.strings * 2654435761u;
   if (!Budget::WorksInVain(L)) {
     hash = HashAllBytes(text);

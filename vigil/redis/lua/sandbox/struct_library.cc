@@ -1,4 +1,5 @@
-// `struct`: binary records by a format, as in Redis on a 64-bit machine.
+// The `struct` library: packs and unpacks binary records according to a format string, as Redis
+// does on a 64-bit machine. The default for n is in parentheses.
 //
 //   > <       big, little endian      b h l i[n]     signed: 1, 2, 8, n (4) bytes
 //   ![n]      align to n (8) at most  B H L I[n] T   unsigned; T is L
@@ -25,8 +26,8 @@ namespace {
 
 struct StructField {
   char letter;
-  size_t size;     // of a string, 0: the data decide
-  size_t padding;  // before it
+  size_t size;     // In bytes. Zero for a string of variable length.
+  size_t padding;  // The number of alignment bytes before the field.
   std::endian order;
 
   bool is_string() const { return letter == 'c' || letter == 's'; }
@@ -38,7 +39,8 @@ class StructFormat {
  public:
   explicit StructFormat(lua_State* L) : L_(L), next_(luaL_checkstring(L, 1)) {}
 
-  // The field that follows `offset` bytes of the record; nullopt at the end.
+  // Returns the next field, aligned for a record that already has `offset` bytes. Returns nullopt
+  // at the end of the format.
   std::optional<StructField> Next(size_t offset) {
     while (*next_ != '\0') {
       Budget::Of(L_).Check(L_);
@@ -96,7 +98,8 @@ class StructFormat {
   size_t alignment_ = 1;
 };
 
-// In two's complement. What does not fit becomes what it does in Redis on x86-64.
+// Converts `number` to two's complement. A number that is out of range gives the same result as in
+// Redis on x86-64.
 uint64_t IntegerBits(double number) {
   if (number >= 0) return number < 0x1p64 ? static_cast<uint64_t>(number) : 0;
   return number > -0x1p63 ? static_cast<int64_t>(number) : INT64_MIN;
@@ -105,7 +108,7 @@ uint64_t IntegerBits(double number) {
 int PackStruct(lua_State* L) {
   StructFormat format(L);
   BinaryWriter out(L);
-  lua_pushnil(L);  // Redis' error calls a missing value nil
+  lua_pushnil(L);  // Makes errors describe a missing argument as nil, as in Redis.
   int next = 2;
   while (const auto field = format.Next(out.bytes().size())) {
     out.AppendNumber(0, field->padding, field->order);
@@ -134,7 +137,7 @@ void PushStructField(lua_State* L, const StructField& field, std::string_view by
                         : static_cast<double>(ReadUnsigned(bytes, field.order)));
 }
 
-// Returns the values, and then the position of the first byte that was not read.
+// Returns the values to Lua, followed by the 1-based offset of the first unread byte.
 int UnpackStruct(lua_State* L) {
   StructFormat format(L);
   const std::string_view data = CheckString(L, 2);

@@ -12,7 +12,7 @@
 namespace vigil::redis {
 namespace {
 
-// `make_stream` is null where MKSTREAM is no option.
+// Parses the options of XGROUP CREATE or SETID. `make_stream` is null if MKSTREAM is not allowed.
 bool ParseXGroupOptions(Call& call, GroupSeekOptions& options, bool* make_stream) {
   for (size_t i = 5; i < call.size(); ++i) {
     if (make_stream != nullptr && Is(call[i], "mkstream")) {
@@ -101,7 +101,7 @@ void XGroupDelConsumer(Call& call) {
 void XAck(Call& call) {
   const std::vector<StreamId> ids = LeadingStreamIds(call, 3);
   const auto group = StreamAt(call, 1).Group(call[2]);
-  // Redis looks for the group before it looks at the ids.
+  // As in Redis, an invalid id is an error only if the consumer group exists.
   if (3 + ids.size() < call.size()) {
     const auto exists = group.Exists();
     if (!call.Check(exists)) return;
@@ -162,7 +162,7 @@ void XClaim(Call& call) {
 }
 
 void XAutoClaim(Call& call) {
-  constexpr int64_t kCountMax = INT64_MAX / 16;  // Redis'
+  constexpr int64_t kCountMax = INT64_MAX / 16;  // The same limit as in Redis.
   const auto idle_ms = call.Integer(4, "ERR Invalid min-idle-time argument for XAUTOCLAIM");
   ClaimIdleOptions options;
   if (!idle_ms || !ParseFirstId(call, 5, options.cursor)) return;

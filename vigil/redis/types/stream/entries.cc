@@ -13,7 +13,8 @@
 namespace vigil::redis {
 namespace {
 
-// MAXLEN or MINID at `i`, which moves to the threshold.
+// Parses the MAXLEN or MINID option at argument `i`, and advances `i` to the option's last
+// argument.
 bool ParseTrimThreshold(Call& call, size_t& i, std::optional<StreamTrim>& trim) {
   if (trim)
     return Reject(call,
@@ -27,7 +28,7 @@ bool ParseTrimThreshold(Call& call, size_t& i, std::optional<StreamTrim>& trim) 
              : ParseStreamId(call, call[i], trim->min_id);
 }
 
-// "*", "5-*" or "5-1".
+// Parses the id argument of XADD, which has a form such as "*", "5-*" or "5-1".
 bool ParseNewEntryId(Call& call, std::string_view word, StreamAddOptions& options) {
   if (word == "*") return true;
   options.next_sequence = word.ends_with("-*") && word.find('-') == word.size() - 2;
@@ -35,9 +36,10 @@ bool ParseNewEntryId(Call& call, std::string_view word, StreamAddOptions& option
   return ParseStreamId(call, word, options.id.emplace());
 }
 
-// The options of XADD, which leave `i` at the id, or those of XTRIM.
+// Parses the options of XADD if `adds` is true, and otherwise the options of XTRIM. For XADD, `i`
+// ends at the index of the entry's id.
 bool ParseAddOrTrim(Call& call, bool adds, size_t& i, StreamAddOptions& options) {
-  constexpr uint64_t kDefaultLimit = 10'000;  // Redis'
+  constexpr uint64_t kDefaultLimit = 10'000;  // The same default as in Redis.
   std::optional<uint64_t> limit;
   for (; i < call.size(); ++i) {
     const bool more = i + 1 < call.size();
@@ -94,7 +96,7 @@ void XTrim(Call& call) {
 void XDel(Call& call) {
   const std::vector<StreamId> ids = LeadingStreamIds(call, 2);
   const auto stream = StreamAt(call, 1);
-  // Redis looks at the key before the ids.
+  // As in Redis, an invalid id is an error only if the stream exists.
   if (2 + ids.size() < call.size()) {
     const auto info = stream.Info();
     if (!call.Check(info)) return;

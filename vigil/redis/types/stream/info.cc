@@ -16,7 +16,7 @@ int64_t IdleMsSince(Call& call, absl::Time then) {
   return std::max<int64_t>(absl::ToInt64Milliseconds(call.data().now() - then), 0);
 }
 
-// A reply that is written between several reads. If one fails, its error replaces the reply.
+// Builds a reply from several reads. If any read fails, its error replaces the whole reply.
 class XInfoReply {
  public:
   explicit XInfoReply(Call& call) : reply(call.reply), call_(call), begin_(reply.size()) {}
@@ -30,7 +30,8 @@ class XInfoReply {
     status_.Update(result.status());
     return std::move(result).value_or(T{});
   }
-  // Likewise, and begins an array of that size.
+  // Like ValueOf(), but also writes the header of an array with one element for each item in
+  // `result`.
   template <typename T>
   std::vector<T> ArrayOf(absl::StatusOr<std::vector<T>> result) {
     reply.Array(result.ok() ? result->size() : 0);
@@ -105,7 +106,8 @@ void XInfoStream(Call& call) {
   } else if (call.size() != (full ? 4 : 3)) {
     return call.reply.Error(SubcommandError(call[0], call[1]));
   }
-  // There is no radix tree, but clients expect its figures.
+  // Estimate radix-tree-keys and radix-tree-nodes at 100 entries per node. Vigil has no radix tree,
+  // but clients expect both fields.
   const uint64_t radix_keys = (info->size + 99) / 100;
   XInfoReply out(call);
   out.reply.Map(full ? 9 : 10);

@@ -20,7 +20,7 @@ struct XReadArguments {
   std::string_view consumer;
   bool keep_pending = true;
   size_t first_key = 0;
-  size_t streams = 0;  // so many keys, then so many ids
+  size_t streams = 0;  // The number of keys. The same number of ids follows the keys.
 };
 
 constexpr char kXReadTooLargeError[] = "ERR the reply takes more than 512 MiB; use a smaller COUNT";
@@ -62,8 +62,8 @@ bool ParseXRead(Call& call, XReadArguments& read) {
   return Reject(call, kSyntaxError);
 }
 
-// The reply: the streams that have something to tell. A key may be named any number of times,
-// so the size needs a bound.
+// Builds the reply, which lists the streams that have entries to return. A command may name a key
+// any number of times, so the reply needs a size limit.
 class XReadReply {
  public:
   explicit XReadReply(Call& call) : call_(call) {}
@@ -101,7 +101,8 @@ void XRead(Call& call) {
   XReadArguments read;
   if (!ParseXRead(call, read)) return;
   XReadReply reply(call);
-  // For a blocked client, "$" and "+" stay what the last id is now.
+  // The arguments for a retry after blocking. "$" and "+" are replaced by the stream's current last
+  // id.
   std::vector<std::string> again;
   for (size_t i = read.first_key; i < read.first_key + read.streams; ++i) {
     const auto stream = StreamAt(call, i);
@@ -134,7 +135,7 @@ void XRead(Call& call) {
   if (reply.empty() && read.block) call.Block(*read.block, std::move(again));
 }
 
-// As in Redis, ">" is the highest id.
+// Parses an id argument of XREADGROUP. As in Redis, ">" is represented by the highest possible id.
 bool ParseXReadGroupId(Call& call, std::string_view word, StreamId& id) {
   if (word == "$" || word == "+")
     return Reject(
@@ -173,7 +174,8 @@ void XReadGroup(Call& call) {
     }
     if (entries.ok() && !reply.full()) continue;
     const std::string error = entries.ok() ? kXReadTooLargeError : ErrorOf(entries.status());
-    // Entries that the client does not get must not count as delivered.
+    // Roll back the reads done so far, so that entries that the client does not get do not count as
+    // delivered.
     if (!reply.empty()) call.Abort(error);
     return call.reply.Error(error);
   }

@@ -10,7 +10,8 @@
 namespace vigil::redis {
 namespace {
 
-// Here Redis allows leading spaces, zeros and a plus sign.
+// Parses one of the two numbers of a stream id. Redis allows leading spaces, leading zeros and a
+// plus sign in these numbers.
 bool ParseStreamIdPart(std::string_view text, uint64_t& number) {
   return absl::SimpleAtoi({text.data(), text.size()}, &number) &&
          absl::ascii_isdigit(static_cast<unsigned char>(text.back()));

@@ -19,33 +19,36 @@ inline constexpr std::string_view kInvalidStreamIdError =
 
 inline StreamHandle<> StreamAt(Call& call, size_t i) { return call.data().Stream(call.Key(i)); }
 
-// "5-1"; or "5", which gets `sequence`.
+// Parses a stream id such as "5-1". An id without a sequence number, such as "5", gets `sequence`.
 std::optional<StreamId> StreamIdOf(std::string_view word, uint64_t sequence = 0);
-// The arguments from `i` on, up to the first that is no id. It does not reply.
+// Returns the ids in the arguments from `i` on, stopping at the first argument that is not an id.
+// Never writes a reply.
 std::vector<StreamId> LeadingStreamIds(const Call& call, size_t i);
 
-// These store their result, so that they can be chained.
+// The following functions use output parameters, so that calls can be chained with &&.
 bool ParseStreamId(Call& call, std::string_view word, StreamId& id, uint64_t sequence = 0);
-// Also "-", "+", and "(5-1", which excludes that id.
+// These two functions parse the bounds of a range. Besides an id, they accept "-", "+", and an
+// exclusive bound such as "(5-1".
 bool ParseFirstId(Call& call, size_t i, StreamId& id);
 bool ParseLastId(Call& call, size_t i, StreamId& id);
-// A negative one is 0, unless there is an error for it.
+// Parses a count. A negative count is rejected with the error `if_negative`, or becomes 0 if
+// `if_negative` is empty.
 bool ParseStreamCount(Call& call, size_t i, uint64_t& count, std::string_view if_negative = {});
 
-// Redis words the error in three ways.
+// Selects one of Redis' three error texts for a missing consumer group.
 enum class NoGroupError { kKeyOrGroup, kInRead, kGroup };
 std::optional<ConsumerGroupHandle<>> FindConsumerGroup(
     Call& call, const StreamHandle<>& stream, std::string_view name,
     NoGroupError error = NoGroupError::kKeyOrGroup);
 
-// After a read or a claim that got nothing. As in Redis, the consumer then exists, and was seen.
-// That writes at most once a second.
+// Creates the consumer if necessary, and updates the time at which it was last seen. Redis does
+// this even for a read or claim that returns nothing. The update writes at most once a second.
 inline void MarkConsumerSeen(const ConsumerGroupHandle<>& group, std::string_view consumer) {
-  // A failure takes nothing from the answer.
+  // A failure is ignored, because the command's reply is still correct.
   group.ReadPending(consumer, {.count = 0}).IgnoreError();
 }
 
-// Notifies if the group gains a consumer while this object lives.
+// Sends a keyspace notification if the group gains a consumer during the lifetime of this object.
 class NewConsumerNotifier {
  public:
   NewConsumerNotifier(Call& call, const ConsumerGroupHandle<>& group)
