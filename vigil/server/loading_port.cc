@@ -17,7 +17,8 @@
 namespace vigil::redis {
 
 struct LoadingPort::Progress {
-  // Whichever sections are asked for. Without a role, so that no sentinel acts on it.
+  // Returns the reply to INFO, regardless of the requested sections. The reply has no role, so that
+  // sentinels do not act on it.
   std::string Info() {
     const MutexLock lock(mutex);
     const uint64_t total = std::max({step.total_bytes, step.bytes, uint64_t{1}});
@@ -29,7 +30,7 @@ struct LoadingPort::Progress {
         "loading_eta_seconds:%d\r\n",
         std::string(kRedisVersion), getpid(), absl::ToUnixSeconds(began), total, step.bytes,
         100 * static_cast<double>(step.bytes) / static_cast<double>(total),
-        // As in Redis, 1 while it is not known.
+        // As in Redis, an unknown ETA is reported as 1.
         step.eta == absl::InfiniteDuration() ? 1 : absl::ToInt64Seconds(step.eta));
   }
 
@@ -39,8 +40,8 @@ struct LoadingPort::Progress {
 };
 
 absl::Status LoadingPort::OpenFor(uint64_t bytes) {
-  // A closed port tells the other servers at once that this one is not there. And clients
-  // that wait for the port to open are spared an error.
+  // Keep the port closed while loading less data than this. Other servers then see immediately that
+  // this server is down, and clients that wait for the port to open get no LOADING error.
   constexpr uint64_t kBytesMin = 4 << 20;
   if (server_ || bytes < kBytesMin) return absl::OkStatus();
   const auto sockets = port_.DuplicateSockets();

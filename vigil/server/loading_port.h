@@ -1,8 +1,8 @@
-// LoadingPort: the Redis port of a server that is loading its data. Probes kill a server whose
-// port stays closed, but accept LOADING. It has AUTH, INFO and SHUTDOWN, and its end
-// disconnects its clients.
+// LoadingPort: a temporary Redis port that replies LOADING while the server loads its data.
+// Liveness probes accept that reply, but would kill a server whose port stays closed. The port
+// supports AUTH, INFO and SHUTDOWN. The destructor disconnects all clients.
 //
-// Thread-safety: thread-compatible. Lifetime: the arguments of the constructor outlive it.
+// Thread-safety: thread-compatible. Lifetime: the constructor's arguments must outlive the port.
 #ifndef VIGIL_SERVER_LOADING_PORT_H_
 #define VIGIL_SERVER_LOADING_PORT_H_
 
@@ -24,10 +24,10 @@ class LoadingPort {
               const Process& process)
       : host_(host), config_(config), port_(port), process_(process) {}
 
-  // Opens the port, unless so few bytes are loaded in a moment. Idempotent.
+  // Opens the port, unless `bytes` is small enough to load almost instantly. Idempotent.
   absl::Status OpenFor(uint64_t bytes);
-  // Takes the bytes of the present step, for INFO. It may be called on any thread, and
-  // outlive this object. Null: the port is not open.
+  // Returns a callback that updates the progress shown by INFO, or null if the port is not open.
+  // The callback may be called on any thread, and may outlive this object.
   OnProgress on_progress() const;
 
  private:

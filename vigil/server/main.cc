@@ -42,10 +42,10 @@ SIGTERM hands over, and exits.
 
 struct Files {
   ServerHost host;
-  SentinelConfig sentinel;  // for a server, the one beside its file
+  SentinelConfig sentinel;  // In server mode, the sentinel.conf next to the server's config file.
 };
 
-// With the users of its aclfile.
+// Reads the configuration, including the users in its aclfile.
 absl::StatusOr<Config> ReadConfig(const ConfigLines& lines, bool sentinel) {
   CommandTable table;
   AddAllCommands(table);
@@ -89,12 +89,13 @@ absl::StatusOr<Files> ReadAllFiles(const CommandLine& command) {
   return faults.Or(files);
 }
 
-// glibc gives each thread an arena, which keeps what the thread has freed: about 10 MiB if it
-// has written to RocksDB. Only the owner of a process may change that, so the library does not.
-// REQUIRES: no other thread has begun.
+// Limits the number of malloc arenas according to `max_memory`. glibc gives each thread an arena,
+// which retains freed memory: about 10 MiB if the thread has written to RocksDB. The limit is
+// process-wide, so the program sets it and the library does not.
+// REQUIRES: no other thread has started.
 void LimitMallocArenas([[maybe_unused]] size_t max_memory) {
 #ifdef __GLIBC__
-  // Together they keep about a tenth of the limit.
+  // With this ratio, all arenas together retain about a tenth of max_memory.
   constexpr size_t kBytesPerArena = 128 << 20;
   const size_t most = 8 * Thread::Cores();  // glibc's default
   if (max_memory == 0 || std::getenv("MALLOC_ARENA_MAX") != nullptr) return;
@@ -102,8 +103,8 @@ void LimitMallocArenas([[maybe_unused]] size_t max_memory) {
 #endif
 }
 
-// Other users can read a process' arguments. Many directives can hold a password, so as in Redis,
-// only those stay that tell servers apart.
+// Erases the directives from the process' arguments, which other users can read and which may
+// contain passwords. As in Redis, only the arguments that distinguish servers remain visible.
 void HideDirectives(std::span<char*> arguments) {
   bool hides = false;
   for (size_t i = 0; i < arguments.size(); ++i) {
@@ -128,7 +129,8 @@ int Main(const std::string& program, const std::vector<std::string>& arguments) 
       "Vigil server v=" VIGIL_VERSION ", for the clients of Redis ", std::string(kRedisVersion));
   if (first == "-h" || first == "--help") return !(std::cout << kUsage);
   if (first == "-v" || first == "--version") {
-    // Scripts take the third word to choose their directives.
+    // When run under a Redis program's name, print Redis' version first. Deployment scripts parse
+    // the third word of this output to decide which directives to use.
     if (program.starts_with("redis-"))
       std::cout << "Redis server v=" << kRedisVersion << " sha=00000000:0 by ";
     return !(std::cout << version << "\n");
@@ -147,7 +149,7 @@ int Main(const std::string& program, const std::vector<std::string>& arguments) 
   auto started = Process::Start(host.config, command->sentinel);
   if (!started.ok()) return Refuse(started.status());
   Process& process = **started;
-  // CONFIG GET shows it in full. Any text is a value of it.
+  // Make `dir` absolute, for CONFIG GET. Set() cannot fail, because `dir` accepts any string.
   host.config.Set(*FindDirective("dir"), {std::filesystem::current_path()}).IgnoreError();
   host.stopping = process.stopping();
   host.shutdown = [&] { process.Stop(); };
@@ -163,8 +165,9 @@ int Main(const std::string& program, const std::vector<std::string>& arguments) 
                                              : RunServer(host, files->sentinel, process);
   if (ran.ok()) return 0;
   if (absl::IsCancelled(ran)) {
-    // The node's thread may be in RocksDB's recovery, which cannot be interrupted. exit() would
-    // wait only close_timeout for it, and then destroy RocksDB's static objects.
+    // Use _Exit(), because the node's thread may be in RocksDB's recovery, which cannot be
+    // interrupted. exit() would wait only for close_timeout, and then destroy RocksDB's static
+    // objects.
     started->reset();
     std::_Exit(0);
   }
@@ -177,12 +180,14 @@ int Main(const std::string& program, const std::vector<std::string>& arguments) 
 }  // namespace vigil::redis
 
 int main(int argc, char** argv) {
-  // Debian's Abseil would otherwise record the order of all locks that gRPC takes.
+  // Turn off deadlock detection. Debian's Abseil would otherwise record the order of all locks that
+  // gRPC takes.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   vigil::redis::KeepOpenSslAtExit();
   vigil::redis::LimitGrpcLog();
 #ifdef __GLIBC__
-  // After one large value glibc would raise both, and keep up to 64 MiB free for each thread.
+  // Pin malloc's mmap and trim thresholds. After one large allocation glibc would otherwise raise
+  // them, and retain up to 64 MiB of free memory for each thread.
   mallopt(M_MMAP_THRESHOLD, 2 << 20);
   mallopt(M_TRIM_THRESHOLD, 4 << 20);
 #endif

@@ -12,11 +12,13 @@
 namespace vigil::redis {
 namespace {
 
-// Short, because the same thread looks after saves and passwords. It probes again.
+// The timeout is short, because the probing thread also handles saves and password changes. Probes
+// are repeated.
 constexpr absl::Duration kProbeTimeout = absl::Milliseconds(800);
 constexpr absl::Duration kStepTimeout = absl::Seconds(5);
 
-// `announced`: the address that the server at `dialled` gives itself.
+// Fails if a server on another machine announces a loopback address. `announced` is the address
+// that the server at `dialled` reports for itself.
 absl::Status CheckAnnouncedAddress(const Endpoint& dialled, const std::string& announced) {
   const auto node = Endpoint::Parse(announced);
   if (!node || !IsLoopback(node->host) || IsThisMachine(dialled.host)) return absl::OkStatus();
@@ -48,7 +50,8 @@ absl::Status Membership::Place(const Config& config) {
   const absl::StatusOr<PlacementState> saved = folder_.Load();
   if (!saved.ok() && !absl::IsNotFound(saved.status())) return saved.status();
   const PlacementState placement_state = files_.PlacementStateNow(saved.value_or(PlacementState{}));
-  // It may be a copy, which must not log in with a password that its file lacks.
+  // Delete the saved secrets if the server's address has changed. The folder may be a copy of
+  // another server's, and the copy must not log in with a password that its config file lacks.
   if (saved.ok() && saved->address != placement_state.address)
     std::remove(folder_.secret_file().c_str());
   driver_.emplace(static_cast<Host&>(*this), placement_state,
@@ -61,7 +64,7 @@ Options Membership::OptionsFor(const Config& config) {
   Options options = config.NodeOptions();
   options.data_dir = folder_.data_dir();
   options.logger = process_.logger();
-  if (is_private()) {  // nobody could join
+  if (is_private()) {  // Without a TCP port, no other server can join.
     options.group.clear();
     options.min_replicas_to_write = 0;
     return options;
@@ -106,14 +109,14 @@ absl::StatusOr<std::unique_ptr<Node>> Membership::OpenWith(Options options, cons
   NodeRoute route = driver_->placement().route();
   route.accepts_calls = !access_.has_open_master();
   port_->Set(route, ServerFacts{.loading = true}.ToNote());
-  // These were meant for the last node.
+  // Discard the requests and events that concerned the previous node.
   wants_reopen_ = false;
   port_->TakeSuccessor();
   {
     const MutexLock lock(events_mutex_);
     claimers_.clear();
   }
-  // Until access_.Start, so that no replica gets a part of the keys.
+  // Block other nodes until access_.Start(), so that no replica copies a partly loaded data set.
   if (!dump.empty()) port_->Admit(PortSwitch::Hosts::kNone);
   auto node =
       open_(port_, options, {.timeout = absl::InfiniteDuration(), .cancel = process_.stopping()});
@@ -191,7 +194,8 @@ void Membership::Review() {
   }
   if (!query) return;
   const Probes probes = PlacementDriver::Probe(*this, *query);
-  // Servers that were not asked any more must not pass for silent.
+  // Make no decision during shutdown. Probes are skipped then, and the skipped servers would look
+  // unreachable.
   if (process_.stopping().stop_requested()) return;
   const MutexLock lock(mutex_);
   WarnOnce("Cannot change this server's group",
@@ -200,8 +204,10 @@ void Membership::Review() {
   if (driver_->wants_reopen()) wants_reopen_ = true;
 }
 
-// The node reads renewed certificates by itself, and the metrics show when its own end. So the
-// Redis port must not keep older ones. The options count, too: a CONFIG SET may be under way.
+// Reloads the Redis port's certificate when the node's certificate has changed. The node reloads
+// renewed certificates by itself, and the metrics show only the node's expiry, so the Redis port
+// must not keep an older certificate. The TLS options are compared too, because a CONFIG SET may be
+// in progress.
 void Membership::FollowRenewal(const NodeStatus& status) {
   const Certificate present{service_->options()->tls, status.certificate_expiry};
   if (!service_->load_tls || present == certificate_) return;
@@ -213,7 +219,7 @@ void Membership::FollowRenewal(const NodeStatus& status) {
 absl::Status Membership::ReplicaOf(const std::optional<Endpoint>& master) {
   const std::string target = master ? master->ToString() : "";
   if (is_private()) return absl::FailedPreconditionError("a replica needs a TCP port");
-  // Or the node could not be opened again.
+  // Reject an invalid address now, because it would prevent the node from reopening.
   if (master && !ClientOptions{.addresses = {target}}.Validate().ok())
     return absl::InvalidArgumentError("Invalid master host");
   const MutexLock lock(mutex_);
@@ -253,7 +259,8 @@ ServerFacts Membership::ReadFacts() {
   facts.is_moving = has_moved_;
   facts.source = following.source;
   facts.source_lost = !following.linked;
-  // The status is costly, and the keys matter only to a pending request.
+  // Count the keys only while a REPLICAOF is pending, and otherwise assume that there are some.
+  // node.status() is expensive, and has_keys matters only then.
   facts.has_keys = service_->refusal() != Reason::kNotMaster || node.status().keys != 0;
   return facts;
 }
@@ -269,8 +276,10 @@ Probes Membership::Probe(const PlacementDriver::Query& query) {
     if (!server || process_.stopping().stop_requested()) continue;
     if (const auto answer = proven.find(address); answer != proven.end()) {
       NodeFacts node = answer->second;
-      // Version 0.4 has the rest of its facts only in INFO. A stranger at the dialled address could
-      // have relayed the proof, so the password goes to the address that the server gives itself.
+      // If the answer has no note, the server runs version 0.4, so log in and read its INFO
+      // instead. Unless an operator named the dialled address, send the password to the address
+      // that the server reports for itself. An impostor at the dialled address could have relayed
+      // the authentication.
       const auto trusted =
           address == query.operators_master ? server : Endpoint::Parse(node.address);
       if (node.note.empty())
@@ -314,7 +323,8 @@ void Membership::Publish(const Placement& placement, const ServerFacts& own) {
                         .info = InfoFieldsOf(own)});
   NodeRoute route = placement.route();
   route.accepts_calls = !access_.has_open_master();
-  // No option changes, but the node reads its route again.
+  // If the settings for finding the group (the route) have changed, make the node reread them with
+  // an empty SetOptions().
   if (port_->Set(route, own.ToNote())) node.admin().SetOptions({}).IgnoreError();
 }
 
@@ -362,7 +372,7 @@ absl::Status Membership::SetDataAside() {
   if (folder_.data_dir().empty()) return absl::OkStatus();
   const auto aside = redis::SetDataAside(folder_.path());
   if (!aside.ok()) return aside.status();
-  std::remove(folder_.secret_file().c_str());  // that of the former group
+  std::remove(folder_.secret_file().c_str());  // The saved secrets belong to the former group.
   RemoveReplaced(folder_.path(), nullptr);
   if (std::error_code none; std::filesystem::exists(*aside, none)) {
     has_moved_ = true;

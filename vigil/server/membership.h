@@ -1,10 +1,12 @@
-// Membership: the shell of Placement. It opens a server's node, and is the host of PlacementDriver.
+// Membership: opens a server's node, and performs the I/O for Placement, which decides which group
+// the server is in. It implements PlacementDriver::Host.
 //
 //   Open ─▶ Attach ─▶ Tick, Tick, ... ─▶ wants_reopen ─▶ BeforeClose ─▶ Open
 //
-// Thread-safety: ReplicaOf and Announce on any thread while the node is open; the rest on one.
-// Decisions take turns under a lock. The answers to other servers do not need it.
-// Lifetime: the arguments of the constructor outlive it.
+// Thread-safety: ReplicaOf() and Announce() may be called on any thread while the node is open. All
+// other methods must be called on one thread. A lock serializes the decisions. Answering other
+// servers' probes does not need that lock.
+// Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_SERVER_MEMBERSHIP_H_
 #define VIGIL_SERVER_MEMBERSHIP_H_
 
@@ -32,44 +34,48 @@ namespace vigil::redis {
 
 class Membership final : private PlacementDriver::Host {
  public:
-  // `beside` is the sentinel.conf beside the server's file.
+  // `beside` is the sentinel.conf in the same directory as the server's config file.
   Membership(const ServerHost& as_read, const SentinelConfig& beside, const Process& process,
              OpenNode open);
 
-  // With the options of `config`, which CONFIG SET may have changed.
+  // Opens the node with the options in `config`, which CONFIG SET may have changed since the start.
   absl::StatusOr<std::unique_ptr<Node>> Open(const Config& config);
-  // Before the node's `service` has clients.
+  // Connects this object to the node's Redis service. Call this before `service` has clients.
   void Attach(Service& service);
-  // Call it several times a second. May wait for other servers.
+  // Call this several times a second. May block while probing other servers.
   void Tick();
-  // As Process::Sleep. A master that waits for voters takes writes as soon as it has them.
+  // Like Process::Sleep(). While a master refuses writes for lack of voters, this also polls, so
+  // that writes resume as soon as the voters have joined.
   bool Sleep(absl::Duration time);
-  // As ServerHost::replicaof.
+  // Executes REPLICAOF. Implements ServerHost::replicaof.
   absl::Status ReplicaOf(const std::optional<Endpoint>& master);
-  // Publishes replica-announce-ip and -port of `changed`.
+  // Publishes replica-announce-ip and replica-announce-port from `changed` as labels of the node.
   absl::Status Announce(Node& node, const Config& changed) const;
   bool wants_reopen() const { return wants_reopen_; }
   // REQUIRES: the port is closed, so that no client writes any more.
   void BeforeClose(Node& node);
-  // After the last node has closed. A master that has handed over saves its new `replicaof`.
+  // Call this after the last node has closed. If the node handed over to another master, saves that
+  // master as `replicaof`.
   void BeforeExit();
 
   NodeAccess& access() { return access_; }
   PortSwitch& port() { return *port_; }
 
  private:
-  using Certificate = std::pair<TlsOptions, std::optional<absl::Time>>;  // and its end
+  // The TLS options, and the time at which their certificate expires.
+  using Certificate = std::pair<TlsOptions, std::optional<absl::Time>>;
 
   bool is_private() const { return files_.addresses().port() == 0; }
   absl::Status Place(const Config& config) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Options OptionsFor(const Config& config) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // `dump`: for a node without a data_dir, the RDB file to begin with; empty: none.
+  // `dump` is the RDB file to load into a node that has no data_dir, or empty to load nothing.
   absl::StatusOr<std::unique_ptr<Node>> OpenWith(Options options, const std::string& dump,
                                                  const LoadContext& loading)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Review();
   void FollowRenewal(const NodeStatus& status);
-  // For the operator's master, which may be a real Redis, or have a secret that the node lacks.
+  // Gets a server's facts by logging in to its Redis port. This is needed if the server is a real
+  // Redis, runs version 0.4, or has a secret that this node lacks.
   std::optional<ServerFacts> LogIn(const Endpoint& server);
   absl::Status WarnOnce(const std::string& what, absl::Status status);
 
@@ -91,14 +97,15 @@ class Membership final : private PlacementDriver::Host {
   const std::shared_ptr<PortSwitch> port_;
   NodeAccess access_;
   std::atomic<bool> wants_reopen_ = false;
-  Certificate certificate_;              // that the Redis port has read
-  Service* service_ = nullptr;           // since Attach
-  std::atomic<bool> has_moved_ = false;  // since the last RemoveReplaced with a node
+  Certificate certificate_;     // The certificate that the Redis port has loaded.
+  Service* service_ = nullptr;  // Set by Attach().
+  // True from SetDataAside() until the new node is ready and RemoveReplaced() runs.
+  std::atomic<bool> has_moved_ = false;
 
   Mutex mutex_;
   std::optional<PlacementDriver> driver_ ABSL_GUARDED_BY(mutex_);
 
-  Mutex events_mutex_;  // never held during a wait
+  Mutex events_mutex_;  // Never held while blocking.
   std::set<std::string> claimers_ ABSL_GUARDED_BY(events_mutex_);
   std::map<std::string, absl::Status> last_errors_ ABSL_GUARDED_BY(events_mutex_);
 };

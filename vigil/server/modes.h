@@ -1,4 +1,4 @@
-// The two things that vigil-server can be. Each returns when the process stops.
+// The two modes of vigil-server. RunServer() and RunSentinel() each return when the process stops.
 #ifndef VIGIL_SERVER_MODES_H_
 #define VIGIL_SERVER_MODES_H_
 
@@ -15,20 +15,21 @@ namespace vigil::redis {
 
 using OpenNode = std::function<decltype(OpenOnSharedPort)>;
 
-// `beside` is the sentinel.conf in the folder of the server's file.
-// kCancelled: the process was stopped while a node was being opened.
+// `beside` is the sentinel.conf in the same directory as the server's config file. Returns
+// kCancelled if the process was stopped while a node was opening.
 absl::Status RunServer(ServerHost host, const SentinelConfig& beside, const Process& process,
                        const OpenNode& open = OpenOnSharedPort);
 
 absl::Status RunSentinel(ServerHost host, const SentinelConfig& config, const Process& process);
 
-// Gives a service, whose table is filled, the users and the names of `config`.
+// Applies the ACL users and the rename-command directives of `config` to `service`.
+// REQUIRES: all commands have been added to the service's table.
 inline absl::Status Restrict(Service& service, const Config& config) {
   service.SetUsers(config.users);
   return service.commands().Rename(config.renamings);
 }
 
-// Those of `config`, with the process' log.
+// Returns the Redis port options of `config`, set up to write to the process' log.
 inline RedisServerOptions PortOptionsOf(const Config& config, const Process& process) {
   RedisServerOptions options = config.PortOptions();
   options.logger = process.logger();

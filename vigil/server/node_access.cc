@@ -55,7 +55,9 @@ void NodeAccess::Refresh(const std::vector<MemberStatus>& members) {
     return IsLoopback(RedisAddressOf(each).host);
   };
   const std::string common = secret_.CommonSecret();
-  // A first password ends protected mode, but the node does not ask for it yet.
+  // In protected mode, keep remote hosts away from a node whose members are all local, for as long
+  // as it accepts peers without a password. That can outlast the Redis port's protected mode, which
+  // ends as soon as a password is set.
   const bool is_exposed = common == kPublicSecret && std::ranges::all_of(members, is_local);
   const MutexLock lock(mutex_);
   common_secret_ = common;
@@ -79,13 +81,14 @@ absl::StatusOr<ServerInfo> NodeAccess::Ask(const Endpoint& server) const {
   auto info = connection->Info();
   if (absl::IsFailedPrecondition(info.status()) && connection->IsRedis())
     return absl::UnimplementedError(server.ToString() + " is a Redis");
-  // It has just had the same in AUTH.
+  // Offer the password, in case the server has only its hash and cannot derive the group's secret.
+  // This reveals nothing new, because the server has just received the password in AUTH.
   if (info.ok() && !present.Text("masterauth").empty() && present.Text("group-secret").empty())
     connection->Call({"REPLCONF", "MASTERAUTH", login.user, login.password}).IgnoreError();
   return info;
 }
 
-// HELLO needs no login, and LoadingPort refuses it.
+// Uses HELLO, which needs no login and which a LoadingPort answers with LOADING.
 bool NodeAccess::IsLoading(const Endpoint& server) const {
   auto connection = ServerConnection::Open(server, {.tls = LoginOf(config()).tls});
   if (!connection.ok() || !connection->Send(EncodeRequest({"HELLO"})).ok()) return false;
@@ -112,7 +115,9 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
     const MutexLock lock(mutex_);
     unneeded_secret_.clear();
   }
-  if (optional_tls()) {  // certificates that have expired must not stop a server that needs none
+  // Recheck optional certificates, so that expired ones do not stop a server that can run without
+  // TLS.
+  if (optional_tls()) {
     const std::optional<TlsOptions> usable = OptionalTlsOf(present, process_);
     const MutexLock lock(mutex_);
     optional_tls_ = usable;
@@ -124,14 +129,16 @@ SecurityOptions NodeAccess::Prepare(const PlacementState& placement_state,
   } else if (const std::string why = WhyLocked(Completed(present), is_replica_); !why.empty()) {
     process_.Warn("No other server or sentinel can work with this one: " + why);
   }
-  // A voter that is getting its first password still works with servers that have none.
+  // Check whether the master named by the operator has no password. Skip that if this node accepts
+  // peers without a password anyway, as a voter does while the group gets its first password.
   const bool is_open = IsOpen(secret_.Load(secret_file, SecurityOf(present)));
   operators_master_ =
       Endpoint::Parse(placement_state.follows_operator() && !is_open ? placement_state.master : "");
   open_master_ = AskIfMasterIsOpen().value_or(false);
   const SecurityOptions security = secret_.Load(secret_file, SecurityOf(present));
   Refresh({});
-  // With a first password. Start finds out whether any voter still lacks it.
+  // If the server has just got its first password but the node still accepts peers without one,
+  // block the port until Start() has checked whether any voter lacks the password.
   if (IsOpen(security) && !IsOpen(SecurityOf(present))) port_.Admit(PortSwitch::Hosts::kNone);
   return security;
 }
@@ -150,7 +157,8 @@ absl::Status NodeAccess::Set(Node& node, const Config& changed) {
   const MutexLock turn(turn_);
   const SecurityOptions before = SecurityOf(config());
   SecurityOptions security = SecurityOf(changed);
-  // The running node cannot do without certificates, so it keeps the old ones if need be.
+  // A running node cannot turn TLS off, so it keeps the old certificates if the new ones are
+  // unusable.
   const std::optional<TlsOptions> renewed =
       optional_tls() ? OptionalTlsOf(changed, process_) : std::nullopt;
   if (renewed) security.tls = renewed;
@@ -182,7 +190,7 @@ absl::Status NodeAccess::OnDetached(Node& node) {
   if (after.secrets != before.secrets) {
     if (absl::Status s = secret_.Set(node, after); !s.ok()) return s;
   }
-  // Only now may the port admit calls to a node that had no secret.
+  // Clear the flags last, so that the port admits calls only after the node has its secret.
   is_replica_ = open_master_ = false;
   return absl::OkStatus();
 }
@@ -211,7 +219,9 @@ void NodeAccess::TakeOffer(Node& node) {
 void NodeAccess::MakeOffers(const NodeStatus& status) {
   const auto offer = [&](const std::optional<Endpoint>& server) {
     if (!server) return;
-    // Where servers have a requirepass, the other one has a different password.
+    // Send masterauth only to the master that the operator named, or to a server that proves that
+    // it has the password's hash. With requirepass send nothing, because a server that rejects this
+    // node then has a different password, not just a hash.
     const Config present = Completed(config());
     if (present.Text("requirepass").empty() && !present.Text("masterauth").empty() &&
         (server == operators_master_ || ProvesHash(*server, LoginOf(present))))

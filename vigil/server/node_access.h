@@ -1,13 +1,15 @@
-// NodeAccess: keeps a server's node as closed as its Redis port, while passwords, users and
-// certificates change; and logs in to other servers.
+// NodeAccess: keeps access to a server's node as restricted as access to its Redis port, while
+// passwords, users and certificates change. It also logs in to other servers.
 //
-// A server may have only the hashes of its users' passwords, from which no secret of the group
-// follows. So a server with a masterauth offers that to its master, and to servers that prove that
-// they have its hash. They keep it in memory, in place of the masterauth that they lack. After a
-// restart they need a new offer. If the group has dropped them, a sentinel asks the master for it.
+// The group's secret is derived from a password, but a server may have only the hashes of its
+// users' passwords. A server with a masterauth therefore sends ("offers") that password to its
+// master, and to servers that prove that they have the password's hash. The receiver keeps the
+// password in memory, in place of a masterauth, and needs a new offer after a restart. If the group
+// has dropped the receiver, a sentinel asks the master to make the offer.
 //
-// Thread-safety: Prepare while no node is open; Tick on one thread; the rest on any.
-// Lifetime: `port` and `process` outlive it.
+// Thread-safety: call Prepare() only while no node is open, and Tick() on one thread. The other
+// methods are thread-safe.
+// Lifetime: `port` and `process` must outlive this object.
 #ifndef VIGIL_SERVER_NODE_ACCESS_H_
 #define VIGIL_SERVER_NODE_ACCESS_H_
 
@@ -39,54 +41,62 @@ class NodeAccess {
         config_(given),
         optional_tls_(OptionalTlsOf(given, process)) {}
 
-  // For a node that is about to be opened.
+  // Returns the security options for a node that is about to be opened.
   SecurityOptions Prepare(const PlacementState& placement_state, const std::string& secret_file);
-  // kFailedPrecondition: the node, just opened, cannot work with its group.
+  // Call this after opening the node. Returns kFailedPrecondition if the node's credentials cannot
+  // work with its group.
   absl::Status Start(Node& node);
-  // As Host::set_access.
+  // Applies changed passwords, users and certificates to the node. See ServerHost::set_access.
   absl::Status Set(Node& node, const Config& changed);
-  // As Host::offer_password. The next Tick acts on it.
+  // Receives a password from another server (ServerHost::offer_password). The next Tick() applies
+  // the password.
   void Offer(std::string_view user, std::string_view password);
-  // As Host::offer_to. The next Tick acts on it.
+  // Makes the next Tick() offer the password to `server` (ServerHost::offer_to).
   void OfferTo(const Endpoint& server);
-  // May wait for other servers. True: the node must be opened again.
+  // Exchanges password offers, and advances a change of the secret. May block on other servers.
+  // Returns true if the node must be reopened.
   bool Tick(Node& node, const NodeStatus& status);
-  // The next start may have another password.
+  // Saves the secrets in use, because the server may restart with a different password.
   void BeforeClose(Node& node) { secret_.Finish(node, node.status()).IgnoreError(); }
 
-  // The node has become the master of a new group, so it needs a master's secret.
+  // Switches the node to a master's secret. Call this when it has become the master of a new group.
   absl::Status OnDetached(Node& node);
 
-  // Logs in, so it sends the password. kUnimplemented: it is a real Redis.
-  // REQUIRES: an operator has named `server`, or it has proved itself.
+  // Logs in to `server`, which sends the password, and returns its INFO. Returns kUnimplemented if
+  // the server is a real Redis.
+  // REQUIRES: an operator has named `server`, or the server has proved its identity.
   absl::StatusOr<ServerInfo> Ask(const Endpoint& server) const;
-  // Whether `server` says that it is loading its data. Sends no password.
+  // Returns true if `server` reports that it is loading its data. Sends no password.
   bool IsLoading(const Endpoint& server) const;
-  // With which a client gets into this server's group; without addresses.
+  // Returns the options that authenticate a Client to this server's group. `addresses` is left
+  // empty.
   ClientOptions ClientCredentials() const;
-  // As Host::witness_secret.
+  // Returns the secret for sentinels. See ServerHost::witness_secret.
   std::string witness_secret() const;
-  // As IsShutOut, at the last Tick.
+  // Returns true if most voters rejected this node's secret at the last Tick().
   bool is_shut_out() const { return shut_out_; }
-  // As of the last Set.
+  // Returns the configuration as of the last Set().
   Config config() const;
-  // Only this replica has a password. Its node has no secret, and therefore takes no calls.
+  // Returns true if this replica has a password but its master has none. The node then has no
+  // secret, and therefore accepts no incoming calls.
   bool has_open_master() const { return open_master_; }
 
  private:
-  // `from`, with the login that was offered, if it needs that.
+  // Returns `from`, with the offered login filled in if `from` lacks a usable password.
   Config Completed(const Config& from) const;
   SecurityOptions SecurityOf(const Config& from) const;
-  // With which it logs in to others.
+  // Returns the credentials with which this server logs in to other servers.
   ServerCredentials LoginOf(const Config& from) const;
   std::optional<TlsOptions> optional_tls() const;
-  // Gives the node the secret of the login that was offered.
+  // Gives the node the secret that is derived from the offered password.
   void TakeOffer(Node& node);
-  // To the servers that refuse this node's secret, and to the one that a sentinel has named.
+  // Offers the password to the servers that reject this node's secret, and to the server that a
+  // sentinel has named.
   void MakeOffers(const NodeStatus& status);
-  // After a change of the settings, the secrets or the members.
+  // Recomputes which hosts may reach the node. Call this after the settings, secrets or members
+  // change.
   void Refresh(const std::vector<MemberStatus>& members);
-  // nullopt: it does not answer.
+  // Returns the new value for has_open_master(), or nullopt if the master does not answer.
   std::optional<bool> AskIfMasterIsOpen() const;
   // Lets the node accept ForeignSecretOf only while the group uses that password. Otherwise a
   // replaced requirepass would stay valid for as long as it is left in masterauth.
@@ -97,22 +107,23 @@ class NodeAccess {
   PortSwitch& port_;
   const Process& process_;
   SecretChange secret_;
-  std::optional<Endpoint> operators_master_;  // if the node was opened to follow it, without a vote
-  std::atomic<bool> is_replica_ = false;      // when the node was opened
+  // The master named by an operator, if the node was opened to follow that master without a vote.
+  std::optional<Endpoint> operators_master_;
+  std::atomic<bool> is_replica_ = false;  // True if the node was opened as a replica.
   std::atomic<bool> open_master_ = false;
   std::atomic<bool> shut_out_ = false;
   absl::Status last_error_;
   MonoTime next_offers_;
   MonoTime next_review_;
   std::atomic<bool> has_offer_ = false;
-  Mutex turn_;  // one change of the node's secrets at a time
+  Mutex turn_;  // Serializes changes to the node's secrets.
   mutable Mutex mutex_;
   Config config_ ABSL_GUARDED_BY(mutex_);
   std::optional<TlsOptions> optional_tls_ ABSL_GUARDED_BY(mutex_);
   std::string unneeded_secret_ ABSL_GUARDED_BY(mutex_);  // See ReviewForeignSecret.
   ServerCredentials offered_ ABSL_GUARDED_BY(mutex_);
   std::optional<Endpoint> offer_to_ ABSL_GUARDED_BY(mutex_);
-  // A copy, because `secret_` is locked while it asks other servers.
+  // A cached copy of secret_.CommonSecret(), which can block while `secret_` probes other servers.
   std::string common_secret_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -27,8 +27,8 @@ absl::Status FileStatus(const fs::path& path, const std::error_code& error) {
   return absl::UnavailableError(path.string() + ": " + error.message());
 }
 
-// For a temporary copy, whose original is in place. What cannot be removed makes a later step
-// fail, with its own error.
+// Deletes a redundant copy of data. Errors are ignored, because a leftover that matters makes a
+// later step fail with its own error.
 void RemoveCopy(const fs::path& path) {
   std::error_code ignored;
   fs::remove_all(path, ignored);
@@ -51,13 +51,15 @@ Descriptor OpenFolder(const fs::path& path) {
   return Descriptor(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
 }
 
-// Unlike flock(2), this asks without taking the lock, so two can ask at a time.
+// Returns true if a running server has locked `folder`. Unlike flock(2), F_OFD_GETLK tests the lock
+// without taking it, so two servers can test at the same time.
 bool IsLocked(const fs::path& folder) {
   struct flock whole = {.l_type = F_WRLCK};
   return fcntl(OpenFolder(folder).get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
 }
 
-// A node keeps dropped writes and damaged files in folders of its data_dir.
+// Returns true if `data_dir` has a non-empty subfolder. That is where a node keeps damaged files,
+// and writes that a failover has lost.
 bool MayHaveKeptFiles(const fs::path& data_dir) {
   for (const std::string& name : NamesIn(data_dir)) {
     std::error_code error;
@@ -79,7 +81,8 @@ constexpr char kReplaced[] = ".replaced-";
 absl::StatusOr<fs::path> SetDataAside(const fs::path& folder) {
   const fs::path aside = folder.string() + kReplaced +
                          absl::FormatTime("%Y%m%d-%H%M%E3S", absl::Now(), absl::UTCTimeZone());
-  std::error_code ignored;  // the rename fails, with its own error
+  // If the directory cannot be created, the rename below reports an error.
+  std::error_code ignored;
   fs::create_directory(aside, ignored);
   if (const auto state = ReadFile(folder / "placement"); state.ok())
     ReplaceFile(aside / "placement", state->text).IgnoreError();
@@ -128,7 +131,8 @@ absl::Status NodeFolder::Acquire(const Config& config) {
   if (status.ok()) status = AdoptRestoredData();
   if (status.ok() && !IsThere(path_)) {
     if (IsThere(Sibling(".new") / "placement")) {
-      // Version 0.4 has ended between the two renames with which it replaced the folder.
+      // Version 0.4 replaced the folder with two renames, and stopped between them. Do the second
+      // rename.
       std::error_code error;
       fs::rename(Sibling(".new"), path_, error);
       status = FileStatus(path_, error);
@@ -145,7 +149,8 @@ absl::Status NodeFolder::Acquire(const Config& config) {
       ". To keep them, set appendonly yes. To start without them, move that folder away"));
 }
 
-// tls-replication decides which of its two ports names a server's files.
+// Renames the files that are named after the server's other port. Whether `port` or `tls-port`
+// names the files depends on tls-replication, which may have changed.
 absl::Status NodeFolder::AdoptOtherPort(const Config& config) const {
   const Addresses addresses(config);
   const NodeFolder other(addresses.other_port());
@@ -156,14 +161,14 @@ absl::Status NodeFolder::AdoptOtherPort(const Config& config) const {
   const auto move = [&error](const fs::path& from, const fs::path& to) {
     if (!error && IsThere(from)) fs::rename(from, to, error);
   };
-  // The folder is last, so a start goes on after a crash in between.
+  // Move the folder last, so that the next start resumes this work after a crash.
   move(SeenFiles::PathOf(addresses.other_port()), SeenFiles::PathOf(addresses.port()));
   move(other.path_, path_);
   return FileStatus(path_, error);
 }
 
-// vigil-cli has restored a backup as the folder itself, where `data` belongs. A start goes on
-// after a crash between the two renames.
+// Handles a backup that vigil-cli has restored directly into the server's folder, by moving it to
+// the subfolder `data`. After a crash between the two renames, the next start finishes the move.
 absl::Status NodeFolder::AdoptRestoredData() const {
   const fs::path moving = Sibling(".restored");
   std::error_code error;
@@ -184,10 +189,11 @@ uint64_t NodeFolder::DataBytes() const {
   return bytes;
 }
 
-// Whether `other` is sure to have neither keys nor other servers. Only a node can tell. It opens
-// a copy, because it writes, and the folder's own server may be about to start.
+// Returns true if `other` certainly has no keys and no other group members. Finding out requires
+// opening a node, which writes. A copy is opened, because the folder's own server may be about to
+// start.
 bool NodeFolder::IsBlank(const NodeFolder& other, const Config& config) const {
-  // A new store takes far less. One that has grown beyond this has had keys.
+  // Assume that a store above this size has keys, because a new store is far smaller.
   constexpr uint64_t kBlankBytesMax = 1 << 20;
   if (other.DataBytes() > kBlankBytesMax) return false;
   const fs::path copy = Sibling(".probe");
@@ -196,10 +202,10 @@ bool NodeFolder::IsBlank(const NodeFolder& other, const Config& config) const {
   std::error_code error;
   fs::copy(other.data_dir(), copy, fs::copy_options::recursive, error);
   if (error) return false;
-  // It fails for a member of a larger group.
+  // Opening fails if the data belong to a group with other members.
   const auto node = Node::Open(OptionsAlone(copy, config.NodeOptions()));
   if (!node.ok() || (*node)->status().keys != 0) return false;
-  // Functions, queues and locks.
+  // Also count the protected database, which holds functions, queues and locks.
   size_t others = 1;
   const auto count = [&](Transaction& data) {
     others = data.KeyCount({kProtectedDatabase});
@@ -214,7 +220,8 @@ absl::Status NodeFolder::CheckOtherPorts(const Config& config) const {
   const std::string own = path_.filename();
   for (const std::string& name : NamesIn(path_.parent_path())) {
     const std::string stem = name.substr(0, name.rfind(".new"));
-    // A server locks its folder before it saves its placement.
+    // Skip everything except unused server folders that may have data. A folder is unused if it has
+    // the file `placement` but no lock, because a server takes the lock before it saves that file.
     if (!stem.starts_with("vigil-") || !ParseInteger(stem.substr(6)) ||
         !IsThere(fs::path(name) / "placement") || IsLocked(name) ||
         IsBlank(NodeFolder(fs::path(name)), config))
@@ -236,7 +243,7 @@ absl::Status NodeFolder::Create() {
   lock_ = OpenFolder(path_);
   struct flock whole = {.l_type = F_RDLCK};
   if (fcntl(lock_.get(), F_OFD_SETLK, &whole) != 0) return SystemError(path_);
-  // Or a power cut could take the folder, with all that was synced in it.
+  // Without this sync, a power cut could lose the folder, including the synced files in it.
   return SyncDirectory(path_.parent_path());
 }
 

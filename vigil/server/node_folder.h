@@ -1,13 +1,14 @@
-// NodeFolder: what a server keeps in `dir`, which others may share.
+// NodeFolder: a server's own folder inside `dir`. Several servers may share one `dir`.
 //
 //   vigil-6379/data        the node's data_dir
-//   vigil-6379/placement   its PlacementState
-//   vigil-6379/private     its group's secret; only the owner may look in
+//   vigil-6379/placement   the server's PlacementState
+//   vigil-6379/private     the group's secret; readable only by the owner
 //
-// The running server holds a lock on the folder. By that a new server tells the
-// data of a neighbour from its own, which it has stored under another port.
+// A running server holds a lock on its folder. The lock lets a starting server distinguish another
+// server's folder from its own folder for a previous port.
 //
-// Data that the server gives up move to vigil-6379.replaced-TIME. Only RemoveReplaced removes them.
+// Data that the server abandons move to vigil-6379.replaced-TIME. Only RemoveReplaced() deletes
+// them.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SERVER_NODE_FOLDER_H_
@@ -27,38 +28,42 @@
 
 namespace vigil::redis {
 
-// Moves the data of a server's `folder` into a new folder beside it, with one rename. That folder
-// also gets a copy of the file `placement`, so it can take the old one's place again. Returns it.
+// Moves the data in a server's `folder` to a new sibling folder with a single rename, and returns
+// the new folder. The file `placement` is copied too, so that an operator can put the new folder
+// back in place of the original.
 absl::StatusOr<std::filesystem::path> SetDataAside(const std::filesystem::path& folder);
 
-// Removes those folders of SetDataAside that are no longer needed:
-// - A folder without any write that `node` lacks. A null `node` lacks all writes.
-// - A folder that an operator's REPLICAOF has given up, and of which `node` lacks only the last
-//   writes, unless it is the newest of this kind. Each failover by hand leaves such a folder.
-// It keeps a folder that it cannot read, or that has dropped writes or damaged files.
-// Returns the paths that it has removed.
+// Deletes the folders made by SetDataAside() that are no longer needed, and returns their paths. A
+// folder is deleted in either of these cases:
+// - `node` has every write that the folder has. A null `node` has no writes.
+// - An operator's REPLICAOF abandoned the folder, `node` lacks only its last writes, and a newer
+//   folder of this kind exists. Each manual failover leaves such a folder.
+// A folder is always kept if it is unreadable, or holds dropped writes or damaged files.
 std::vector<std::string> RemoveReplaced(const std::filesystem::path& folder, const Node* node);
 
-// For a store without a group in `data_dir`, which has the limits of `node`.
+// Returns options for opening `data_dir` as a store without a group, with the same limits as
+// `node`.
 Options OptionsAlone(const std::string& data_dir, const Options& node);
 
 class NodeFolder {
  public:
-  // In the working directory.
+  // Refers to the folder for `port` in the working directory.
   explicit NodeFolder(int port);
 
   std::string data_dir() const { return stores_ ? path_ / "data" : ""; }
   std::string secret_file() const { return stores_ ? path_ / "private" / "secret" : ""; }
-  // Makes the folder if there is none, and locks it. If `config` wants no disk,
-  // nothing is stored, and the paths above are empty.
-  // kFailedPrecondition: the server would not have the data that seem to be its
-  // own: keys or a group in the folder of another port, or its folder if it wants no disk.
+  // Creates the folder if necessary, and locks it. If `config` disables persistence, nothing is
+  // stored, and data_dir() and secret_file() are empty.
+  //
+  // Returns kFailedPrecondition if the server would ignore data that appear to be its own. That is
+  // the case if the unused folder of another port has keys or a group, or if this folder has data
+  // although persistence is disabled.
   absl::Status Acquire(const Config& config);
 
-  // What the files of data_dir() take.
+  // Returns the total size of the files in data_dir().
   uint64_t DataBytes() const;
 
-  // kNotFound: none was saved.
+  // Returns the saved state, or kNotFound if no state has been saved.
   absl::StatusOr<PlacementState> Load();
   absl::Status Save(const PlacementState& placement_state);
 

@@ -8,7 +8,8 @@ namespace {
 
 constexpr absl::Duration kProbePeriod = absl::Seconds(1);
 
-// A server that has lost its folder still has the comments in its redis.conf.
+// Adds the peers from Vigil's comments in redis.conf, which survive the loss of the server's
+// folder.
 Placement PlacementOf(PlacementState state, PlacementSettings settings, const KnownServers& known,
                       bool is_new) {
   settings.replicaof_is_generated =
@@ -28,7 +29,8 @@ std::vector<std::string> ServersOfGroup(const Placement& placement) {
   const PlacementState& state = placement.state();
   std::vector<std::string> servers = {state.address, state.master};
   for (const auto& [name, address] : state.peers) servers.push_back(address);
-  // Version 0.4 has saved only the names of the peers.
+  // If the server had peers, also add the addresses from its config files, because version 0.4
+  // saved only the peers' names.
   if (const auto& hints = placement.settings().hints; !state.peers.empty())
     servers.insert(servers.end(), hints.begin(), hints.end());
   std::erase(servers, "");
@@ -43,7 +45,8 @@ PlacementDriver::PlacementDriver(Host& host, PlacementState saved, PlacementSett
       replicaof_(placement_.settings().replicaof),
       known_(std::move(known)) {}
 
-// The data go first. After a crash in between, the server is empty and still knows its peers.
+// If the server is changing groups, moves its data away before saving the new state. After a crash
+// between the two steps, the server is empty but still knows its peers.
 absl::Status PlacementDriver::BeforeOpen() {
   wants_reopen_ = has_writes_ = false;
   next_probe_ = {INT64_MIN};
@@ -51,7 +54,8 @@ absl::Status PlacementDriver::BeforeOpen() {
     if (absl::Status s = host_.SetDataAside(); !s.ok()) return s;
     return host_.Save(placement_.state());
   }
-  // A server that has data must start on a full disk. Persist tries again.
+  // Ignore errors, because a server with data must be able to start on a full disk. Persist()
+  // retries.
   host_.Save(placement_.state()).IgnoreError();
   return absl::OkStatus();
 }
@@ -79,7 +83,8 @@ std::optional<PlacementDriver::Query> PlacementDriver::Plan(MonoTime now) {
   return QueryOf(own);
 }
 
-// A master speaks for its group, and an empty server may know one that has the data.
+// Probes the addresses in `query`, and then the masters of the servers that answered. A master
+// represents its group, and an empty server's `replicaof` may point to a server that has the data.
 Probes PlacementDriver::Probe(Host& host, Query query) {
   Probes probes = host.Probe(query);
   query.addresses.clear();
@@ -93,7 +98,7 @@ Probes PlacementDriver::Probe(Host& host, Query query) {
       query.addresses.insert(next);
   }
   probes.merge(host.Probe(query));
-  // An alias may lead back to this server.
+  // Drop this server's own answers, which it may have given under another address.
   std::erase_if(probes, [&](const auto& each) {
     return each.second && each.second->address == query.own.address &&
            each.second->name == query.own.name;
@@ -131,14 +136,15 @@ absl::Status PlacementDriver::Decide(const Probes& probes, MonoTime now,
   if (!done.ok() && (before_request || !refuses))
     placement_ = before_request ? *before_request : before;
   replaces_ = done.ok() && step.kind == Step::kReplace;
-  // A running node cannot change its name.
+  // Also reopen the node if its name has changed, because a running node cannot be renamed.
   wants_reopen_ =
       replaces_ || step.kind == Step::kReopen || placement_.state().name != before.state().name;
   if (!replaces_) {
     Persist(Refresh(now));
     return done;
   }
-  // A server without a vote repeats the request after a crash. The rest belongs to the next node.
+  // Save the state from before the step, so that a server without a vote repeats the REPLICAOF
+  // after a crash. BeforeOpen() saves the new state for the next node.
   host_.Save(before.state()).IgnoreError();
   return done;
 }
@@ -155,7 +161,9 @@ void PlacementDriver::OnHandedOver(const std::string& successor) {
   Persist({});
 }
 
-// The host reports failures. A file that cannot be rewritten is tried again at the next change.
+// Saves the placement state, and rewrites redis.conf if the master or the known servers have
+// changed. Errors are ignored, because the host logs them. A failed rewrite is retried at the next
+// change.
 void PlacementDriver::Persist(const ServerFacts& own) {
   const PlacementState& state = placement_.state();
   KnownServers known = known_;

@@ -1,10 +1,12 @@
-// PlacementDriver: gathers the facts for Placement, and executes its steps in an order that is safe
-// at any crash. All its effects go through a Host, so the simulation runs this very code.
+// PlacementDriver: gathers the facts from which Placement decides which group a server is in, and
+// executes Placement's steps in a crash-safe order. All side effects go through a Host, so that the
+// simulation can run the same code.
 //
 //   BeforeOpen ─▶ Refresh ─▶ (Plan ─▶ Probe ─▶ Advance)... ─▶ wants_reopen ─▶ BeforeOpen
 //
-// Thread-compatible. Probe uses no member, so the caller need not hold its lock while that waits.
-// Lifetime: the host outlives it.
+// Thread-safety: thread-compatible. Probe() is static, so the caller need not hold its lock while
+// probing.
+// Lifetime: the host must outlive the driver.
 #ifndef VIGIL_SERVER_PLACEMENT_DRIVER_H_
 #define VIGIL_SERVER_PLACEMENT_DRIVER_H_
 
@@ -19,55 +21,62 @@
 
 namespace vigil::redis {
 
-// For Options::join: the servers that a node asks whether it may give up a damaged directory.
+// Returns the value for Options::join: the servers that a node consults before it discards a
+// damaged directory.
 std::vector<std::string> ServersOfGroup(const Placement& placement);
 
 class PlacementDriver {
  public:
   struct Query {
     std::set<std::string> addresses;
-    std::string operators_master;  // the only address that may get the password without a proof
+    // The only address that may be sent the password without first proving its identity.
+    std::string operators_master;
     ServerFacts own;
-    uint64_t requests = 0;  // how many REPLICAOF had come before
+    uint64_t requests = 0;  // The number of REPLICAOF commands before this query.
   };
 
   class Host {
    public:
     virtual ~Host() = default;
-    // --- With an open node
-    // Returns the NodeFacts, and the fields that are known only of the own server.
+    // --- These methods require an open node.
+    // Returns the NodeFacts, plus the fields that are set only for the local server.
     virtual ServerFacts ReadFacts() = 0;
-    virtual bool HasWrites() = 0;  // as MayHaveWrites
+    virtual bool HasWrites() = 0;  // Returns true if the node's log may have writes.
     // Returns an entry for each address of the query.
     virtual Probes Probe(const Query& query) = 0;
-    // Shows the refusal to clients, the note to other servers, and the route to the node.
+    // Publishes the current state: Placement::Refusal() to clients, ServerFacts::ToNote() to other
+    // servers, and Placement::route() to the node.
     virtual void Publish(const Placement& placement, const ServerFacts& own) = 0;
-    // Sends the claims of the step, and then does what the step asks of the running node.
+    // Notifies the servers in step.claimed that the group at step.claimer counts them as members.
+    // Then executes the step on the running node.
     virtual absl::Status Execute(const Placement::Step& step) = 0;
-    // --- Each of these is atomic and durable
+    // --- Each of these methods is atomic and durable.
     virtual absl::Status Save(const PlacementState& state) = 0;
     virtual absl::Status RewriteConfig(const std::string& replicaof, const KnownServers& known) = 0;
     virtual absl::Status SetDataAside() = 0;  // REQUIRES: no node is open
   };
 
-  // `saved`: from the last run, at the present address. `known`: the comments in redis.conf.
+  // `saved` is the state from the last run, updated with the current address. `known` comes from
+  // the comments that Vigil keeps in redis.conf.
   PlacementDriver(Host& host, PlacementState saved, PlacementSettings settings, KnownServers known,
                   bool is_new);
 
-  // Then open the node with placement().route().
+  // Prepares the server's files. The caller then opens the node with placement().route().
   absl::Status BeforeOpen();
   // Reads and publishes the facts. Call it before a new node has clients.
   ServerFacts Refresh(MonoTime now);
-  // Call it several times a second. nullopt: no decision is due.
+  // Returns the servers to probe, or nullopt if no decision is due. Call this several times a
+  // second.
   std::optional<Query> Plan(MonoTime now);
   static Probes Probe(Host& host, Query query);
   absl::Status Advance(const Query& query, const Probes& probes, MonoTime now);
 
-  // REPLICAOF; empty: NO ONE. Waits for that server. kAlreadyExists: it is the master already.
+  // Executes REPLICAOF. An empty `master` means NO ONE. Blocks while probing `master`. Returns
+  // kAlreadyExists if this server already follows `master`.
   absl::Status Request(const std::string& master, MonoTime now);
   void OnClaimed(const std::string& claimer, MonoTime now);
   void SetDownAfter(absl::Duration time) { placement_.SetDownAfter(time); }
-  // After the node has closed for good.
+  // Saves `successor` as the master. Call this after the node has closed for the last time.
   void OnHandedOver(const std::string& successor);
 
   bool wants_reopen() const { return wants_reopen_; }
@@ -80,12 +89,12 @@ class PlacementDriver {
 
   Host& host_;
   Placement placement_;
-  // As last given to Host::RewriteConfig.
+  // replicaof_ and known_ are the values last passed to Host::RewriteConfig().
   std::string replicaof_;
   KnownServers known_;
   MonoTime next_probe_{INT64_MIN};
   uint64_t requests_ = 0;
-  bool has_writes_ = false;  // of this node, so that its log is not read again
+  bool has_writes_ = false;  // Caches Host::HasWrites(), to avoid reading the log again.
   bool wants_reopen_ = false;
   bool replaces_ = false;
 };

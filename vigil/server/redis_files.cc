@@ -43,7 +43,8 @@ std::vector<std::string> FindRedisFiles(const Config& config) {
   return found;
 }
 
-// By Redis' precedence; empty: none. Unlike Redis, it does not start empty beside an RDB file.
+// Returns the file to load, in Redis' order of precedence, or an empty string. Unlike Redis, falls
+// back to the RDB file if appendonly is set but there is no append-only file.
 std::string ChooseRedisFile(const Config& config) {
   std::error_code none;
   const std::string& aof = config.Text("appendfilename");
@@ -53,7 +54,8 @@ std::string ChooseRedisFile(const Config& config) {
   return fs::exists(config.Text("dbfilename"), none) ? config.Text("dbfilename") : "";
 }
 
-// Reads up to the first key. Redis leaves an RDB file also if it has none.
+// Returns true if the RDB file has a key or an unsupported entry, reading no further than the
+// first. The file's existence is not enough, because Redis also saves an empty data set.
 bool MayHaveKeys(const std::string& file) {
   struct StopAtKey : rdb::Visitor {
     absl::Status OnPiece(const rdb::Key&, const rdb::Piece&) override {
@@ -84,7 +86,7 @@ absl::Status ReplayRedisFile(Node& store, const std::string& file, const ImportO
   return absl::OkStatus();
 }
 
-// Opens the port for a load of `files`. Returns options that report on it.
+// Opens the LoadingPort for loading `files`. Returns import options that report the progress.
 absl::StatusOr<ImportOptions> BeginLoad(const std::vector<std::string>& files,
                                         const LoadContext& context) {
   const Process& process = context.process;
@@ -114,7 +116,8 @@ absl::StatusOr<ImportOptions> BeginLoad(const std::vector<std::string>& files,
   return options;
 }
 
-// Unlike ImportRdb in one pass, because the store is discarded after an error.
+// Loads an RDB file into `store`. Unlike ImportRdb, this does not verify the file first, because
+// the store is discarded after an error.
 absl::Status LoadDump(Node& store, const std::string& file, const LoadContext& context) {
   context.process.Notice("Checking and loading " + file);
   const InputFile input = OpenInputFile(file);
@@ -122,7 +125,7 @@ absl::Status LoadDump(Node& store, const std::string& file, const LoadContext& c
   const absl::StatusOr<ImportOptions> options = BeginLoad({file}, context);
   if (!options.ok()) return options.status();
   rdb::LoadPlan plan{rdb::LimitsOf(store), *options};
-  plan.options.skip_unsupported = true;  // so that the log lists them all
+  plan.options.skip_unsupported = true;  // Continue, so that all unsupported keys are logged.
   rdb::Input source(input.get());
   absl::StatusOr<RdbProgress> loaded = rdb::Load(source, store, plan);
   if (loaded.ok() && loaded->unsupported_keys > 0) {
@@ -155,7 +158,7 @@ absl::Status LoadRedisFiles(Node& store, const LoadContext& context) {
   return ReplayRedisFile(store, file, *options, config, context.process);
 }
 
-// As in Redis, the limit holds only after the load.
+// Warns if the loaded keys exceed maxmemory. As in Redis, the limit is enforced only after loading.
 void WarnOfExcess(const Node& store, size_t max_memory, const Process& process) {
   const auto used = store.status().memory.used_bytes;
   if (max_memory == 0 || used <= max_memory) return;
@@ -169,7 +172,8 @@ absl::StatusOr<std::unique_ptr<Node>> OpenAlone(const std::string& data_dir, con
   return Node::Open(OptionsAlone(data_dir, node), {absl::InfiniteDuration(), process.stopping()});
 }
 
-// When the file got to its place, whatever time a copy has preserved. 0: there is no such file.
+// Returns when the file was put in place, or 0 if it does not exist. Uses ctime, because a copy may
+// preserve mtime.
 uint64_t ArrivalMsOf(const fs::path& file) {
   struct stat status;
   if (stat(file.c_str(), &status) != 0) return 0;
@@ -180,7 +184,7 @@ absl::Status MakeDataDir(const Options& node, bool replaces, const LoadContext& 
   const Process& process = context.process;
   const TaskOptions work{absl::InfiniteDuration(), process.stopping()};
   const fs::path scratch = node.data_dir + ".loading";
-  std::error_code ignored;  // a later step fails, with its own error
+  std::error_code ignored;  // A failure here makes a later step fail with its own error.
   fs::remove_all(scratch, ignored);
   fs::create_directory(scratch, ignored);
   const absl::Cleanup remove = [&] { fs::remove_all(scratch, ignored); };
@@ -188,7 +192,7 @@ absl::Status MakeDataDir(const Options& node, bool replaces, const LoadContext& 
   auto store = OpenAlone(scratch / "store", node, process);
   if (!store.ok()) return store.status();
   absl::Status status = LoadRedisFiles(**store, context);
-  // No checkpoint: the server can write that while it serves.
+  // Persist only the log. The server can write a checkpoint later, while it serves clients.
   if (status.ok()) status = (*store)->PersistLog();
   if (status.ok()) status = (*store)->admin().Backup(scratch / "backup", work);
   if (!status.ok()) return status;
@@ -196,7 +200,8 @@ absl::Status MakeDataDir(const Options& node, bool replaces, const LoadContext& 
   store->reset();
   fs::remove_all(scratch / "store", ignored);
 
-  // Not in place: a restore that dies at its very end leaves a folder that cannot be opened.
+  // Restore into the scratch folder, because a crash at the very end of a restore leaves a folder
+  // that cannot be opened.
   Options staged = node;
   staged.data_dir = scratch / "data";
   staged.join.clear();
@@ -217,12 +222,15 @@ void DescribeRedisFiles(const Config& config, const std::string& data_dir,
   const bool is_dump = file == config.Text("dbfilename");
   if (!file.empty() && (!is_dump || MayHaveKeys(file)))
     settings.dump = SeenFiles(config).IsNew(file) ? Origin::kBackup : Origin::kOwnDump;
-  // A server that stores nothing takes the same file for new at each start.
+  // Leave backup_ms unset for a server that stores nothing, because the same file looks new at each
+  // of its starts.
   if (data_dir.empty()) return;
   if (settings.dump == Origin::kBackup) {
     settings.backup_ms = ArrivalMsOf(file);
   } else if (ArrivalMsOf(fs::path(data_dir).parent_path() / "placement") == 0) {
-    settings.backup_ms = ArrivalMsOf(fs::path(data_dir) / "CURRENT");  // of vigil-cli restore
+    // A data_dir without a `placement` file was created by vigil-cli restore, so treat it as a
+    // backup that arrived when RocksDB's CURRENT file did.
+    settings.backup_ms = ArrivalMsOf(fs::path(data_dir) / "CURRENT");
   }
 }
 
@@ -246,7 +254,8 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
   }
   std::vector<std::string> replaced = files;
   std::erase_if(replaced, [&](const std::string& file) { return seen.Has(file); });
-  // A node that has only waited for its group has files, but no data.
+  // If a Redis file was replaced, check that data_dir really has a log. A node that has only waited
+  // for its group has files, but no data.
   const bool has_data =
       has_files && (replaced.empty() || ExtraWritesIn(node.data_dir) != ExtraWrites::kNoLog);
   if (!has_data || replaced.empty()) {
@@ -258,11 +267,13 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
                ? "this server gets its data from its master"
                : "not before this server knows that its group has no data"));
     }
-    // A full disk must not stop a server that has data.
+    // Record the files as seen. Ignore a failure if the server has data, so that it can start on a
+    // full disk.
     const absl::Status saved = seen.Save(listed);
     return has_data ? absl::OkStatus() : saved;
   }
-  // With appendonly, Redis does not take the RDB file either.
+  // Only a replaced RDB file is restored automatically, and not with appendonly, where Redis
+  // ignores that file too.
   if (replaced.back() != dump || !seen.exists() || config.Flag("appendonly")) {
     return absl::FailedPreconditionError(
         absl::StrCat(replaced.back(),
@@ -270,8 +281,9 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
                      "data, move the file away. To load the file, move ",
                      folder, " away"));
   }
-  // One server of a group cannot go back alone: it would take the others' data, or they its. The
-  // directory of such a server cannot be opened alone. If it is damaged, it does not tell.
+  // Refuse the restore if this server is in a group, because replication would overwrite either its
+  // data or the other servers' data. A group member is recognized by its directory failing to open
+  // as a standalone store or, if the directory is damaged, by its saved peers.
   const auto has_replicas = [&] {
     const absl::Status s = OpenAlone(node.data_dir, node, context.process).status();
     return absl::IsFailedPrecondition(s) || (!s.ok() && !placement_state.peers.empty());
@@ -287,7 +299,7 @@ absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placemen
   }
   context.process.Warn(dump + " has been replaced, so the server restores it");
   if (auto s = MakeDataDir(node, /*replaces=*/true, context); !s.ok()) return s;
-  return seen.Save(listed);  // or the next start would restore it again
+  return seen.Save(listed);  // Record the file as seen, or the next start would restore it again.
 }
 
 absl::Status ReplaceDamagedData(const Options& node, const PlacementState& placement_state,
@@ -303,7 +315,8 @@ absl::Status ReplaceDamagedData(const Options& node, const PlacementState& place
                      "sentinels have done so. Then start this server with replicaof"));
   }
   if (!fs::exists(dump, none)) return damage;
-  // With appendonly its data may be far newer than the file.
+  // Fall back to the RDB file only with auto_repair and without appendonly. With appendonly, the
+  // server's data may be far newer than that file.
   if (!node.auto_repair || context.config.Flag("appendonly")) {
     return absl::DataLossError(absl::StrCat(damage.message(), ". To start with the keys of ", dump,
                                             " instead, and lose all later writes, move ",

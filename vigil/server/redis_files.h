@@ -1,12 +1,13 @@
-// What a starting server does with the files of Redis in `dir`. It changes none of them.
+// Loads Redis' RDB and append-only files from `dir` when a server starts. The contents of the files
+// are never modified.
 //
 //   dump.rdb ─▶ a private store, in a scratch folder ─▶ its backup ─ rename ─▶ the data_dir
 //
-// The data_dir appears whole or not at all, before the node opens. So neither a client nor a
-// replica ever sees a part of the keys, and after a crash the load begins again. A server that
-// stores nothing loads the file into its node, before anybody can reach that.
+// The data_dir appears atomically, before the node opens. Clients and replicas therefore never see
+// a partial data set, and the load starts over after a crash. A server without persistence loads
+// the file directly into its node, before the node accepts connections.
 //
-// Errors: kCancelled if the process is stopping, and those of ImportRdb.
+// Errors: kCancelled if the process is stopping, and the errors of ImportRdb.
 #ifndef VIGIL_SERVER_REDIS_FILES_H_
 #define VIGIL_SERVER_REDIS_FILES_H_
 
@@ -28,27 +29,28 @@ struct LoadContext {
   LoadingPort& port;
 };
 
-// Sets `dump` and `backup_ms`. `data_dir` is empty if the server stores nothing.
+// Sets settings.dump and settings.backup_ms. `data_dir` is empty if the server stores nothing.
 void DescribeRedisFiles(const Config& config, const std::string& data_dir,
                         PlacementSettings& settings);
 
-// Call it before a node is opened with `node`, which has a data_dir. If the node is to found a
-// group, it loads the files. If somebody has
-// replaced the RDB file of a server that is alone, it sets the data_dir aside for that file.
-// kFailedPrecondition: the files have changed, and the server cannot take them.
+// Call this before opening a node with the options `node`, which must have a data_dir. Loads Redis'
+// files if the node is about to found a group. If a standalone server's RDB file has been replaced,
+// moves the data_dir away and loads that file. Returns kFailedPrecondition if the files have
+// changed but the server cannot use them.
 absl::Status AdoptRedisFiles(const Options& node, const PlacementState& placement_state,
                              const LoadContext& context);
 
-// Call it if that node could not be opened, with the error `damage`. A server that is alone, and for
-// which Redis would load the RDB file, sets the data_dir aside for that file. Otherwise it returns
-// `damage`, with advice.
+// Call this if opening the node has failed with the error `damage`. If the server is standalone and
+// Redis would load its RDB file, moves the data_dir away and loads that file. Otherwise returns
+// `damage`, with advice for the operator.
 absl::Status ReplaceDamagedData(const Options& node, const PlacementState& placement_state,
                                 const absl::Status& damage, const LoadContext& context);
 
-// For a node without a data_dir that has just founded a group. A missing RDB file is no error.
+// Loads an RDB file into a node that has no data_dir and has just founded a group. A missing file
+// is not an error.
 absl::Status LoadIntoMemory(Node& node, const std::string& file, const LoadContext& context);
 
-// For a server that ends: tells which files Redis would load, although they may lack writes.
+// Warns at shutdown if the file that Redis would load from `dir` may lack recent writes.
 void WarnOfOutdatedFiles(const Config& config, bool dump_is_current, const Process& process);
 
 }  // namespace vigil::redis

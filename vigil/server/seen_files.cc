@@ -19,12 +19,14 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr char kSeenPrefix[] = "seen-by-vigil-";
-// Lists of former versions lack this line, and the files that Vigil has written.
+// The first line of a list of seen files. Lists from earlier versions lack it, and do not include
+// the files that Vigil has saved.
 constexpr char kSeenHeader[] = "# With the files that Vigil has saved.\n";
 
 constexpr char kTimeLine[] = "# Written at";
 
-// Zeros where the file has none. A negative `offset` counts from the end.
+// Reads `size` bytes, padded with zeros if the file is too short. A negative `offset` counts from
+// the end.
 std::string BytesOfFile(const std::string& file, int offset, size_t size) {
   std::string bytes(size, '\0');
   std::ifstream(file, std::ios::binary)
@@ -33,8 +35,9 @@ std::string BytesOfFile(const std::string& file, int offset, size_t size) {
   return bytes;
 }
 
-// Changes when the file is written, but not when it is copied or renamed. An RDB file of Redis
-// begins with its time, one of Vigil ends with its checksum, and the others grow.
+// Returns a fingerprint that changes when the file is written, but not when it is copied or
+// renamed. A sample and the size are enough: Redis' RDB files begin with a timestamp, Vigil's end
+// with a checksum, and append-only files grow.
 std::string FingerprintOf(const std::string& file) {
   const std::string part = IsByVigil(file) ? BytesOfFile(file, -8, 8) : BytesOfFile(file, 0, 4096);
   std::error_code none;
@@ -50,7 +53,8 @@ std::string LineOf(const std::string& file, const std::string& name) {
   return name + FingerprintOf(file) + TimeOf(file);
 }
 
-// A list ends with its own time. If that has changed, all files were copied and got new times.
+// Returns true if the modification time of `list` equals the time recorded in its last line. A
+// mismatch means that the directory was copied, which gave all files new times.
 bool KeepsItsTime(const fs::path& list, std::string_view text) {
   return text.ends_with(kTimeLine + TimeOf(list));
 }
@@ -85,7 +89,8 @@ bool SeenFiles::IsNew(const std::string& file) const {
   return !AnyListHas(file) && !(exists() && Has(file));
 }
 
-// Servers that share `dir` overwrite each other's file.
+// Checks the lists of all servers, because servers that share `dir` overwrite each other's RDB
+// file.
 bool SeenFiles::AnyListHas(const std::string& file) const {
   std::error_code none;
   for (const auto& each : fs::directory_iterator(".", none)) {
@@ -108,7 +113,7 @@ absl::Status SeenFiles::Write(const std::string& lines) {
       absl::StrCat(lines, kTimeLine, " ", now.time_since_epoch().count(), "\n");
   if (absl::Status s = ReplaceFile(path_, text); !s.ok()) return s;
   text_ = text;
-  std::error_code none;  // then only the contents count
+  std::error_code none;  // If setting the time fails, files are compared by contents only.
   fs::last_write_time(path_, now, none);
   return absl::OkStatus();
 }
@@ -125,7 +130,8 @@ absl::Status SeenFiles::ReplaceDump(const std::string& next) {
     if (!absl::StartsWith(line, dump_ + " ") && !absl::StartsWith(line, kTimeLine))
       absl::StrAppend(&others, line, "\n");
   }
-  // Both are listed meanwhile: after a crash neither must look like a backup to restore.
+  // List both the old and the new file during the rename, so that neither looks like a backup to
+  // restore after a crash.
   absl::Status status = Write(text_ + saved);
   if (status.ok()) status = RenameDurably(next, dump_);
   return status.ok() ? Write(others + saved) : status;

@@ -1,8 +1,9 @@
-// The files of Redis that a server has loaded, passed over or saved. Any other file is newer
-// than its data, or is a backup that somebody has put there.
+// SeenFiles: the list of Redis files that a server has loaded, skipped or saved. An unlisted file
+// is either newer than the server's data, or a backup that somebody has put there.
 //
-// The list is in `seen-by-vigil-6379`: beside the server's folder, because REPLICAOF replaces
-// that. It goes by contents and times, but a copy of the whole `dir` is no change.
+// The list is stored in `seen-by-vigil-6379`, outside the server's folder, whose data REPLICAOF
+// replaces. Files are identified by their contents and modification times. Copying the whole `dir`
+// does not count as a change.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SERVER_SEEN_FILES_H_
@@ -16,22 +17,24 @@
 
 namespace vigil::redis {
 
-// Whether Vigil has written that RDB file.
+// Returns true if the RDB file was written by Vigil.
 bool IsByVigil(const std::string& file);
 
 class SeenFiles {
  public:
   // Reads the list.
   explicit SeenFiles(const Config& config);
-  // Of the list of the server at `port`.
+  // Returns the path of the list for the server at `port`.
   static std::string PathOf(int port);
 
-  // Without a list, as after a change of the port, nothing shows that a file was replaced.
+  // Returns false if there is no list, for example after a change of port. A replaced file cannot
+  // be detected then.
   bool exists() const { return !text_.empty(); }
   bool Has(const std::string& file) const;
-  // Whether no server in this dir has loaded or saved it: somebody has put it there.
+  // Returns true if no server in this directory has loaded or saved `file`, so somebody must have
+  // put it there.
   bool IsNew(const std::string& file) const;
-  // Makes these the list.
+  // Replaces the list with `files`.
   absl::Status Save(const std::vector<std::string>& files);
   // Renames the file `next` to `dbfilename`, durably. The permissions of the former file stay.
   absl::Status ReplaceDump(const std::string& next);
@@ -42,7 +45,7 @@ class SeenFiles {
 
   const std::string dump_;
   const std::string path_;
-  std::string text_;  // empty: there is no list
+  std::string text_;  // The contents of the list. Empty if there is no list.
 };
 
 }  // namespace vigil::redis

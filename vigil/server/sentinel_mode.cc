@@ -1,5 +1,5 @@
-// A sentinel: its monitors, the commands of its port, its events and scripts. It
-// has no data.
+// Sentinel mode: the monitors of the masters, the SENTINEL commands, events and scripts. A sentinel
+// stores no data.
 #include <unistd.h>
 
 #include <atomic>
@@ -32,7 +32,8 @@
 namespace vigil::redis {
 namespace {
 
-// Redis logs these below its level "warning", and runs no script for them.
+// Returns true for the events that Redis logs below the level "warning", and for which it runs no
+// script.
 bool IsRoutine(const std::string& event) {
   return event == "+slave" || event == "+sentinel" || event == "+reboot" ||
          event == "+slave-reconf-done" || event == "+failover-state-wait-promotion";
@@ -74,12 +75,13 @@ class Sentinel {
                .rounds = rounds_} {}
 
   void AddCommands(CommandTable& table);
-  // Null: the port is closing.
+  // Sets where events are published. Pass null before the port closes.
   void PublishTo(Channels* channels) {
     const MutexLock lock(events_mutex_);
     channels_ = channels;
   }
-  // kAlreadyExists: the name is taken. After an error nothing was changed.
+  // Starts monitoring a master. Returns kAlreadyExists if the name is taken. An error changes
+  // nothing.
   absl::Status Watch(const MonitorConfig& config);
   void PollScripts() {
     const MutexLock lock(events_mutex_);
@@ -89,7 +91,7 @@ class Sentinel {
   void SaveIfDue() {
     const std::vector<MonitorConfig> present = Present().monitors;
     if (std::exchange(last_seen_, present) != present) save_due_ = true;
-    if (save_due_.exchange(false)) Save().IgnoreError();  // it is logged
+    if (save_due_.exchange(false)) Save().IgnoreError();  // Save() logs its errors.
   }
 
  private:
@@ -99,19 +101,20 @@ class Sentinel {
     const MutexLock lock(monitors_mutex_);
     return monitors_;
   }
-  // The caller ends it, under no lock: its destructor waits.
+  // Removes and returns a monitor. The caller must destroy it with no lock held, because its
+  // destructor blocks.
   std::shared_ptr<MasterMonitor> Unwatch(const std::string& name);
-  // The one that argument 2 names. If there is none, replies with the error.
+  // Returns the monitor named by call[2]. If there is none, replies with an error and returns null.
   std::shared_ptr<MasterMonitor> Named(Call& call);
   void OnEvent(MasterView& view, const PublishedEvent& event);
   void Publish(const PublishedEvent& event) ABSL_EXCLUSIVE_LOCKS_REQUIRED(events_mutex_);
   SentinelConfig Present();
-  // As SentinelFile::SaveMonitors.
+  // Calls SentinelFile::SaveMonitors(), and schedules a retry after a disk error.
   absl::Status Save(const std::string& changed = "", bool is_new = false);
   absl::Status SaveGlobals() {
     return file_.Rewrite(std::bind_front(&GlobalOptions::Rewrite, &globals_));
   }
-  // For a command that has changed a monitor.
+  // Saves the file after a command has changed the monitor `name`, and returns the command's reply.
   WriteReply SaveChange(const std::string& name, bool is_new = false);
 
   void Configure(Call& call);
@@ -129,20 +132,22 @@ class Sentinel {
   const bool deny_scripts_;
   const Addresses addresses_;
   GlobalOptions globals_;
-  // A round takes about a millisecond for each server nearby, and a second for a dead one.
+  // Runs the monitors' polling rounds. A round takes about a millisecond for each nearby server,
+  // and a second for each dead server.
   Scheduler rounds_{"vigil-monitor", /*threads_max=*/8};
   const MasterMonitor::Owner owner_;
-  // Its lock is taken before all others.
+  // Lock order: the lock of file_ is taken before all other locks.
   SentinelFile file_{
       {host_.rewrite, [this] { return Present(); },
        std::bind_front(&Process::WarnOnce, &owner_.process, "Changes will not survive a restart")}};
-  std::vector<MonitorConfig> last_seen_;  // by SaveIfDue
-  std::atomic<bool> save_due_ = true;     // at first for the id
-  Mutex events_mutex_;                    // taken under a monitor's lock
+  std::vector<MonitorConfig> last_seen_;  // The monitors as of the last SaveIfDue().
+  std::atomic<bool> save_due_ = true;     // Initially true, to save the sentinel's ID.
+  Mutex events_mutex_;                    // May be taken while a monitor's lock is held.
   Channels* channels_ ABSL_GUARDED_BY(events_mutex_) = nullptr;
   Scripts scripts_ ABSL_GUARDED_BY(events_mutex_);
   Mutex monitors_mutex_;
-  Monitors monitors_ ABSL_GUARDED_BY(monitors_mutex_);  // they use all of the above
+  // Declared last, because the monitors use all the members above.
+  Monitors monitors_ ABSL_GUARDED_BY(monitors_mutex_);
 };
 
 absl::Status Sentinel::Watch(const MonitorConfig& config) {
@@ -174,7 +179,8 @@ void Sentinel::OnEvent(MasterView& view, const PublishedEvent& event) {
   if (!config.notification_script.empty() && !IsRoutine(event.name))
     scripts_.Add({config.notification_script, event.name, event.text});
   if (config.client_reconfig_script.empty() || event.name != "+switch-master") return;
-  // The addresses follow the name. Scripts rely on there being one leader.
+  // The script's arguments are the master's name, this sentinel's role, "start", and the old and
+  // new addresses. Scripts expect exactly one sentinel to have the role "leader".
   std::vector<std::string> words = absl::StrSplit(event.text, ' ');
   words.insert(words.begin() + 1, {view.IsLeader(owner_.id) ? "leader" : "observer", "start"});
   words.insert(words.begin(), config.client_reconfig_script);
@@ -332,7 +338,7 @@ void Sentinel::Set(Call& call) {
   if (error.empty())
     return call.session().Offload(call.reply,
                                   [this, name = std::string(call[2])] { return SaveChange(name); });
-  save_due_ = true;  // for the options before the bad one
+  save_due_ = true;  // The options before the invalid one were applied, and must be saved.
   call.reply.Error("ERR " + error);
 }
 

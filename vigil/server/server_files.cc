@@ -29,13 +29,13 @@ ServerFiles::ServerFiles(const ServerHost& host, const SentinelConfig& beside)
   }
   if (host.config_file != "/dev/stdin")
     known_ = NotedServers(ReadFile(host.config_file).value_or(ConfigFile{}).text);
-  // The file may be a copy of another server's.
+  // Ignore the noted servers if the config file was copied from another server.
   if (!known_.voters.empty() && !addresses_.IsOwn(*Endpoint::Parse(known_.voters.front())))
     known_ = {};
 }
 
 PlacementState ServerFiles::PlacementStateNow(PlacementState placement_state) const {
-  // Of the hosts under which others may know this server, the best is last.
+  // Collect the hosts by which other servers may know this server, from least to most preferred.
   std::vector<std::string> hosts;
   if (master_) hosts.push_back(LocalHostTowards(*master_));
   if (!known_.voters.empty()) hosts.push_back(Endpoint::Parse(known_.voters.front())->host);
@@ -84,7 +84,8 @@ void ServerFiles::AddGroupOptions(const Placement& placement, Options& options) 
   if (!placement.route().seeds.empty()) options.join = ServersOfGroup(placement);
   options.autopilot = AutopilotOptions{};
   if (available) options.sentinel.takeover_after = kGracePeriod;
-  // Until a sentinel calls, which a server that starts alone cannot wait for.
+  // Use the configured or remembered timeouts until a sentinel sends its own. A server that starts
+  // alone cannot wait for a sentinel.
   if (monitor_ || placement_state.down_after != absl::ZeroDuration()) {
     MonitorConfig remembered;
     remembered.failover_timeout = options.sentinel.failover_timeout;

@@ -1,6 +1,7 @@
-// ServerFiles: what a redis.conf, and the sentinel.conf beside it, say about the server's group.
+// ServerFiles: derives a server's group settings from its redis.conf, and from the sentinel.conf in
+// the same directory.
 //
-// Thread-safety: immutable. Lifetime: the arguments outlive it.
+// Thread-safety: immutable. Lifetime: the constructor's arguments must outlive this object.
 #ifndef VIGIL_SERVER_SERVER_FILES_H_
 #define VIGIL_SERVER_SERVER_FILES_H_
 
@@ -21,24 +22,26 @@ class ServerFiles {
   ServerFiles(const ServerHost& host, const SentinelConfig& beside);
 
   const Addresses& addresses() const { return addresses_; }
-  // The saved one, or an empty one, at the server's present address.
+  // Returns `placement_state` with the server's current address filled in, and with a node name if
+  // it had none.
   PlacementState PlacementStateNow(PlacementState placement_state) const;
   // `data_dir` is empty if the server stores nothing.
   PlacementSettings SettingsFor(const std::string& address, const std::string& data_dir) const;
   const KnownServers& known() const { return known_; }
-  // Makes `options` those of a node in a group.
+  // Adds the options that a node needs to be part of a group.
   void AddGroupOptions(const Placement& placement, Options& options) const;
 
-  // For the node at `address`, which keeps that while it runs: what CONFIG SET has made of
-  // replica-announce-ip and -port.
+  // Returns the labels that publish changes made by CONFIG SET to replica-announce-ip and
+  // replica-announce-port. Labels are needed because a running node cannot change its `address`.
   Labels LabelsFor(const Config& present, const std::string& address) const;
 
  private:
   const ServerHost& host_;
   const Addresses addresses_;
-  std::optional<MonitorConfig> monitor_;  // that names this server, or its master
-  KnownServers known_;                    // as noted in redis.conf
-  std::optional<Endpoint> master_;        // likewise
+  // The entry in sentinel.conf that names this server or its master.
+  std::optional<MonitorConfig> monitor_;
+  KnownServers known_;              // The servers in Vigil's comments in redis.conf.
+  std::optional<Endpoint> master_;  // The `replicaof` in redis.conf.
 };
 
 }  // namespace vigil::redis

@@ -1,4 +1,5 @@
-// A server: one node and its Redis port, opened again whenever it changes its group.
+// Server mode: runs one node and its Redis port, and reopens both whenever the server changes its
+// group.
 #include <atomic>
 #include <cstdio>
 #include <filesystem>
@@ -28,43 +29,48 @@ namespace vigil::redis {
 namespace {
 
 constexpr absl::Duration kTickPeriod = absl::Milliseconds(200);
-// Pages that are still in use cost a fault each, so not more often.
+// Free memory is released only this often, because each released page costs a page fault when it is
+// reused.
 constexpr uint64_t kTicksPerTrim = 25;
-// For the last replies, before the connections are cut.
+// The time allowed for sending the last replies before connections are closed.
 constexpr absl::Duration kReplyTime = absl::Milliseconds(50);
 
-// Redis' sentinels disconnect the clients of a master that they demote. Many
-// clients look for the master only when they connect, and rely on that.
+// Disconnects all clients when the node stops being master, unless it forwards their writes. Redis'
+// sentinels do the same, and many clients look for the master only when they connect.
 Subscription DisconnectClientsOnDemotion(Node& node, Service& service) {
   return node.OnRole([&service, role = node.role().role](const RoleView& view) mutable {
     const bool demoted =
         std::exchange(role, view.role) == NodeRole::kMaster && view.role != NodeRole::kMaster;
     if (!demoted || service.options()->forward_writes) return;
-    // Not Kill: a write that waits for its Ack, or FAILOVER, gets its reply.
+    // Use EndInput() rather than Kill(), so that FAILOVER and writes that wait for the disk or for
+    // replicas still get their replies.
     for (const auto& client : service.clients().List())
       client->Post([](Session& session) { session.EndInput(); });
   });
 }
 
-// The same holds when the node is opened again. But a client that has sent REPLICAOF knows of
-// the new role, and those of a replica lose no master. Thread-safety: OnOrder on any thread.
+// Decides whether to disconnect the clients when the node is reopened. As with any demotion, a
+// master's clients must be disconnected. Clients stay connected if the server was a replica, or if
+// a client asked for the change with REPLICAOF.
+// Thread-safety: OnOrder() may be called on any thread.
 class Demotion {
  public:
-  // REPLICAOF has been accepted.
+  // Call this when a REPLICAOF has been accepted.
   void OnOrder() { ++orders_; }
-  // Before each decision of `membership`.
+  // Samples the server's role. Call this before each Membership::Tick().
   void Watch(const Service& service, const Membership& membership) {
-    const int orders = orders_;  // first: the role may be older than an order
+    // Read the count before the role, so that an old role is never attributed to a newer REPLICAOF.
+    const int orders = orders_;
     if (!membership.wants_reopen() && service.refusal() != Reason::kNotMaster &&
         service.node()->role().role == NodeRole::kMaster)
       master_after_ = orders;
   }
-  // Whether the server has been master since the last order.
+  // Returns true if the server has been master since the last REPLICAOF.
   bool is_unannounced() const { return master_after_ == orders_; }
 
  private:
   std::atomic<int> orders_ = 0;
-  int master_after_ = -1;  // so many orders
+  int master_after_ = -1;  // The REPLICAOF count when the server was last seen as master.
 };
 
 RedisFollowerOptions FollowerOptionsOf(const Config& config, const Process& process) {
@@ -77,14 +83,15 @@ RedisFollowerOptions FollowerOptionsOf(const Config& config, const Process& proc
           .logger = process.logger()};
 }
 
-// A backup job may be copying the file that Redis wrote by its default save points.
+// Enables Redis' default save points if an RDB file exists and `save` is not set, because a backup
+// job may rely on that file being updated.
 void KeepExistingDumpFresh(Config& config) {
   std::error_code none;
   if (!config.was_set("save") && std::filesystem::exists(config.Text("dbfilename"), none))
     config.Set(*FindDirective("save"), {"3600 1 300 100 60 10000"}).IgnoreError();
 }
 
-// As ServerHost::set_access.
+// Applies a changed configuration to the running server. Implements ServerHost::set_access.
 absl::Status Reconfigure(Service& service, Membership& membership, const Process& process,
                          const Config& config) {
   Node& node = *service.node();
@@ -110,22 +117,22 @@ absl::Status Reconfigure(Service& service, Membership& membership, const Process
   return absl::OkStatus();
 }
 
-// What is needed of a port after it has closed.
+// The state of a Redis port that is still needed after the port has closed.
 struct Served {
   SaveSchedule saves;
-  RoleView role;  // as its clients saw it
+  RoleView role;  // The role that was shown to the port's clients.
   bool keeps_clients;
 };
 
-// Returns when the process stops, or the node is to be opened again. Leaves in
-// host.config what CONFIG SET has made of it. Sets `sockets` if they are null.
-// `clients` are those of the last port, and then those for the next.
+// Serves Redis clients until the process stops or the node must be reopened. Updates host.config
+// with the changes made by CONFIG SET. Sets `sockets` if it is null. `clients` holds the
+// connections from the previous port on entry, and the connections for the next port on return.
 absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host, Membership& membership,
                                  std::shared_ptr<const PortSockets>& sockets,
                                  std::vector<MovedClient>& clients, const Process& process) {
   const auto follower = RedisFollower::Attach(node, FollowerOptionsOf(host.config, process));
   if (sockets == nullptr) {
-    // A node without a TCP port has not done so.
+    // Open the sockets if the node has not done so, as when the server has no TCP port.
     if (auto s = membership.port().Listen().status(); !s.ok()) return s;
     sockets = membership.port().TakeRedisSockets();
   }
@@ -146,7 +153,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host, Membership& membe
   host.replicaof = [&](const std::optional<Endpoint>& master) {
     const absl::Status done = membership.ReplicaOf(master);
     if (done.ok()) demotion.OnOrder();
-    // Before the reply: each command after it is for the next node.
+    // Start draining before the reply is sent, so that all later commands go to the next node.
     if (membership.wants_reopen()) service.Drain(Service::Connections::kHandOff);
     return done;
   };
@@ -181,7 +188,7 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host, Membership& membe
   bool aof_is_settled = false;
   do {
     if (++ticks % kTicksPerTrim == 0) ReturnFreeMemory();
-    // Without memory, or after a failure of the disk, only a restart helps.
+    // Exit if the node has run out of memory or its disk has failed, because only a restart helps.
     if (absl::Status s = Hooks(node).ReasonToRestart(); !s.ok()) return s;
     demotion.Watch(service, membership);
     membership.Tick();
@@ -196,7 +203,8 @@ absl::StatusOr<Served> ServeNode(Node& node, ServerHost& host, Membership& membe
   return Served{saves, service.ShownStatus().role, !demotion.is_unannounced()};
 }
 
-// The node hands over while the file is written, so that the group does not wait for that.
+// Closes the node, and saves the RDB file if one is due. The node hands over while the file is
+// being written, so that the save does not delay the group.
 absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served, Membership& membership,
                           const Config& config, const Process& process) {
   const auto close = [&] {
@@ -219,7 +227,7 @@ absl::Status CloseAndSave(std::unique_ptr<Node> node, const Served& served, Memb
   }
   close();
   WarnOfOutdatedFiles(config, due != ExitSave::kUnwanted && saved.ok(), process);
-  // It is no failure if a full sync has just begun.
+  // A save that was refused because a full sync has just begun is not an error.
   if (ReasonOf(saved) == Reason::kLoading) return absl::OkStatus();
   return saved;
 }
@@ -237,7 +245,7 @@ absl::Status RunServer(ServerHost host, const SentinelConfig& beside, const Proc
         "tls-ca-cert-file is missing: servers take from each other only certificates of that "
         "authority. Give the issuer of tls-cert-file, or that file itself if it is self-signed");
   }
-  // CONFIG REWRITE and a change of the master take turns.
+  // Serializes rewrites of the config file by CONFIG REWRITE and by changes of master.
   Mutex file_mutex;
   host.rewrite = [&file_mutex, unguarded = host.rewrite](const Rewriter& rewriter) {
     const MutexLock lock(file_mutex);

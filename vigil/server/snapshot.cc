@@ -21,7 +21,7 @@
 namespace vigil::redis {
 namespace {
 
-// The child's verdict is this, or the message of its error.
+// The child sends this text on success, and an error message otherwise.
 constexpr char kSnapshotWritten[] = "OK";
 
 absl::Status AddAllKeys(Transaction& data, rdb::AddKey add) {
@@ -29,7 +29,7 @@ absl::Status AddAllKeys(Transaction& data, rdb::AddKey add) {
   if (const auto value = data.Find(libraries.name, {libraries.database})) {
     if (absl::Status s = add(libraries, *value); !s.ok()) return s;
   }
-  // A database that does not exist has no keys.
+  // Trying every database number is safe, because a nonexistent database reports no keys.
   for (ScanOptions scan; scan.database < kProtectedDatabase; ++scan.database) {
     if (data.KeyCount({scan.database}) == 0) continue;
     do {
@@ -49,14 +49,16 @@ absl::Status AddAllKeys(Transaction& data, rdb::AddKey add) {
 [[noreturn]] void RunSnapshotChild(Transaction& data, const std::string& path, int pipe) noexcept {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   prctl(PR_SET_NAME, "vigil-bgsave");
-  // The forking thread blocks all signals, including that of the watchdog.
+  // Unblock signals, so that the alarm() below can kill a stalled child. The forking thread blocks
+  // all signals.
   sigset_t none;
   sigemptyset(&none);
   pthread_sigmask(SIG_SETMASK, &none, nullptr);
-  // It must not keep the server's connections open, nor its folder locked.
+  // Close inherited descriptors, so that the child does not keep the server's connections open or
+  // its folder locked.
   dup2(pipe, STDOUT_FILENO);
   closefrom(STDERR_FILENO + 1);
-  // If memory runs out, the kernel shall kill the child.
+  // If memory runs out, the kernel should kill the child rather than the server.
   std::ofstream("/proc/self/oom_score_adj") << 1000;
   const auto watchdog = [](const RdbProgress&) {
     constexpr int kStallSecondsMax = 600;
@@ -96,7 +98,8 @@ absl::Status WriteSnapshot(Node& node, const std::string& path, absl::FunctionRe
   const Descriptor verdicts(ends[0]);
   pid_t child = -1;
   const auto take = [&](Transaction& data) {
-    // Fixes the time, and sets up what this thread's first read needs.
+    // Before forking, fix the transaction's time, and trigger the lazy initialization of this
+    // thread's first read.
     data.now();
     data.Exists("");
     child = fork();

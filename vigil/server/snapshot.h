@@ -1,11 +1,11 @@
-// Writes an RDB file of a node that goes on serving, in the way of Redis: by a child process,
-// whose memory is a copy-on-write snapshot.
+// Writes an RDB file while the node keeps serving. As in Redis, a child process writes the file
+// from a copy-on-write snapshot of the memory.
 //
-//   server  ── transaction over all keys: fork ──┬── serves on ──────────── reads the verdict
-//   child                                        └── still in that body: writes the file ─┘
+//   server  ── transaction over all keys: fork ──┬── keeps serving ────────── reads the result
+//   child                                        └── writes the file in that transaction ─┘
 //
-// The child has only the forking thread, and a lock that another thread held stays locked.
-// So it uses nothing but the transaction, which already holds all the locks that it needs.
+// The child has only the forking thread, so any lock that another thread held stays locked there.
+// The child therefore uses only the transaction, which already holds all the necessary locks.
 #ifndef VIGIL_SERVER_SNAPSHOT_H_
 #define VIGIL_SERVER_SNAPSHOT_H_
 
@@ -17,8 +17,8 @@
 
 namespace vigil::redis {
 
-// Blocks until the file is synced. It has the data of a moment before the call of `on_taken`.
-// From then on the node may be closed. `cancelled` is asked ten times a second.
+// Writes the file, and blocks until it is synced. Calls `on_taken` once the snapshot has been
+// taken. From then on, the node may be closed. Polls `cancelled` ten times a second.
 absl::Status WriteSnapshot(Node& node, const std::string& path, absl::FunctionRef<void()> on_taken,
                            absl::FunctionRef<bool()> cancelled);
 

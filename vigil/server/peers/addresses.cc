@@ -42,10 +42,11 @@ std::optional<TlsOptions> Addresses::tls() const {
   const bool only_tls = config_.Number("port") == 0 && config_.Number("tls-port") != 0;
   if (!config_.Flag("tls-replication") && !only_tls) return std::nullopt;
   TlsOptions tls = config_.PortOptions().tls;
-  // Redis needs no authority then. The node needs one for its own certificate.
+  // Use the server's own certificate as the CA if none is given. Without client certificates and
+  // tls-replication Redis needs no CA file, but the node needs one to verify its own certificate.
   if (tls.ca_file.empty() && !tls.client_certificates && !config_.Flag("tls-replication"))
     tls.ca_file = tls.certificate_file;
-  tls.check_host = false;  // as in Redis
+  tls.check_host = false;  // Redis does not check host names either.
   return tls;
 }
 
@@ -92,12 +93,14 @@ std::string Addresses::ListenHost(const std::string& own) const {
 }
 
 std::string NodeNameOf(const std::string& machine, const Endpoint& address) {
-  // A host name stays with its server, also in a container that is made anew.
+  // Prefix an IP address with the machine's name. A host name needs no prefix, because it
+  // identifies the server even if its container is recreated.
   std::string name = address.has_host_name() ? address.host : machine + "-" + address.host;
   std::ranges::replace_if(
       name, [](char c) { return !absl::ascii_isalnum(c) && c != '.' && c != '-'; }, '_');
-  if (constexpr size_t kBytesMax = 58; name.size() > kBytesMax) {  // 64 with the port
-    uint32_t hash = 2166136261;  // FNV-1a, which no version changes
+  // Shorten a long name and end it with a hash, so that it fits into 64 bytes with the port.
+  if (constexpr size_t kBytesMax = 58; name.size() > kBytesMax) {
+    uint32_t hash = 2166136261;  // FNV-1a, because the hash must be stable across versions.
     for (const unsigned char c : name) hash = (hash ^ c) * 16777619;
     name = absl::StrCat(name.substr(0, kBytesMax - 8), absl::Hex(hash));
   }

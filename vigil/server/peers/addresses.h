@@ -1,7 +1,7 @@
-// Addresses: where a server is reached and listens, by its redis.conf and its
-// machine.
+// Addresses: works out where a server listens and how others reach it, from its redis.conf and its
+// machine's network interfaces.
 //
-// Thread-safety: thread-safe. Lifetime: `config` outlives it.
+// Thread-safety: thread-safe. Lifetime: `config` must outlive this object.
 #ifndef VIGIL_SERVER_PEERS_ADDRESSES_H_
 #define VIGIL_SERVER_PEERS_ADDRESSES_H_
 
@@ -20,36 +20,38 @@ class Addresses {
  public:
   explicit Addresses(const Config& config);
 
-  // The port at which other servers call this one; 0: it has none.
+  // Returns the port to which other servers connect, or 0 if there is none.
   int port() const;
   int announced_port() const;
-  // Of `port` and `tls-port`, the one that port() is not; 0: there are not two.
+  // Returns whichever of `port` and `tls-port` is not port(). Returns 0 unless both are set.
   int other_port() const;
-  // Only clients of this machine are served.
+  // Returns true in protected mode, in which only local clients are served.
   bool is_protected() const { return protected_; }
-  // Of those calls, and of the group, if they must use TLS.
+  // Returns the TLS options for connections between servers, or nullopt if those do not require
+  // TLS.
   std::optional<TlsOptions> tls() const;
-  // In its place, for a server with both ports: it works with servers of either kind. Reads the
-  // files, and says why they are of no use between servers. kNotFound: it is no such server.
+  // Returns options that allow but do not require TLS between servers, for a server that has both
+  // ports and no tls(). Returns kNotFound for any other server. Reads the certificate files, and
+  // fails if they cannot be used between servers.
   absl::StatusOr<TlsOptions> OptionalTls() const;
 
-  // The host at which others reach this one. `route`: this end of a connection to
-  // one of them, if there is one.
+  // Returns the host at which other servers reach this server. `route` is the local address of a
+  // connection to another server, or empty.
   std::string OwnHost(const std::string& route = {}) const;
   bool IsOwnHost(const std::string& host) const;
   bool IsOwn(const Endpoint& server) const;
-  // For the metrics port of the server at `own`, which takes one address. It is
-  // no more exposed than the Redis port.
+  // Returns the single address on which the metrics port listens, given the server's host `own`.
+  // The address is never more exposed than the Redis port.
   std::string ListenHost(const std::string& own) const;
 
  private:
   const Config& config_;
-  std::vector<std::string> bound_;  // empty: any address
+  std::vector<std::string> bound_;  // The `bind` addresses. Empty means all addresses.
   bool protected_ = false;
 };
 
-// The name of a new node. A server that has lost its disk gets its old one, and a stranger
-// that has only got its IP address does not.
+// Returns the name for a new node. A server that has lost its disk gets the same name again. A
+// different machine that has only inherited the IP address gets a different name.
 std::string NodeNameOf(const std::string& machine, const Endpoint& address);
 
 }  // namespace vigil::redis

@@ -24,17 +24,21 @@ bool MayGuardTheGroup(const Config& config, const std::string& password, bool as
   bool is_local = password == config.Text("requirepass");
   for (const auto& [name, user] : config.users) {
     is_local |= user->HasPassword(password);
-    // To be another user without a password, one must at least know its name.
+    // A `nopass` user accepts any password. Count such a user only if it is the default user or the
+    // masteruser, because logging in as any other user requires knowing its name.
     const bool is_named =
         name == acl::kDefaultUser || (is_masterauth && name == config.Text("masteruser"));
     if (!user->Accepts(password) || (user->nopass() && !is_named)) continue;
     if (MayAdminister(*user, "acl|setuser") || (is_masterauth && MayAdminister(*user, "psync")))
       return true;
   }
-  return as_replica && !is_local;  // the master judges its own password
+  // On a replica, also accept a password that no local user has, because only the master can check
+  // it.
+  return as_replica && !is_local;
 }
 
-// Not any user with +psync: that of a backup tool may only read.
+// Returns true if servers may log in to each other as `user`. +psync alone is not enough, because a
+// backup tool's read-only user has it too.
 bool MayBeTheServersUser(const Config& config, const acl::User& user) {
   return user.on() && (MayAdminister(user, "acl|setuser") ||
                        (user.name() == config.Text("masteruser") && MayAdminister(user, "psync")));
@@ -55,7 +59,7 @@ Config WithLogin(Config config, const ServerCredentials& login) {
   if (login.password.empty() || !AwaitsPassword(config) || user == config.users.end() ||
       !user->second->HasPassword(login.password) || !MayBeTheServersUser(config, *user->second))
     return config;
-  // Any text is a value of these.
+  // Set() cannot fail, because both directives accept any string.
   config.Set(*FindDirective("masteruser"), {login.user}).IgnoreError();
   config.Set(*FindDirective("masterauth"), {login.password}).IgnoreError();
   return config;
@@ -77,7 +81,8 @@ SecurityOptions GroupSecurityOf(const Config& config, bool as_replica) {
   if (!secret.empty()) security.secrets = {secret};
   if (IsOpen(security) || IsLocked(security) || !config.Text("group-secret").empty())
     return security;
-  // Also the password of the other role: so one can be changed after the other.
+  // Also accept the password that the server would use in the other role (master or replica), so
+  // that an operator can change requirepass and masterauth one after the other.
   const std::string& other = config.GroupPassword(!as_replica);
   if (SecretOf(other) != secret && MayGuardTheGroup(config, other, !as_replica))
     security.secrets.push_back(SecretOf(other));
@@ -118,7 +123,8 @@ bool IsOpen(const SecurityOptions& security) {
 ClientOptions ClientOf(const SecurityOptions& security) {
   ClientOptions client{.tls = security.tls};
   if (!security.secrets.empty()) client.secret = security.secrets[0];
-  // Nobody asks for the certificate, and it may be only a server's.
+  // Send no client certificate. The node does not ask for one, and the certificate may be valid
+  // only for servers.
   if (client.tls && !client.tls->client_certificates) {
     client.tls->certificate_file = client.tls->key_file = "";
     client.tls->client_certificate_file = client.tls->client_key_file = "";

@@ -1,6 +1,8 @@
-// Who may use the group's protocol. Whoever has the secret of the members may do
-// anything. So a password becomes that secret only if it is an administrator's or a replica's.
-// Otherwise the node is *locked*, by a secret that nobody has.
+// Derives the credentials for the group protocol from a server's Redis configuration.
+//
+// The members' secret grants full access. A password therefore becomes that secret only if it
+// belongs to an administrator or a replication user. Otherwise the node is *locked*: it uses a
+// random secret that nobody else knows.
 #ifndef VIGIL_SERVER_PEERS_GROUP_ACCESS_H_
 #define VIGIL_SERVER_PEERS_GROUP_ACCESS_H_
 
@@ -15,31 +17,37 @@
 
 namespace vigil::redis {
 
-// Stands for no secret, as the nodes know (kOpenSecret): beside a password that not all have
-// yet, and with TLS, which needs client certificates or a secret.
+// A well-known secret that means "no password" (nodes know it as kOpenSecret). It is used alongside
+// a password that not all servers have yet, and with TLS, which requires either client certificates
+// or a secret.
 inline constexpr char kPublicSecret[] = "redis-without-password";
 
-// Empty: it is not locked. Else the reason, for the operator.
+// Returns why the node would be locked, as a message for the operator. Empty if it would not be
+// locked.
 std::string WhyLocked(const Config& config, bool as_replica);
-// Whether it is locked only because it knows no more than the hash of a fitting password.
+// Returns true if the node is locked only because `config` has just the hash of a suitable
+// password.
 bool AwaitsPassword(const Config& config);
-// For a `config` that AwaitsPassword: as if `login` were its masteruser and masterauth. Unchanged
-// unless that is the login of an administrator, or of the masteruser that `config` names.
+// Returns `config` with `login` as its masteruser and masterauth. Returns `config` unchanged unless
+// AwaitsPassword(config) is true and `login` is valid for an administrator or the configured
+// masteruser.
 Config WithLogin(Config config, const ServerCredentials& login);
 SecurityOptions GroupSecurityOf(const Config& config, bool as_replica);
 // Returns the secret that stands for masterauth, if the server's own Redis port would refuse that
 // password and its node has another secret. Returns an empty string otherwise.
 std::string ForeignSecretOf(const Config& config);
-// Of a group without a password.
+// Returns the security options for a group without a password.
 SecurityOptions OpenSecurityOf(const Config& config);
-// As Addresses::OptionalTls. It logs why a server with both ports has none.
+// Like Addresses::OptionalTls(), but logs the reason and returns nullopt if the certificates are
+// unusable.
 std::optional<TlsOptions> OptionalTlsOf(const Config& config, const Process& process);
 bool IsLocked(const SecurityOptions& security);
-// Whether anybody gets in without a secret.
+// Returns true if the node accepts connections without a secret.
 bool IsOpen(const SecurityOptions& security);
-// With which a Client gets into a node of `security`; without addresses.
+// Returns the options that authenticate a Client to a node with `security`. `addresses` is left
+// empty.
 ClientOptions ClientOf(const SecurityOptions& security);
-// With which this server logs in to others.
+// Returns the credentials with which this server logs in to other servers.
 ServerCredentials GroupCredentialsOf(const Config& config, bool as_replica);
 
 }  // namespace vigil::redis

@@ -5,7 +5,7 @@
 namespace vigil::redis {
 namespace {
 
-// Short, because the caller has other servers to look after. It tries again.
+// The timeout is short, because the caller also has other servers to check, and retries later.
 constexpr absl::Duration kPatience = absl::Milliseconds(800);
 
 }  // namespace
@@ -25,13 +25,15 @@ absl::StatusOr<std::string> ServerConnection::Call(const std::vector<std::string
 
 absl::StatusOr<ServerInfo> ServerConnection::Info() {
   auto text = Call({"INFO", "server", "replication", "keyspace"});
-  // A replica's user may have no right to INFO, or that may be renamed.
+  // Fall back to REPLCONF INFO, because the replication user may lack permission for INFO, or INFO
+  // may have been renamed.
   if (absl::IsFailedPrecondition(text.status()))
     text = Call({"REPLCONF", "INFO", "server", "replication", "keyspace"});
   if (!text.ok()) return text.status();
   ServerInfo info(*text);
   if (!info.Text("address").empty()) return info;
-  if (info.Number("loading") != 0 && info.Text("role").empty())  // LoadingPort
+  // Treat a server that is still loading as unavailable. Its temporary port reports no role.
+  if (info.Number("loading") != 0 && info.Text("role").empty())
     return Error(absl::StatusCode::kUnavailable, "it is loading its data");
   return Error(absl::StatusCode::kFailedPrecondition, "this is no server of Vigil with a group");
 }

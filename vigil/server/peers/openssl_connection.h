@@ -1,9 +1,10 @@
 // ServerConnection: a blocking connection to the Redis port of another server.
 //
-// Servers and sentinels are given Redis addresses. They ask there for the address
-// of the node, which a peer must spell as the node does.
+// Servers and sentinels are configured with Redis addresses. They use this connection to ask for
+// the node's address, because a peer must spell that address exactly as the node does.
 //
-// Thread-safety: thread-compatible. Errors: kUnavailable; then drop it.
+// Thread-safety: thread-compatible.
+// Errors: after kUnavailable, the connection is broken and must be discarded.
 #ifndef VIGIL_SERVER_PEERS_OPENSSL_CONNECTION_H_
 #define VIGIL_SERVER_PEERS_OPENSSL_CONNECTION_H_
 
@@ -23,12 +24,13 @@ class ServerConnection : public RespClient {
   static absl::StatusOr<ServerConnection> Open(const Endpoint& server,
                                                const ServerCredentials& credentials);
 
-  // For commands that answer with a string. An error of the server is
-  // kFailedPrecondition.
+  // Sends a command whose reply is a string. An error reply becomes kFailedPrecondition.
   absl::StatusOr<std::string> Call(const std::vector<std::string>& words);
-  // kFailedPrecondition also: it is not a node of a group.
+  // Returns the server's INFO. Returns kFailedPrecondition after an error reply, or if the server
+  // is not a node of a Vigil group.
   absl::StatusOr<ServerInfo> Info();
-  // Whether it is a real Redis or Valkey. Every user of a replica may ask this.
+  // Returns true if the server is a real Redis or Valkey. Uses a command that every replication
+  // user may run.
   bool IsRedis() { return Ask({"REPLCONF", "listening-port", "0"}).ok(); }
 
   std::string local_host() const { return LocalHostOf(socket()); }

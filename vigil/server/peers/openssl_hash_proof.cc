@@ -14,7 +14,7 @@
 namespace vigil::redis {
 namespace {
 
-// Empty: OpenSSL has failed.
+// Returns the HMAC, or an empty string if OpenSSL fails.
 std::string ProofOf(const std::string& hash, std::string text, std::string_view address,
                     std::string_view nonce) {
   text.append(" ").append(address).append(" ").append(nonce);

@@ -1,10 +1,12 @@
-// Lets a server that has only the hash of a password prove that, before it is sent the password.
+// A challenge-response exchange in which a server proves that it has a password's hash, before the
+// password itself is sent to that server.
 //
 //   caller ── VIGIL.PROVE user address nonce HMAC(hash, "caller" address nonce) ─▶ callee
 //          ◀──────────────────────────────── HMAC(hash, "callee" address nonce) ──
 //
-// The caller proves itself first, so a stranger gets nothing with which to guess the password. The
-// callee checks that `address` is its own, so a stranger cannot relay the call to a real server.
+// The caller authenticates first, so an unauthenticated client learns nothing that helps it guess
+// the password. The callee checks that `address` is its own, so an impostor cannot relay the call
+// to a real server.
 #ifndef VIGIL_SERVER_PEERS_OPENSSL_HASH_PROOF_H_
 #define VIGIL_SERVER_PEERS_OPENSSL_HASH_PROOF_H_
 
@@ -16,10 +18,12 @@
 
 namespace vigil::redis {
 
-// Whether `server` proves that it has the hash of the password in `login`. Waits for the answer.
+// Returns true if `server` proves that it has the hash of the password in `login`. Blocks until the
+// server answers.
 bool ProvesHash(const Endpoint& server, const ServerCredentials& login);
 
-// Adds the callee's command. `config` returns the present users, on any thread.
+// Adds the VIGIL.PROVE command. `config` must return the current users, and may be called on any
+// thread.
 void AddProveCommand(CommandTable& table, std::function<Config()> config);
 
 }  // namespace vigil::redis

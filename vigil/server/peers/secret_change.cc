@@ -75,12 +75,13 @@ SecurityOptions SecretChange::Load(const std::filesystem::path& file, SecurityOp
 }
 
 SecurityOptions SecretChange::InForce(SecurityOptions wanted) const {
-  constexpr size_t kSecretsMax = 4;  // of SecurityOptions
+  constexpr size_t kSecretsMax = 4;  // The limit of SecurityOptions::secrets.
   if (IsLocked(wanted)) return wanted;
   std::vector<std::string> secrets = SecretsOrPublic(wanted);
   for (const std::string& former : shared_) {
     if (std::ranges::count(StorableSecrets(secrets), former)) continue;
-    // The oldest must stay: it is that of the voter that has missed the changes.
+    // If the list is full, replace its last entry. This keeps the oldest secret, which a voter that
+    // has missed all changes still uses.
     if (secrets.size() == kSecretsMax) secrets.pop_back();
     secrets.push_back(former);
   }
@@ -113,12 +114,15 @@ absl::Status SecretChange::Start(Node& node, bool awaits_password) {
     if (Votes(status.kind) && LetsIn(voter, shared_, absl::Seconds(5)))
       return gets_first ? absl::OkStatus() : SplitBySecretError();
   }
-  return Keep(node, WithoutPublic(shared_));  // all were stopped for the change
+  // Stop accepting peers without a password. Either this node has no vote, or no running voter uses
+  // a former secret, which suggests that all servers were stopped for the change.
+  return Keep(node, WithoutPublic(shared_));
 }
 
 absl::Status SecretChange::Set(Node& node, const SecurityOptions& wanted) {
   const NodeStatus status = node.status();
-  Finish(node, status).IgnoreError();  // the others may have finished the last change
+  // First complete the previous change, which the other voters may have finished by now.
+  Finish(node, status).IgnoreError();
   const MutexLock lock(mutex_);
   if (Votes(status.kind) && !OtherVoters(status).empty() && IsLocked(wanted) && !IsLocked(wanted_))
     return SplitBySecretError();

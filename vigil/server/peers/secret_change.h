@@ -1,10 +1,10 @@
-// SecretChange: keeps a group together while its servers get a new password one by one,
-// by command or by restart. Beside the secrets that its settings ask for, a node keeps its
-// former ones until each other voter accepts a new one. It also waits for a voter that is
-// down: that may be a master, which must be able to hear of its successor.
+// SecretChange: keeps a group connected while its servers get a new password one by one, by command
+// or by restart. In addition to its configured secrets, a node keeps its former secrets until every
+// other voter accepts a new secret. The node also waits for a voter that is down, because that
+// voter may be a master that must still learn of its successor.
 //
-// "No password" is such a secret, too: kPublicSecret. Because it lets anybody in, only voters
-// keep it, and they do not wait for a minority that is down.
+// "No password" counts as a former secret too (kPublicSecret). Because that secret admits anybody,
+// only voters keep it, and they do not wait for a minority that is down.
 //
 // Thread-safety: thread-safe.
 #ifndef VIGIL_SERVER_PEERS_SECRET_CHANGE_H_
@@ -22,15 +22,15 @@
 
 namespace vigil::redis {
 
-// Whether most voters refuse this node's secret. It has missed a change, then, and would not
-// hear of a new master.
+// Returns true if most voters reject this node's secret. The node has then missed a password
+// change, and would not learn of a new master.
 bool IsShutOut(const NodeStatus& status);
 // Returns how many other voters refuse this node's secrets.
 int64_t CountRefusingVoters(const NodeStatus& status);
 
 class SecretChange {
  public:
-  // Whether such a client gets in, within its timeout.
+  // Returns true if a client with these options can connect within its timeout.
   using Probe = std::function<bool(const ClientOptions&)>;
   explicit SecretChange(Probe probe =
                             [](const ClientOptions& client) {
@@ -38,18 +38,22 @@ class SecretChange {
                             })
       : probe_(std::move(probe)) {}
 
-  // For a node that is about to be opened: returns `wanted`, of GroupSecurityOf, with the
-  // former secrets. Their StorableSecret is kept in `file`, unless this is empty.
+  // Returns `wanted` (from GroupSecurityOf) plus the former secrets, for a node that is about to be
+  // opened. Secrets are saved in `file` in their StorableSecret form. An empty `file` disables
+  // saving.
   SecurityOptions Load(const std::filesystem::path& file, SecurityOptions wanted);
-  // kFailedPrecondition: the node, just opened, is locked, and would split its running group.
-  // Not if it `awaits_password`, and the group has one.
+  // Call this after opening the node. Returns kFailedPrecondition if the node has no password that
+  // can serve as the group's secret, and would be cut off from its running group. That is tolerated
+  // if the group has a password, and `awaits_password` says that another server may send it.
   absl::Status Start(Node& node, bool awaits_password = false);
-  // kFailedPrecondition: so would `wanted`.
+  // Switches the node to `wanted`. Returns kFailedPrecondition if that would cut a voter off from
+  // its group.
   absl::Status Set(Node& node, const SecurityOptions& wanted);
-  // Drops the former secrets if it can; else says who needs them. May wait for others.
-  // `status` is the node's.
+  // Drops the former secrets, or returns an error that names a voter that still needs them. May
+  // block on other servers. `status` is the status of `node`.
   absl::Status Finish(Node& node, const NodeStatus& status);
-  // The secret that most voters can be expected to have: during a change, the oldest.
+  // Returns the secret that most voters can be expected to have. During a change, that is the
+  // oldest secret.
   std::string CommonSecret();
 
  private:
@@ -57,7 +61,7 @@ class SecretChange {
   bool GetsFirstPassword() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool LetsIn(const MemberStatus& voter, const std::vector<std::string>& secrets,
               absl::Duration wait) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Drops the former secrets but these.
+  // Drops all former secrets except `former`.
   absl::Status Keep(Node& node, const std::vector<std::string>& former)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Remember(const NodeStatus& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -66,9 +70,9 @@ class SecretChange {
   Mutex mutex_;
   std::filesystem::path file_ ABSL_GUARDED_BY(mutex_);
   SecurityOptions wanted_ ABSL_GUARDED_BY(mutex_);
-  // What other voters may rely on, the latest first. Empty: no such voters.
+  // The secrets that other voters may be using, newest first. Empty if there are no such voters.
   std::vector<std::string> shared_ ABSL_GUARDED_BY(mutex_);
-  std::string saved_ ABSL_GUARDED_BY(mutex_);  // the text of the file
+  std::string saved_ ABSL_GUARDED_BY(mutex_);  // The contents of file_.
 };
 
 }  // namespace vigil::redis

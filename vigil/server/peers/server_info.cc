@@ -29,7 +29,7 @@ std::vector<Endpoint> ServerInfo::Peers() const {
   if (const auto master = Endpoint::Of(Text("master_host"), Text("master_port")))
     peers.push_back(*master);
   for (int i = 0;; ++i) {
-    // ip=...,port=...,state=...
+    // Each field has the form "ip=...,port=...,state=...".
     const std::vector<std::string> words =
         absl::StrSplit(Text("slave" + std::to_string(i)), absl::ByAnyChar("=,"));
     if (words.size() < 4) return peers;
@@ -54,7 +54,7 @@ ServerFacts ServerInfo::Facts() const {
     facts.master = Text("master_name");
   }
   for (const auto& [field, text] : fields_) {
-    // name=...,address=...,kind=...
+    // A member's field has the form "name=...,address=...,kind=...".
     const std::vector<std::string> words = absl::StrSplit(text, absl::ByAnyChar("=,"));
     if (field.starts_with("group_member") && words.size() >= 6)
       facts.members.push_back({words[1], words[3], words[5] != "read_replica"});
@@ -66,8 +66,9 @@ std::vector<std::pair<std::string, std::string>> InfoFieldsOf(const ServerFacts&
   const auto flag = [](bool is) { return is ? "1" : "0"; };
   return {{"keys_history", own.has_writes ? "young" : "empty"},
           {"holds_quorum_writes", flag(own.has_quorum_writes())},
-          // A master of version 0.4 never gives way to a detached server. So it gives way to this
-          // one only for the sentinels, or for a quorum's writes.
+          // Report "detached" unless the sentinels name this server or it has quorum-acknowledged
+          // writes. A master of version 0.4 never gives up its data for a server that reports
+          // "detached".
           {"detached", flag(!own.witnessed && !own.has_quorum_writes())},
           {"named_by_sentinels", flag(own.witnessed)},
           {"group_founded_ms", absl::StrCat(own.founded_ms)}};

@@ -19,21 +19,23 @@ class ServerInfo {
   ServerInfo() = default;
   explicit ServerInfo(std::string_view text);
 
-  std::string Text(const std::string& field) const;  // empty: there is none
-  int64_t Number(const std::string& field) const;    // 0: likewise
+  std::string Text(const std::string& field) const;  // Empty if the field is missing.
+  int64_t Number(const std::string& field) const;    // Zero if the field is missing.
 
   bool is_master() const { return Text("role") == "master"; }
   bool is_redis() const { return !Text("redis_version").empty() && Text("vigil_version").empty(); }
-  // Its master and its replicas.
+  // Returns the addresses of the server's master and replicas.
   std::vector<Endpoint> Peers() const;
-  // Enough to obey an operator's REPLICAOF. The result is not `proven`.
+  // Returns the facts that are needed to execute an operator's REPLICAOF. The result has `proven`
+  // set to false, because a reply to INFO does not authenticate the server.
   ServerFacts Facts() const;
 
  private:
   std::map<std::string, std::string> fields_;
 };
 
-// The fields of INFO that ServerInfo::Facts reads, and by which version 0.4 ranks two masters.
+// Returns this server's extra INFO fields. ServerInfo::Facts() reads them, and version 0.4 uses
+// them to rank two masters.
 std::vector<std::pair<std::string, std::string>> InfoFieldsOf(const ServerFacts& own);
 
 }  // namespace vigil::redis

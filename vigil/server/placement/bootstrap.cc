@@ -20,11 +20,14 @@ struct Bootstrap {
     return absl::c_linear_search(settings.hints, address);
   }
 
-  // A single stale address may be a stranger's by now.
+  // Returns true if `server` is in the group that this server belongs to. One remembered address is
+  // not enough evidence, because an unrelated server may have that address by now.
   bool HasOurGroup(const std::string& address, const ServerFacts& server) const {
     if (!server.has_group() || server.loading) return false;
     if (address == state.master) return true;
-    // Each replica of a Redis follows it in a group of its own, so that Redis' Sentinels see it.
+    // Ignore an unauthenticated server. A server with `replicaof` also ignores a group that follows
+    // a real Redis: each replica of a Redis forms its own group, so that Redis' Sentinels see them
+    // all.
     if (!server.proven || (server.follows_redis && !state.master.empty())) return false;
     if (server.Find(state.name) || state.peers.contains(server.name)) return true;
     if (IsInitial(address)) return IsInitial(state.address) || !state.follows_operator();
@@ -33,7 +36,8 @@ struct Bootstrap {
            (address == settings.hints.front() || absl::c_count_if(server.members, is_hinted) > 1);
   }
 
-  // Whether the dump of this server outranks the data of that group (split_brain.h).
+  // Returns true if this server's dump takes precedence over the data of `server`'s group (see
+  // split_brain.h).
   bool DumpOutranks(const ServerFacts& server) const {
     if (state.follows_operator() || settings.strict || !settings.initial_members.empty())
       return settings.dump == Origin::kBackup && !server.has_writes;
@@ -42,7 +46,7 @@ struct Bootstrap {
     return settings.dump != Origin::kEmpty && (!server.has_writes || started_empty);
   }
 
-  // The address of the best server that has our group; empty: none has.
+  // Returns the address of the best server for which HasOurGroup() is true. Empty if there is none.
   std::string FindGroup() const {
     const auto rank = [&](const std::string& address) {
       const ServerFacts& server = *probes.at(address);
@@ -57,10 +61,12 @@ struct Bootstrap {
     return best;
   }
 
-  // The address of a server that has not answered; empty: all have.
+  // Returns the address of a server that has not answered. Empty if all servers have answered.
   std::string FindSilent() const {
     for (const auto& [address, server] : probes) {
-      // The group may have grown beyond the list. But who restores a backup has given that group up.
+      // Also wait for known servers outside initial-members, because the group may have grown. Do
+      // not wait for them when restoring a backup, because the operator has then abandoned the old
+      // group.
       const bool counts = settings.initial_members.empty() || IsInitial(address) ||
                           settings.dump != Origin::kBackup;
       if (counts && ProvenAnswerOf(probes, address) == nullptr) return address;

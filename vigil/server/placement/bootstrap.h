@@ -1,17 +1,18 @@
-// Decides whether a server without a group joins one, founds one, or waits. Pure.
+// Decides whether a server without a group joins a group, founds a new group, or waits. Pure.
 //
-// It joins if a server that it knows has its group. It waits while such a server is loading, or is a
-// better founder: one with a backup, and then one without `replicaof`. Otherwise:
+// The server joins if one of its known servers is in the group that it belongs to. It waits while a
+// known server is loading or is a better founder. The best founder has a backup, and the next best
+// has no `replicaof`. Otherwise, the server's settings decide when it founds a group:
 //
-//   initial-members     it founds a group when all of them answer
-//   strict              it founds none
-//   no replicaof        it founds a group when all known servers answer, or after the grace period
-//   Vigil's replicaof   likewise if it has a dump; without one, all must answer
-//   another replicaof   it founds none
+//   initial-members               when all of those members answer
+//   strict (write-ack quorum)     never
+//   no replicaof                  when all known servers answer, or after kGracePeriod
+//   replicaof written by Vigil    when all of them answer, or (with a dump) after kGracePeriod
+//   replicaof set by an operator  never
 //
-// Two servers that reach each other never both found a group. A server shows `may_found` before its
-// last probe, and founds only if no other server shows it. It withdraws `may_found` for a better
-// founder (Burns' algorithm for mutual exclusion).
+// Two servers that can reach each other never both found a group. A server publishes `may_found`
+// before its last probe, and founds a group only if no other server publishes that flag. It clears
+// `may_found` if it sees a better founder (Burns' algorithm for mutual exclusion).
 #ifndef VIGIL_SERVER_PLACEMENT_BOOTSTRAP_H_
 #define VIGIL_SERVER_PLACEMENT_BOOTSTRAP_H_
 
@@ -24,17 +25,18 @@ namespace vigil::redis {
 
 struct BootstrapPlan {
   enum Kind {
-    kWait,   // `text` tells an operator why; empty: for its master
-    kDefer,  // likewise, but for a server that will soon have a group
-    kJoin,   // through the address `text`
+    kWait,   // `text` is the reason, or empty if the server just waits for its master.
+    kDefer,  // Like kWait, but waits for a server that will soon have a group.
+    kJoin,   // Join the group of the server at the address `text`.
     kFound,
   };
   Kind kind = kWait;
   std::string text = {};
-  bool may_found = false;  // for ServerFacts
+  bool may_found = false;  // The value to publish as ServerFacts::may_found.
 };
 
-// `probes` has all servers that this one knows. `waited`: since the start, or the last kDefer.
+// `probes` must have an entry for every known server. `waited` is the time since the start or since
+// the last kDefer.
 BootstrapPlan PlanBootstrap(const PlacementSettings& settings, const PlacementState& state,
                             const Probes& probes, absl::Duration waited);
 

@@ -11,22 +11,26 @@ namespace {
 
 using Step = Placement::Step;
 
-// A group has 39 nodes at most.
+// The maximum number of remembered peers. It leaves headroom, since a group has at most 39 nodes.
 constexpr size_t kPeersMax = 64;
 constexpr size_t kLeftMax = 8;
-// A claim that lasts is repeated within six seconds.
+// A "claim" notifies this server that another group, or its sentinel, counts the server as a
+// member. It stays valid for this long. A claim that still applies is repeated within six seconds.
 constexpr absl::Duration kClaimValidity = absl::Seconds(8);
-// Time for sentinels to reach a server that has just started, before it gives up any write.
+// The delay before a server abandons writes. It gives sentinels time to reach a server that has
+// just started.
 constexpr absl::Duration kYieldDelay = absl::Seconds(3);
-// Time for an operator to finish a failover by hand. Redis' sentinels wait about as long.
+// The time that an operator has to finish a manual failover. Redis' sentinels wait about as long.
 constexpr absl::Duration kReclaimDelay = absl::Seconds(10);
 
-// Where the group expects this node. A copy of a directory finds its original there.
+// Returns the address that the group has recorded for this node. If the data directory is a copy,
+// the original server is at that address.
 std::string RecordedAddress(const ServerFacts& own) {
   return own.listed && own.Find(own.name) ? own.Find(own.name)->address : own.address;
 }
 
-// See Relation::moved. A master passes a claim on to its replicas, so its move counts for them.
+// Returns true if an operator has moved either server, or this server's master, out of the other's
+// group. The master counts because it forwards the claims on it to its replicas.
 bool HasMovedBetween(const ServerFacts& own, const ServerFacts& other, const Probes& probes) {
   const ServerFacts* const master = ProvenAnswerOf(probes, own.master_address);
   return absl::c_linear_search(other.left, own.lineage) ||
@@ -48,7 +52,8 @@ std::string AlarmAboutOlderData(const std::string& replica) {
 Placement::Placement(PlacementState state, PlacementSettings settings, bool is_new)
     : state_(std::move(state)), settings_(std::move(settings)) {
   const std::string& line = settings_.replicaof;
-  // A chart that writes its first file again only removes the line that Vigil has added.
+  // Adopt a changed `replicaof` line. Ignore the removal of a line that Vigil itself added, because
+  // that happens whenever a Helm chart regenerates redis.conf.
   if (std::exchange(state_.file_master, line) != line &&
       !(line.empty() && state_.operators_master.empty())) {
     state_.master = line;
@@ -64,7 +69,7 @@ Placement::Placement(PlacementState state, PlacementSettings settings, bool is_n
 }
 
 void Placement::OnRequest(const std::string& master, MonoTime now) {
-  // Operators repeat a request until it is fulfilled.
+  // Operators repeat REPLICAOF until it takes effect, so a repetition does not restart the timer.
   if (!state_.requested || !requested_at_ || master != state_.master) requested_at_ = now;
   if (master != state_.master) bootstrap_ = {};
   state_.master = state_.operators_master = master;
@@ -83,7 +88,8 @@ void Placement::OnHandedOver(const std::string& successor) {
 
 ServerFacts Placement::Observe(ServerFacts own, MonoTime now) {
   if (std::exchange(is_starting_, false) && (own.shares_votes() || !own.has_group())) {
-    // Charts write a new file for each start. To a voter, `replicaof` only says where to look.
+    // Helm charts regenerate redis.conf at each start. A voter therefore treats `replicaof` only as
+    // a hint for finding its group, not as a request.
     state_.requested = false;
     if (own.shares_votes()) state_.master = settings_.replicaof;
   }
@@ -103,24 +109,27 @@ ServerFacts Placement::Observe(ServerFacts own, MonoTime now) {
 
 void Placement::TrackGroup(const ServerFacts& own) {
   bootstrap_ = {BootstrapPlan::kJoin};
-  // A backup counts as one only once.
+  // Once the server has a group, its dump file no longer counts as a backup to restore.
   settings_.dump = std::min(settings_.dump, Origin::kOwnDump);
   state_.backup_ms = 0;
   if (!state_.requested) std::erase(state_.left, own.lineage);
-  // As in Redis, a failover overrules the request to follow a server that is down.
+  // Cancel a pending REPLICAOF if a failover has just promoted this server, as happens in Redis.
   if (own.is_master() && node_.last && node_.last->shares_votes() && !node_.last->has_master())
     state_.requested = false;
   if (own.has_master() && !state_.requested) {
-    // The operator's spelling of the address stays until the master changes.
+    // Update `replicaof` to the group's master. Keep the operator's spelling of the address for as
+    // long as the master stays the same.
     std::string& confirmed = node_.confirmed_master;
     const bool has_changed = !confirmed.empty() && confirmed != own.master && !own.chained;
     if (own.is_master() || state_.master.empty() || has_changed)
       state_.master = own.is_master() ? own.source : own.master_address;
     if (state_.master == own.master_address) confirmed = own.master;
   }
-  // A node that catches up passes through the members from before its time.
+  // Ignore the member list until it includes this node, because a node that is catching up replays
+  // older lists.
   if (!own.listed) return;
-  // A server that the group has removed is free. A takeover drops servers that may have newer data.
+  // Forget the servers that the group has removed normally. Remember those that a takeover has
+  // dropped, because they may have newer data.
   if (node_.last && node_.last->listed && node_.last->recovery == own.recovery) {
     for (const NodeFacts::Member& member : node_.last->members) state_.peers.erase(member.name);
   }
@@ -168,11 +177,13 @@ NodeRoute Placement::route() const {
     route.may_chain = false;
     return route;
   }
-  // A node whose only seed is its own address waits. So no empty master replaces a dump.
+  // A server with a dump gets only its own address as seed until it has decided to join, which
+  // makes its node wait. Otherwise an empty master could replace the data in the dump.
   const bool joins = settings_.dump == Origin::kEmpty || bootstrap_.kind == BootstrapPlan::kJoin;
   route.may_chain &= joins;
   route.seeds = {joins && !state_.master.empty() ? state_.master : state_.address};
-  // A host name or a tunnel may outlast the addresses of the members.
+  // Also try the operator's address, because a host name or a tunnel may still work after the
+  // members' addresses have changed.
   if (node_.last && node_.last->listed && !state_.operators_master.empty())
     route.seeds.push_back(state_.operators_master);
   return route;
@@ -195,7 +206,8 @@ std::string Placement::Refusal(const ServerFacts& own) const {
   const auto founders = std::ssize(settings_.initial_members);
   if (!own.has_writes && own.voters() < founders)
     return "this server waits until all its initial-members have joined it";
-  // A single server is no quorum, unless an operator has said so, or has removed the others.
+  // A single server counts as a quorum only if it is the sole initial member, or if an operator has
+  // removed the other members.
   const bool has_shrunk = own.members_version > 1 && own.members.size() == 1;
   if (own.voters() > 1 || founders == 1 || has_shrunk) return {};
   return "this server waits for a replica, because it has write-ack quorum. Start another server "
@@ -215,14 +227,15 @@ Step Placement::Decide(const ServerFacts& own, const Probes& probes, MonoTime no
   if (state_.requested) return state_.master.empty() ? Promote(turn) : FollowRequest(turn);
   if (!own.has_group()) return Bootstrap(turn);
   if (own.follows_redis) {
-    // If the server in that Redis' place is empty, this is the only copy.
+    // Join a vigil-server that has replaced the Redis, unless that server is empty and this server
+    // has the only copy of the data.
     const ServerFacts* const heir = AnswerOf(probes, own.source);
     const bool joins = heir && heir->has_master() && !heir->pending &&
                        heir->lineage != own.lineage && (heir->has_writes || !own.has_writes);
     return joins ? Join(own.source) : Step{};
   }
   if (const std::optional<Step> step = ResolveSplitBrain(turn)) return *step;
-  // An outdated directory gets a new identity, and so a vote, when it is opened again.
+  // Reopening gives a node with an outdated directory a new identity, which lets it vote again.
   if (own.retired && own.has_master() && !std::exchange(has_reopened_, true))
     return {Step::kReopen};
   return own.is_master() ? DropDetached(turn) : FollowReplicaOf(turn);
@@ -244,7 +257,8 @@ Step Placement::Join(std::string master) {
   return {Step::kReplace};
 }
 
-// A request to follow a real Redis stays in force, because the server follows it as a master.
+// Founds a new group. A request to follow a real Redis stays in force, because a server follows a
+// Redis as the master of its own group.
 Step Placement::Found() {
   for (auto& [name, address] : state_.peers) settings_.hints.push_back(std::exchange(address, {}));
   const Step replace = Join(state_.requested ? state_.master : "");
@@ -337,7 +351,8 @@ Step Placement::FollowRequest(const Turn& turn) {
     return {};
   }
   if (!is_together && target && target->has_master() && !target->pending && !target->loading) {
-    // Within a lineage the nodes may find each other, and then the data stay.
+    // If both servers have the same replication ID (lineage), give their nodes time to connect by
+    // themselves, which preserves this server's data.
     const bool may_link =
         is_kin && !AreForks(own, *target) && (own.shares_votes() || !own.is_master());
     if (may_link && (own.syncing || waited < kGracePeriod ||
@@ -349,11 +364,13 @@ Step Placement::FollowRequest(const Turn& turn) {
       return Reject(turn,
                     "this server votes in another group; remove it there first, with vigil-cli "
                     "member remove");
-    if (target->name == own.name) state_.name = settings_.new_name;  // it is a clone of the target
+    // Take a new name if this server is a clone of the target and has the same name.
+    if (target->name == own.name) state_.name = settings_.new_name;
     return Join(state_.master);
   }
   if (!own.has_master()) node_.waiting_since = turn.now;
-  // As Redis' sentinels correct a server that has a wrong master.
+  // Eventually drop a request whose target has not become master, just as Redis' sentinels correct
+  // a server that follows the wrong master.
   if (own.shares_votes() && own.has_master() && (waited > kReclaimDelay || !requested_at_))
     return Reject(turn, "that server has not become master, so this one stays in its group");
   return is_together && target->votes ? Step{Step::kHandOver, target->name} : Step{};
@@ -362,15 +379,17 @@ Step Placement::FollowRequest(const Turn& turn) {
 Step Placement::FollowRedis(const Turn& turn) {
   const ServerFacts& own = turn.own;
   if (!own.has_group()) return bootstrap_.kind == BootstrapPlan::kFound ? Step{} : Found();
-  // After a migration, that Redis has old data, and its Sentinels may still send requests. An
-  // operator who wants to follow it deletes the keys first.
+  // Refuse if this server has its own keys. After a migration the Redis has outdated data, and its
+  // Sentinels may still send REPLICAOF. An operator who wants to follow the Redis must delete the
+  // keys first.
   if (own.is_master() && (!own.has_keys || own.follows_redis)) {
     state_.requested = false;
     return {Step::kFollowRedis, state_.master};
   }
   const std::string why = "that is a Redis, which only a master without keys of its own can follow";
   if (requested_at_) return Reject(turn, why);
-  // A file gets no error reply, so its author counts on a replica. The request stays pending.
+  // The request comes from a file, so nobody sees an error reply, and the operator expects a
+  // replica. Keep the request pending, which blocks writes.
   return {Step::kRefuse, why +
                              ". This server takes no writes. Send it REPLICAOF NO ONE, or start it "
                              "without its folder"};
@@ -378,7 +397,8 @@ Step Placement::FollowRedis(const Turn& turn) {
 
 // --- Other groups
 
-// A claim ends when the claimer changes its group.
+// Returns true if the server at `address` has already won against this group, or has claimed this
+// server and has not changed its group since.
 bool Placement::IsClaimedBy(const std::string& address, const ServerFacts& server) {
   if (address == state_.superseded_by) return true;
   const auto claim = node_.claims.find(address);
@@ -399,7 +419,8 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
       server = ProvenAnswerOf(turn.probes, server->master_address);
     if (server == nullptr || server->has_master() != server->is_master()) continue;
     const bool is_kin = server->lineage == own.lineage;
-    // A forced recovery has left this node out, and the node does not follow by itself.
+    // Rejoin with an empty node if the group was recovered without this node, which then does not
+    // follow the new master by itself.
     if (own.retired && !own.has_master() && is_kin && server->is_master() &&
         server->recovery > own.recovery)
       return Join(server->address);
@@ -410,10 +431,12 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
     const bool known = state_.peers.contains(server->name) || (claimed && has_members_address);
     Resolution next =
         Resolve(own, *server, {known, claimed, HasMovedBetween(own, *server, turn.probes)});
-    // The memory of a refusal is no reason to give up data.
+    // If only the saved `superseded_by` address links this master to the other server, at most
+    // refuse writes. That is too little evidence for abandoning data.
     if (own.is_master() && own.has_writes && !known && !node_.claims.contains(address))
       next = std::min(next, Resolution::kRefuseWrites);
-    // Of two losers, the one with a master takes writes that would be lost.
+    // On a tie, prefer the rival that is a master, because it is accepting writes that would be
+    // lost.
     if (next > resolution || (next == resolution && server->is_master())) {
       resolution = next;
       rival = server;
@@ -421,7 +444,8 @@ std::optional<Step> Placement::ResolveSplitBrain(const Turn& turn) {
   }
   if (resolution >= Resolution::kRefuseWrites)
     return Yield(turn, *rival, resolution == Resolution::kFollow);
-  // A winner that is out of reach goes on, and only quorum writes promise more than Redis does.
+  // An unreachable winner is probably still running. Keep refusing writes if this group has quorum
+  // writes. Other groups promise no more than Redis does, and resume.
   const ServerFacts* const winner = ProvenAnswerOf(turn.probes, state_.superseded_by);
   const bool is_unsettled = !winner || (!winner->is_master() && winner->lineage != own.lineage);
   if (own.has_quorum_writes() && !state_.superseded_by.empty() && is_unsettled) return Step{};
@@ -439,7 +463,8 @@ Step Placement::Prevail(const Turn& turn, const ServerFacts& loser) const {
            (peer->has_master() || (peer->promotable && std::tie(peer->position, peer->name) >
                                                            std::tie(own.position, own.name)));
   };
-  // The loser waits for a master of these data, and the sentinels do not know them.
+  // Promote this server without a majority if the losing group is waiting for this group to get a
+  // master. The sentinels do not know this group, so they will not promote a server in it.
   const bool takes_over = !own.strict && own.promotable &&
                           turn.now - node_.waiting_since > kGracePeriod &&
                           Resolve(loser, own, {.claimed = true}) == Resolution::kRefuseWrites &&
@@ -451,10 +476,12 @@ Step Placement::Yield(const Turn& turn, const ServerFacts& winner, bool follows)
   const ServerFacts& own = turn.own;
   if (!node_.outranked_since) node_.outranked_since = turn.now;
   const absl::Duration waited = turn.now - *node_.outranked_since;
-  // The nodes or an operator may yet settle it.
+  // If the two groups share a history, wait for kReclaimDelay before yielding, because the nodes or
+  // an operator may still resolve the split brain.
   const bool is_related = own.lineage == winner.lineage || AreForks(own, winner);
   if (is_related && !own.pending && waited < kReclaimDelay) return {};
-  // SENTINEL RESET may have released this server since the last claim.
+  // If the groups were split by REPLICAOF NO ONE, a master yields only to a claim from the last two
+  // seconds. SENTINEL RESET may have released this server since an older claim.
   const auto is_recent = [&](const auto& claim) {
     return claim.second.until - turn.now > kClaimValidity - absl::Seconds(2);
   };
@@ -465,7 +492,8 @@ Step Placement::Yield(const Turn& turn, const ServerFacts& winner, bool follows)
   Step step;
   if (follows && own.pending && (!own.has_writes || waited >= kYieldDelay))
     step = Join(winner.address);
-  // Otherwise its replicas would elect another master, and go on.
+  // Forward the claim to this server's replicas. Otherwise they would elect another master and
+  // continue.
   step.claimed = {own.replicas.begin(), own.replicas.end()};
   step.claimer = winner.address;
   return step;
@@ -481,7 +509,8 @@ Step Placement::DropDetached(const Turn& turn) {
     state_.peers.erase(name);
     if (const NodeFacts::Member* member = own.Find(name)) {
       step = {Step::kRemoveMember, name};
-      // No quorum is left to commit the removal, and no voter that could object.
+      // If this master is the only voter left, make it the sole member without a quorum. No quorum
+      // could commit the removal, and no other voter can conflict.
       if (member->votes && --voters_left == 1 && !own.strict) return {Step::kTakeOver};
     }
   }
@@ -496,9 +525,10 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
   if (own.has_master() && target->name == own.master) {
     node_.confirmed_master = own.master;
   } else if (own.has_master() && fails_over) {
-    state_.master = own.master_address;  // as Redis' sentinels would correct it
+    state_.master = own.master_address;  // Correct `replicaof`, as Redis' sentinels would.
   }
-  // Its own group comes first. Sentinels need this long to promote a single survivor.
+  // Give this server's own group time to fail over first. Sentinels need this long to promote a
+  // single survivor.
   const absl::Duration waited = turn.now - node_.waiting_since;
   if (own.witnessed || own.has_quorum_writes() ||
       (fails_over && waited < state_.down_after + 2 * kGracePeriod))
@@ -508,13 +538,15 @@ Step Placement::FollowReplicaOf(const Turn& turn) {
   if (!target->has_group() || !target->has_master() || target->pending ||
       (target->lineage == own.lineage && !is_fork))
     return {};
-  // An operator has sent the target to another group. As in Redis, its replicas go along.
+  // True if an operator has moved the target to another group. As in Redis, the target's replicas
+  // move with it.
   const bool is_led_away = !target->is_master() && !own.Find(target->master);
   const bool is_chosen = is_fork || is_led_away || target->origin == Origin::kBackup ||
                          StartedEmptyBeside(own, *target) ||
                          (target->witnessed && !StartedEmptyBeside(*target, own));
   if (!own.has_writes || (target->has_writes && is_chosen)) return Join(state_.master);
-  // The claim of a server without a vote only raises the alarm at that master.
+  // If this server's group cannot fail over, send the target a claim after a grace period. That
+  // only raises an alarm there, about a replica with data that its master lacks.
   if (fails_over || waited < kGracePeriod) return {};
   return {Step::kStay, {}, {state_.master}, own.address};
 }

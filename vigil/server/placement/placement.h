@@ -1,24 +1,29 @@
 // Placement: decides which group a server is in. Within a group, the nodes decide everything.
 //
-// It has no states of its own. Each decision begins with the facts of the node, and the first of
-// these cases that applies decides:
+// Placement is not a state machine. Each decision starts from the node's current facts, and follows
+// the first of these cases that applies:
 //
-//   the directory is a copy of a running server's   become what redis.conf says, under a new name
-//   an operator has sent REPLICAOF NO ONE           detach in place; a strict voter refuses
+//   the directory is a copy of a running server's   take a new name, and the role in redis.conf
+//   an operator has sent REPLICAOF NO ONE           leave with the data; a strict voter refuses
 //   an operator has sent REPLICAOF host             follow that server as soon as it has a master
-//   the node has no group                           bootstrap.h
-//   the group follows a real Redis                  join a vigil-server that takes its place
-//   another group belongs to this deployment        split_brain.h
+//   the node has no group                           see bootstrap.h
+//   the group follows a real Redis                  join a vigil-server that replaces that Redis
+//   another group belongs to this deployment        see split_brain.h
 //   the server is master                            drop the members that have detached
-//   its `replicaof` is in another group             go along, unless that group has started empty
+//   the `replicaof` server is in another group      join that group, unless it has started empty
+//
+// A "request" is an operator's REPLICAOF. To "detach" is to leave a group with its data, as the
+// master of a new group. A "claim" notifies a server that another group, or a sentinel of that
+// group, counts the server as a member. A server is "pending" while it is about to follow another
+// server.
 //
 // Invariants:
-// - Two servers never yield to each other. A server shows that it is pending before it probes the
-//   other for the last time, and yields to none that is pending (Dekker's algorithm).
+// - Two servers never yield to each other. A server publishes that it is pending before its last
+//   probe of the other server, and never yields to a pending server (Dekker's algorithm).
 // - An empty node founds a group only if this process has just decided so.
-// - Only an operator's request makes a server give up its data on an answer without a proof.
+// - A server abandons its data because of an unauthenticated answer only on an operator's request.
 //
-// Pure. Thread-compatible. To undo a step that has failed, go back to a copy.
+// Pure. Thread-compatible. To undo a failed step, restore an earlier copy of the object.
 #ifndef VIGIL_SERVER_PLACEMENT_PLACEMENT_H_
 #define VIGIL_SERVER_PLACEMENT_PLACEMENT_H_
 
@@ -39,37 +44,39 @@ class Placement {
   struct Step {
     enum Kind {
       kStay,
-      kRefuse,    // the request, because of `text`
-      kHandOver,  // to the member `text`
+      kRefuse,    // Refuse the request. `text` is the reason.
+      kHandOver,  // Hand over to the member named `text`.
       kTakeOver,
-      kRemoveMember,  // of the name `text`
+      kRemoveMember,  // Remove the member named `text`.
       kDetach,
-      kFollowRedis,  // at the address `text`
+      kFollowRedis,  // Follow the Redis at the address `text`.
       kLeaveRedis,
       kReopen,
-      kReplace,  // close the node, set its data aside, and open an empty one with route()
+      kReplace,  // Close the node, move its data away, and open an empty node with route().
     };
     Kind kind = kStay;
     std::string text = {};
-    // First tell the servers at these addresses that the group at `claimer` claims them.
+    // Before the step, notify the servers at these addresses that the group at `claimer` claims
+    // them.
     std::set<std::string> claimed = {};
     std::string claimer = {};
   };
 
-  // At the start of the process. `is_new`: its node has no files.
+  // Called once at process start. `is_new` is true if the server's node has no files.
   Placement(PlacementState state, PlacementSettings settings, bool is_new);
 
-  // REPLICAOF; empty: NO ONE.
+  // Records a REPLICAOF command. An empty `master` means NO ONE.
   void OnRequest(const std::string& master, MonoTime now);
-  // The node's event +claimed.
+  // Handles the node's +claimed event. `claimer` is the address of the claiming group's server.
   void OnClaimed(const std::string& claimer, MonoTime now);
   void OnHandedOver(const std::string& successor);
   void OnFileRewritten() { state_.file_master = state_.master; }
   void SetDownAfter(absl::Duration time) { state_.down_after = time; }
 
-  // Call it several times a second. Returns `own`, with what only Placement knows.
+  // Records the node's facts, and returns `own` with the fields that only Placement knows filled
+  // in. Call this several times a second.
   ServerFacts Observe(ServerFacts own, MonoTime now);
-  // The addresses whose answers Decide needs.
+  // Returns the addresses that must be probed before Decide().
   std::set<std::string> ToProbe(const ServerFacts& own) const;
   // REQUIRES: other servers could see `own.pending` before the probes were sent.
   Step Decide(const ServerFacts& own, const Probes& probes, MonoTime now);
@@ -77,9 +84,10 @@ class Placement {
   NodeRoute route() const;
   const PlacementState& state() const { return state_; }
   const PlacementSettings& settings() const { return settings_; }
-  // Why the server takes no writes, for an operator. Empty: its node decides.
+  // Returns why the server must refuse writes, as a message for the operator. If the result is
+  // empty, the node alone decides whether to accept writes.
   std::string Refusal(const ServerFacts& own) const;
-  // For NodeStatus::alarm.
+  // Returns the text for NodeStatus::alarm.
   const std::string& alarm() const { return node_.alarm; }
 
  private:
@@ -91,15 +99,16 @@ class Placement {
   };
   struct Claim {
     MonoTime until;
-    uint64_t lineage = 0;  // of the claimer at the first probe
+    uint64_t lineage = 0;  // The replication ID of the claimer's group when it was first probed.
   };
-  // What has been seen since the node was opened, or has detached.
+  // The state that is reset when the node is replaced or detaches.
   struct Observations {
     std::optional<ServerFacts> last = {};
-    MonoTime waiting_since = {};  // for a master or a group
+    MonoTime waiting_since = {};  // When the node began to wait for a master or a group.
     std::optional<MonoTime> outranked_since = {};
-    std::string confirmed_master = {};  // the name of the master that `replicaof` was seen to mean
-    std::map<std::string, Claim> claims = {};  // by the claimer's address
+    // The name of the master that was found at the `replicaof` address.
+    std::string confirmed_master = {};
+    std::map<std::string, Claim> claims = {};  // Indexed by the claimer's address.
     std::string alarm = {};
   };
 
@@ -122,8 +131,10 @@ class Placement {
 
   PlacementState state_;
   PlacementSettings settings_;
-  BootstrapPlan bootstrap_;               // how the node was opened, or why it waits
-  std::optional<MonoTime> requested_at_;  // nullopt: no client has sent the request to this process
+  BootstrapPlan bootstrap_;  // Says how the node was opened, or why it is waiting.
+  // When a client sent REPLICAOF. nullopt if the request comes from a file or from before a
+  // restart.
+  std::optional<MonoTime> requested_at_;
   bool is_starting_ = true;
   bool has_reopened_ = false;
   Observations node_;

@@ -11,10 +11,11 @@
 namespace vigil::redis {
 namespace {
 
-// Version 0.4 refuses a line that it does not know, so newer lines look like comments to it.
+// Version 0.4 rejects unknown lines. This prefix makes newer lines look like comments to that
+// version.
 constexpr char kNewLine[] = "\n#+ ";
 
-// Version 0.4 has stored these facts, which the node has as well.
+// Lines that version 0.4 wrote. Decode() tolerates them, but the node now supplies these facts.
 constexpr std::string_view kObsolete[] = {"undecided", "follows-redis", "detached",
                                           "voted",     "replicated",    "young",
                                           "loaded",    "restored",      "established"};
@@ -56,7 +57,8 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
     } else if (line.name == "peer") {
       state.peers[value] = line.values.size() > 1 ? line.values[1] : "";
     } else if (line.name == "replicated" && state.peers.empty()) {
-      state.peers[""] = "";  // version 0.4 does not name its read replicas
+      // Record an unnamed peer. Version 0.4 noted that it had replicas without naming them.
+      state.peers[""] = "";
     } else if (line.name == "ordered" || line.name == "founds-for-redis") {
       state.requested = true;
     } else if (line.name == "backup-ms") {
@@ -68,7 +70,8 @@ absl::StatusOr<PlacementState> PlacementState::Decode(const ConfigFile& file) {
       return line.Error("unknown; was it written by a newer version?");
     }
   }
-  // Version 0.4 does not say who has named the master. For a voter, a failover may have done so.
+  // Version 0.4 does not record who set `master`. On a voter it may come from a failover, so do not
+  // treat it as an operator's choice.
   if (!state.requested && std::ranges::count(*lines, "voted", &ConfigLine::name) > 0)
     state.operators_master.clear();
   if (state.name.empty() || !Endpoint::Parse(state.address))

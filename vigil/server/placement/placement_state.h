@@ -1,6 +1,7 @@
-// What a server has been told: by its files, and by commands and peers since. Neither says anything
-// about the server's data. Those facts are read from the node, so a crash or a repair cannot make
-// them untrue. Addresses are "host:port". Pure.
+// The inputs to Placement that a server gets from outside. PlacementSettings comes from its files,
+// and PlacementState from later commands and peers. Neither describes the server's data. Facts
+// about the data are read from the node, so that a crash or a repair cannot make them wrong.
+// Addresses have the form "host:port".
 #ifndef VIGIL_SERVER_PLACEMENT_PLACEMENT_STATE_H_
 #define VIGIL_SERVER_PLACEMENT_PLACEMENT_STATE_H_
 
@@ -16,40 +17,47 @@
 
 namespace vigil::redis {
 
-// Read from the server's files at the start of the process.
+// The settings that are read from the server's files at process start.
 struct PlacementSettings {
-  bool strict = false;  // it asks for that mode
+  bool strict = false;  // True if write-ack asks for a quorum.
   std::string replicaof = {};
-  bool replicaof_is_generated = false;  // Vigil wrote that line after a change of the master
+  // True if Vigil wrote the `replicaof` line after a change of master.
+  bool replicaof_is_generated = false;
   std::vector<std::string> initial_members = {};
-  // The servers that a sentinel.conf or a comment names, the master first. They may be stale.
+  // The servers named in sentinel.conf (the master first) or in Vigil's comments in redis.conf. The
+  // addresses may be stale.
   std::vector<std::string> hints = {};
-  std::string new_name = {};     // of a new node at this address
-  Origin dump = Origin::kEmpty;  // what Redis' files would give a group that it founds
-  uint64_t backup_ms = 0;        // when somebody put a backup into its dir; 0: not known
+  std::string new_name = {};     // The name that a new node at this address would get.
+  Origin dump = Origin::kEmpty;  // The kind of data that a new group would load from Redis' files.
+  uint64_t backup_ms = 0;        // When a backup was put into `dir`, or 0 if unknown.
 };
 
-// Saved in the file `placement`, in a form that version 0.4 reads.
+// The state that is saved in the file `placement`, in a format that version 0.4 can read.
 struct PlacementState {
-  std::string name = {};     // of its node
-  std::string address = {};  // at the last start
-  // Its `replicaof`, as commands and failovers have changed it. Empty: none.
+  std::string name = {};     // The name of the server's node.
+  std::string address = {};  // The server's address at its last start.
+  // The current `replicaof`, including changes by commands and failovers. Empty if there is none.
   std::string master = {};
-  // The `replicaof` in its file. If a start finds another one there, that is a request.
+  // The `replicaof` last seen in the config file. A different value at the next start counts as an
+  // operator's request.
   std::string file_master = {};
-  // The `replicaof` that an operator gave last. Only this address gets the password without a proof.
+  // The last `replicaof` that an operator gave. Only this address is sent the password without
+  // first proving its identity.
   std::string operators_master = {};
-  bool requested = false;  // `master` is an operator's request, which is not fulfilled yet
-  // The other servers of its group, and those that a takeover has dropped: their addresses by their
-  // names. A server that it knows only from a former group has an empty address.
+  bool requested = false;  // True if `master` is an operator's request that is still unfulfilled.
+  // Maps names to addresses for the other servers of the group, and for servers that were dropped
+  // when one member continued alone. A server that is known only from a former group has an empty
+  // address.
   std::map<std::string, std::string> peers = {};
-  // The lineages of the last groups that it has left on an operator's request.
+  // The replication IDs of the last few groups that this server has left at an operator's request.
   std::vector<uint64_t> left = {};
-  // The address of a server whose group outranks its own. It takes no writes.
+  // The address of a server whose group has won a split brain against this server's group. While it
+  // is set, this server refuses writes.
   std::string superseded_by = {};
-  // PlacementSettings::backup_ms, until the server has a group. Only one start finds a file new.
+  // A copy of PlacementSettings::backup_ms, kept until the server has a group. It must be saved,
+  // because only the first start recognizes a backup file as new.
   uint64_t backup_ms = 0;
-  // Of its node, as the sentinels last told it. Zero: not known.
+  // The node's down_after, as last set by the sentinels. Zero if unknown.
   absl::Duration down_after = {};
 
   bool follows_operator() const { return !master.empty() && master == operators_master; }

@@ -1,4 +1,4 @@
-// ServerFacts: what Placement knows of a server. Pure.
+// ServerFacts: the facts about one server on which Placement bases its decisions.
 #ifndef VIGIL_SERVER_PLACEMENT_SERVER_FACTS_H_
 #define VIGIL_SERVER_PLACEMENT_SERVER_FACTS_H_
 
@@ -16,40 +16,42 @@ namespace vigil::redis {
 inline constexpr absl::Duration kGracePeriod = absl::Seconds(5);
 
 struct ServerFacts : NodeFacts {
-  // These, and `witnessed`, travel in NodeFacts::note.
-  bool loading = false;          // the server does not know its data yet
-  bool has_writes = false;       // in its log, even if no key is left of them
-  bool pending = false;          // it takes no writes, because it is about to follow another server
-  bool follows_redis = false;    // it is the master of a group that follows a real Redis
-  bool may_found = false;        // it has no group, and would found one
-  Origin dump = Origin::kEmpty;  // what it would found that group with
+  // The fields in this block, and `witnessed`, are sent to other servers in NodeFacts::note.
+  bool loading = false;        // The server is still loading its data.
+  bool has_writes = false;     // The log has writes, even if no keys remain.
+  bool pending = false;        // The server is about to follow another server, and refuses writes.
+  bool follows_redis = false;  // The server is the master of a group that follows a real Redis.
+  bool may_found = false;      // The server has no group, and is willing to found one.
+  Origin dump = Origin::kEmpty;  // The kind of data with which the server would found a group.
   std::string replicaof = {};
-  // The names of members that a takeover has dropped.
+  // The names of former members that were dropped when one member continued alone.
   std::vector<std::string> dropped = {};
-  std::vector<uint64_t> left = {};  // see PlacementState
+  std::vector<uint64_t> left = {};  // The replication IDs of groups that the server has left.
 
   // False if the facts come from the Redis port, where a server does not prove who it is.
   bool proven = true;
-  bool is_redis = false;  // a real Redis, of which nothing else is known
+  bool is_redis = false;  // The server is a real Redis, so the other facts are unknown.
 
-  // The rest is known only of the own server.
+  // The remaining fields are set only for the local server.
   bool has_keys = false;
-  // This process has set data aside for a move, and does not have the new group's yet.
+  // True if this process has moved its old data away to join another group, and does not have that
+  // group's data yet.
   bool is_moving = false;
-  std::string source = {};   // the address of the Redis that it follows
-  bool source_lost = false;  // its link to that Redis is down
+  std::string source = {};   // The address of the Redis that the server follows.
+  bool source_lost = false;  // True if the link to `source` is down.
 
   std::string ToNote() const;
   static ServerFacts FromNote(NodeFacts node);
 
-  // Whether the server may hold writes that a quorum has acknowledged.
+  // Returns true if the server may hold writes that a quorum has acknowledged.
   bool has_quorum_writes() const { return strict && votes && has_writes; }
 };
 
-// The servers that were probed, by the address that was dialled. nullopt: there was no answer.
+// Maps each probed address to the server's answer, or to nullopt if there was no answer.
 using Probes = std::map<std::string, std::optional<ServerFacts>>;
 
-// Both return nullptr if the server has not answered; the second also if it has not proved itself.
+// Both functions return null if the server has not answered. ProvenAnswerOf() also returns null if
+// the answer is not authenticated.
 const ServerFacts* AnswerOf(const Probes& probes, const std::string& address);
 const ServerFacts* ProvenAnswerOf(const Probes& probes, const std::string& address);
 

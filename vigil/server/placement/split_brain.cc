@@ -6,8 +6,9 @@
 namespace vigil::redis {
 namespace {
 
-// Within a lineage the nodes find their master themselves, unless a strict side and an available
-// side refuse each other.
+// Returns true if the servers are in separate groups. Servers with the same lineage (Redis'
+// replication ID) count as separate only if `other` is a master, `own` follows nobody, and their
+// founding times, forced recoveries or member lists disagree.
 bool AreTwoGroups(const ServerFacts& own, const ServerFacts& other) {
   if (!own.listed || !other.listed || other.loading || other.follows_redis) return false;
   if (own.lineage != other.lineage) return own.has_group() && other.has_group();
@@ -16,12 +17,12 @@ bool AreTwoGroups(const ServerFacts& own, const ServerFacts& other) {
          (own.is_master() && !(own.Find(other.name) && other.Find(own.name)));
 }
 
-// Whether `server` was a member of the group of `other` before it came to its own.
+// Returns true if `server` was a member of the group of `other` before it joined its current group.
 bool HasLeft(const ServerFacts& server, const ServerFacts& other) {
   return other.Find(server.name) || std::ranges::count(other.dropped, server.name) > 0;
 }
 
-// By the four rules.
+// Ranks `server` against `other` by the four rules in split_brain.h. The greater tuple wins.
 auto RankOf(const ServerFacts& server, const ServerFacts& other) {
   const bool leads_quorum = server.has_quorum_writes() && server.has_master();
   return std::tuple(leads_quorum, server.has_writes,
@@ -33,19 +34,21 @@ auto TieBreakerOf(const ServerFacts& server) {
                     server.name);
 }
 
-// The winner has no master yet.
+// Decides what the losing server `own` does while the winning group has no master.
 Resolution AwaitMaster(const ServerFacts& own, const ServerFacts& winner) {
   if (own.has_quorum_writes() || !own.has_master()) return Resolution::kNone;
   if (winner.witnessed || (winner.strict && !own.has_writes)) return Resolution::kFollow;
-  // Without sentinels no replica is promoted, so an operator must decide.
+  // Refuse writes only if sentinels can give the winning group a master. Otherwise carry on, and
+  // leave the decision to an operator.
   const bool has_sentinels = winner.votes || (own.witnessed && winner.Find(own.name));
   return has_sentinels ? Resolution::kRefuseWrites : Resolution::kNone;
 }
 
 }  // namespace
 
-// A group that has detached keeps its time and the highest 16 bits of its lineage
-// (replication::DetachedLineage). In version 0.4 it keeps the lineage, and gets a new time.
+// Recognizes a group that has split off with REPLICAOF NO ONE. It keeps its founding time and the
+// highest 16 bits of its lineage (replication::DetachedLineage). In version 0.4 it keeps the whole
+// lineage and gets a new founding time.
 bool AreForks(const ServerFacts& a, const ServerFacts& b) {
   if (a.lineage == b.lineage) return a.founded_ms != b.founded_ms;
   return a.founded_ms == b.founded_ms && a.lineage >> 48 == b.lineage >> 48;
@@ -53,7 +56,7 @@ bool AreForks(const ServerFacts& a, const ServerFacts& b) {
 
 bool StartedEmptyBeside(const ServerFacts& a, const ServerFacts& b) {
   if (a.origin != Origin::kEmpty || a.lineage == b.lineage || !b.has_writes) return false;
-  // A wall clock may be wrong, so the members' own history comes first.
+  // Wall clocks may be wrong, so check the membership history before comparing founding times.
   if (a.is_founder && HasLeft(a, b)) return true;
   if (HasLeft(b, a) && (b.is_founder || !HasLeft(a, b))) return false;
   return b.founded_ms < a.founded_ms;
@@ -61,12 +64,13 @@ bool StartedEmptyBeside(const ServerFacts& a, const ServerFacts& b) {
 
 Resolution Resolve(const ServerFacts& own, const ServerFacts& other, Relation relation) {
   using enum Resolution;
-  // One set of sentinels agrees on one group, so two witnessed groups are two deployments.
+  // Do nothing if sentinels back both groups. One set of sentinels agrees on only one group, so
+  // these are separate deployments.
   if (!AreTwoGroups(own, other) || (own.witnessed && other.witnessed)) return kNone;
   if (!relation.known && !relation.claimed) return kNone;
   const bool is_reclaimed = relation.claimed && other.witnessed && other.is_master();
   if (relation.moved && !is_reclaimed) return kNone;
-  // As in Redis, sentinels also take back a replica that has been sent to a stranger.
+  // As in Redis, sentinels also take back a replica that has been pointed at an unrelated master.
   const bool has_strayed =
       is_reclaimed && own.has_master() && !own.is_master() && other.Find(own.name);
   const auto ours = RankOf(own, other), theirs = RankOf(other, own);
@@ -80,7 +84,9 @@ Resolution Resolve(const ServerFacts& own, const ServerFacts& other, Relation re
   if (other.pending) return kNone;
   if (!other.is_master()) return AwaitMaster(own, other);
   if (own.has_quorum_writes()) return kRefuseWrites;
-  // A server's own dump is older than the data of the group in which it was saved.
+  // Follow the winner, unless it won only by the tie-breaker and this group has unrelated writes.
+  // Even then, a group founded from a server's own dump follows the older group, because the dump
+  // is an earlier state of that group's data.
   const bool is_decided = ours != theirs || !own.has_writes || own.lineage == other.lineage ||
                           (own.origin == Origin::kOwnDump && own.founded_ms > other.founded_ms);
   return is_decided ? kFollow : own.has_master() ? kRefuseWrites : kNone;

@@ -1,15 +1,15 @@
-// Decides which of two groups goes on, if both belong to one deployment. Pure.
+// Resolves a split brain: decides which of two groups of the same deployment continues. Pure.
 //
-// If one group has detached from the other, both go on, unless sentinels reclaim one of them.
-// Otherwise the first of these rules that tells the groups apart decides:
+// If one group has detached from the other (REPLICAOF NO ONE), both continue, unless sentinels
+// reclaim one of them. Otherwise the first of these rules that distinguishes the groups decides:
 //
-//   1. A master that may hold a quorum's writes outranks one that does not.
-//   2. A log with writes outranks a log without any.
-//   3. Data outrank a group that was founded empty while those data existed.
-//   4. The group on which a majority of the sentinels agrees outranks the other.
+//   1. A master that may hold quorum-acknowledged writes wins over a master that does not.
+//   2. A group with writes in its log wins over a group without any.
+//   3. A group with data wins over a group that was founded empty while those data existed.
+//   4. The group on which a majority of the sentinels agrees wins.
 //
-// The loser follows the winner. But it only refuses writes, and keeps its data, if it may hold a
-// quorum's writes. If no rule decides, the younger group refuses writes.
+// The loser follows the winner. However, a loser that may hold quorum-acknowledged writes keeps its
+// data and only refuses writes. If no rule decides, the younger group refuses writes.
 #ifndef VIGIL_SERVER_PLACEMENT_SPLIT_BRAIN_H_
 #define VIGIL_SERVER_PLACEMENT_SPLIT_BRAIN_H_
 
@@ -17,29 +17,32 @@
 
 namespace vigil::redis {
 
-// Why two servers count as parts of one deployment. An address alone may be a stranger's by now.
+// The evidence that two servers belong to the same deployment. An address alone is not enough,
+// because an unrelated server may have taken that address.
 struct Relation {
-  bool known = false;  // the own server knows the other one by its name
-  // The other group, or one of its sentinels, counts the own server as its own.
+  bool known = false;  // True if this server knows the other server by name.
+  // True if the other group, or one of its sentinels, counts this server as a member.
   bool claimed = false;
-  // An operator has moved that server from one group to the other, so it proves no relation.
+  // True if an operator has moved one of the servers between the two groups. `known` and `claimed`
+  // then do not show that the groups are related.
   bool moved = false;
 };
 
-// In rising order of their effect on the own server.
+// The possible decisions, ordered by increasing effect on this server.
 enum class Resolution {
-  kNone,     // the groups are independent, or the other one must act first
-  kPrevail,  // claim the other server
+  kNone,     // The groups are independent, or the other group must act first.
+  kPrevail,  // This group wins, and notifies the other server.
   kRefuseWrites,
   kFollow,
 };
 
-// What `own` does about the group of `other`. REQUIRES: `other` is a master, or has none.
+// Returns what the server `own` must do about the group of `other`.
+// REQUIRES: `other` is a master or has no master.
 Resolution Resolve(const ServerFacts& own, const ServerFacts& other, Relation relation);
 
-// Whether one of the two groups has detached from the other.
+// Returns true if one of the two groups has detached from the other.
 bool AreForks(const ServerFacts& a, const ServerFacts& b);
-// Rule 3: whether the group of `a` was founded empty while the data of `b` existed.
+// Returns true if the group of `a` was founded empty while the data of `b` existed (rule 3 above).
 bool StartedEmptyBeside(const ServerFacts& a, const ServerFacts& b);
 
 }  // namespace vigil::redis

@@ -1,4 +1,4 @@
-// Tells a connection of gRPC from one of a Redis client by its first bytes. Pure.
+// Distinguishes gRPC connections from Redis connections by their first bytes.
 #ifndef VIGIL_SERVER_PORT_FIRST_BYTES_H_
 #define VIGIL_SERVER_PORT_FIRST_BYTES_H_
 
@@ -9,10 +9,11 @@ namespace vigil::redis {
 
 enum class WireProtocol { kUndecided, kRedis, kGrpc };
 
-// So many always decide: the largest record of TLS.
+// This many bytes, the size of the largest TLS record, are always enough to decide.
 inline constexpr size_t kFirstBytesMax = 5 + (16 << 10);
 
-// kGrpc: HTTP/2's preface, or with `tls` a ClientHello that offers h2 by ALPN.
+// Returns kGrpc for the HTTP/2 preface or, if `tls` is true, for a ClientHello that offers h2
+// through ALPN. Returns kUndecided if more bytes are needed.
 WireProtocol ProtocolOf(std::string_view first_bytes, bool tls);
 
 }  // namespace vigil::redis

@@ -15,13 +15,14 @@
 namespace vigil::redis {
 namespace {
 
-// gRPC sends at once, and dials again if it was taken for a Redis client.
+// A connection whose protocol is still unclear after this time is treated as a Redis client. gRPC
+// sends immediately, and reconnects if it was mistaken for one.
 constexpr absl::Duration kUndecidedTimeMax = absl::Seconds(1);
 constexpr char kTlsHandshake = 0x16;  // RFC 8446, 5.1
 constexpr int kSwitchedAtOnce = 64;
 constexpr absl::Duration kSwitchPause = absl::Milliseconds(10);
 
-// By edge, because bytes that were only looked at stay readable.
+// Uses edge triggering, because bytes that were only peeked at keep the socket readable.
 bool WatchInput(const Descriptor& epoll, const Descriptor& watched, int operation = EPOLL_CTL_ADD) {
   epoll_event event{EPOLLIN | EPOLLET, {.fd = watched.get()}};
   return epoll_ctl(epoll.get(), operation, watched.get(), &event) == 0;
@@ -93,7 +94,8 @@ std::vector<int> PortSwitch::Accept() {
 }
 
 bool PortSwitch::AcceptSome(MonoTime now) {
-  // The Redis port evicts and refuses to keep the whole reserve. It must catch up.
+  // Pause if half of the reserved descriptors are in use. That gives the Redis port time to restore
+  // the reserve by evicting and refusing clients.
   const size_t spared = DescriptorReserve() / 2;
   if (FreeDescriptors(spared) < spared) return false;
   for (const auto& [listener, port, tls, relay] : listeners_) {
@@ -101,7 +103,7 @@ bool PortSwitch::AcceptSome(MonoTime now) {
     if (!accepted.ok()) return false;
     if (*accepted && WatchInput(epoll_, (*accepted)->descriptor))
       undecided_.push_back({std::move(**accepted), now + kUndecidedTimeMax, tls});
-    WatchInput(epoll_, listener, EPOLL_CTL_MOD);  // a new edge, if more wait
+    WatchInput(epoll_, listener, EPOLL_CTL_MOD);  // Re-arm, in case more connections are waiting.
   }
   return true;
 }

@@ -1,16 +1,19 @@
-// PortSwitch: the server's port. It runs on the thread with which the node accepts,
-// so a busy Redis port keeps no server out. Between two nodes, connections wait.
+// PortSwitch: shares the server's TCP port between the node (gRPC) and Redis clients. It runs on
+// the node's accepting thread, so a busy Redis port cannot block other servers. While the node is
+// being reopened, new connections wait.
 //
 //   accept ─▶ first bytes ─┬─ gRPC, from a host that is admitted ─▶ the node
 //                          └─ all others ─▶ a pipe ─▶ the Redis port
 //
-// A server with a plain port and a TLS port shares both. The TLS port takes only TLS. The plain
-// port takes TLS, too, because its group may know the server by that port while it moves to TLS.
+// If a server has a plain port and a TLS port, both are shared. The TLS port accepts only TLS. The
+// plain port also accepts TLS, because the group may still know the server by that port during a
+// migration to TLS.
 //
-// It holds few connections, and briefly. One that stays undecided is a Redis client, to
-// which that port's limits and time-outs apply.
+// The switch holds only a few connections, for a short time. A connection whose protocol stays
+// unclear is passed to the Redis port, whose limits and timeouts then apply.
 //
-// Thread-safety: Admit, RefuseClients and the methods that lock on any thread; the rest one call at a time.
+// Thread-safety: Admit(), RefuseClients() and the methods that take mutex_ are thread-safe. Calls
+// of the other methods must not overlap.
 #ifndef VIGIL_SERVER_PORT_PORT_SWITCH_H_
 #define VIGIL_SERVER_PORT_PORT_SWITCH_H_
 
@@ -30,11 +33,12 @@ namespace vigil::redis {
 
 class PortSwitch final : public SharedPort {
  public:
-  // `port` is the node's. Unless it is 0, the TCP sockets that `options` name are shared.
+  // `port` is the node's port. Unless it is 0, the TCP sockets in `options` are shared with the
+  // node.
   PortSwitch(RedisServerOptions options, int port)
       : options_(std::move(options)), is_shared_(port != 0) {}
 
-  absl::StatusOr<int> Listen() override;  // opens all the sockets, once
+  absl::StatusOr<int> Listen() override;  // Opens all sockets. Idempotent.
   std::vector<int> Accept() override;
   void Leave() override;
   NodeRoute route() const override {
@@ -50,29 +54,32 @@ class PortSwitch final : public SharedPort {
     successor_ = address;
   }
 
-  // Returns whether the route has changed.
+  // Sets the values that the node reads through route() and note(). Returns true if `route` differs
+  // from the previous value.
   bool Set(const NodeRoute& route, std::string note) {
     const MutexLock lock(mutex_);
     note_ = std::move(note);
     return std::exchange(route_, route) != route;
   }
-  // Returns the address of the last OnHandedOver, once. Empty: there was none.
+  // Returns and clears the address from the last OnHandedOver(). Empty if there was no handover.
   std::string TakeSuccessor() {
     const MutexLock lock(mutex_);
     return std::exchange(successor_, {});
   }
 
-  // For Serve(). Call it once, after Listen.
+  // Returns the sockets to pass to Serve(). Call this once, after Listen().
   std::shared_ptr<const PortSockets> TakeRedisSockets() { return std::move(redis_sockets_); }
 
-  // Listens, and returns duplicates of all sockets, for a Redis port that accepts by itself
-  // because no node does yet. It takes other servers for Redis clients, too.
+  // Starts listening, and returns duplicates of all sockets. They let a Redis port accept
+  // connections directly while no node is open. That port treats other servers as Redis clients
+  // too.
   absl::StatusOr<std::shared_ptr<const PortSockets>> DuplicateSockets();
 
   enum class Hosts { kNone, kLocal, kAll };
-  // Whose new connections may reach the node.
+  // Sets which hosts may open new connections to the node.
   void Admit(Hosts hosts) { admitted_ = hosts; }
-  // While it is set, Redis clients are disconnected, and Leave closes the port for good.
+  // While `refuses` is true, new Redis clients are disconnected, and Leave() closes the port
+  // permanently.
   void RefuseClients(bool refuses) { refuses_clients_ = refuses; }
 
  private:
@@ -83,18 +90,20 @@ class PortSwitch final : public SharedPort {
     bool has_news = true;
   };
 
-  // False: descriptors are scarce.
+  // Returns false if too few file descriptors are free.
   bool AcceptSome(MonoTime now);
-  // False: it has to wait for more bytes.
+  // Passes the connection to the node or the Redis port. Returns false if more bytes are needed
+  // first.
   bool Route(Undecided& connection, bool may_wait, std::vector<int>& to_node);
 
   const RedisServerOptions options_;
   const bool is_shared_;
   std::vector<ListeningSocket> listeners_;
   std::shared_ptr<const PortSockets> redis_sockets_;
-  std::weak_ptr<const PortSockets> in_use_;  // the same, also when they are taken
+  // Refers to redis_sockets_, even after TakeRedisSockets().
+  std::weak_ptr<const PortSockets> in_use_;
   Descriptor epoll_{-1}, timer_{-1}, to_redis_{-1}, to_redis_tls_{-1};
-  std::list<Undecided> undecided_;  // the oldest first
+  std::list<Undecided> undecided_;  // Ordered from oldest to newest.
   std::atomic<Hosts> admitted_ = Hosts::kNone;
   std::atomic<bool> refuses_clients_ = false;
 

@@ -20,7 +20,8 @@ bool MayReadInfo(const acl::User& user) {
   return !user.Check({"info", acl::CategoryNamed("dangerous") | acl::CategoryNamed("slow")});
 }
 
-// By HTTP's basic authentication (RFC 7617). Null: it names none, or not its password.
+// Returns the user from HTTP basic authentication (RFC 7617), or null if the credentials are
+// missing or wrong.
 std::shared_ptr<const acl::User> UserOf(const HttpRequest& request, const Users& users) {
   const std::vector<std::string> words =
       absl::StrSplit(request.authorization, ' ', absl::SkipEmpty());
@@ -44,14 +45,16 @@ std::optional<HttpResponse> RefusalOf(const HttpRequest& request, Service& servi
                         .headers = "WWW-Authenticate: Basic realm=\"vigil\"\r\n",
                         .body = "Give a user that may run INFO, and its password.\n"};
   }
-  // A certificate, or the right to open a Unix socket, cannot be shown here.
+  // If the Redis port relies on client certificates or a Unix socket's permissions, require a
+  // password here, because plain HTTP can check neither.
   const bool needs_no_proof = redis->port || (redis->tls_port && !redis->tls.client_certificates);
   const bool is_protected = redis->protected_mode && anonymous.user->nopass();
   if ((!needs_no_proof && user->nopass()) || (is_protected && !request.is_local)) {
     return HttpResponse{.status = "403 Forbidden",
                         .body = "The Redis port would refuse you, too. Set requirepass.\n"};
   }
-  // Prometheus calls its targets by any name.
+  // /metrics is exempt from the DNS rebinding check, because Prometheus may use any host name for a
+  // target.
   if (!user->nopass() || request.path == "/metrics") return std::nullopt;
   return RefuseRebinding(request);
 }
@@ -70,7 +73,7 @@ absl::Status MetricsPort::Start() {
 }
 
 void MetricsPort::Run() {
-  constexpr int kTurnsPerSecond = 10;  // the destructor waits for one
+  constexpr int kTurnsPerSecond = 10;  // The destructor waits for at most one iteration.
   for (uint64_t turn = 0; !stopping_; ++turn) {
     if (turn % kTurnsPerSecond == 0) page_.NoteFailover(node_.status());
     http_.ServeFor(absl::Seconds(1) / kTurnsPerSecond, std::bind_front(&MetricsPort::Answer, this));
@@ -88,13 +91,13 @@ dashboard::Survey MetricsPort::SurveyGroup() {
   if (client_ == nullptr && !own.server.address.empty()) {
     ClientOptions options = access_();
     options.addresses = {own.server.address};
-    options.timeout = absl::Seconds(1);  // a scrape may be waiting
+    options.timeout = absl::Seconds(1);  // Short, because a scrape may be waiting for this thread.
     client_ = Client::Connect(options, options.timeout).value_or(nullptr);
   }
   if (client_ != nullptr) {
     dashboard::Survey survey(*client_);
     if (survey.Find(own.server.node_id) != nullptr) return survey;
-    client_.reset();  // the secret or the certificates may have changed
+    client_.reset();  // Reconnect next time, since the secret or certificates may have changed.
   }
   return dashboard::Survey(own);
 }

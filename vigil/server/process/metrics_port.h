@@ -1,5 +1,5 @@
-// MetricsPort: serves /metrics and the status page, on a thread of its own. It refuses
-// whom the Redis port refuses at that moment.
+// MetricsPort: serves /metrics and the status page on its own thread. It enforces the Redis port's
+// current access rules.
 #ifndef VIGIL_SERVER_PROCESS_METRICS_PORT_H_
 #define VIGIL_SERVER_PROCESS_METRICS_PORT_H_
 
@@ -19,13 +19,13 @@ namespace vigil::redis {
 
 class MetricsPort {
  public:
-  // The credentials with which the page asks the nodes of the group.
+  // Returns the credentials with which the status page queries the group's nodes.
   using GroupAccess = std::function<ClientOptions()>;
 
   MetricsPort(dashboard::HttpServer http, const Node& node, Service& redis, GroupAccess access);
   ~MetricsPort() { stopping_ = true; }
 
-  // kResourceExhausted: the system refuses the thread.
+  // Returns kResourceExhausted if the thread cannot be started.
   absl::Status Start();
 
  private:
@@ -37,7 +37,7 @@ class MetricsPort {
   const Node& node_;
   Service& redis_;
   const GroupAccess access_;
-  std::unique_ptr<Client> client_;  // null until somebody looks at the page
+  std::unique_ptr<Client> client_;  // Null until the status page is first requested.
   dashboard::StatusPage page_{[this] { return SurveyGroup(); }};
   std::atomic<bool> stopping_ = false;
   Thread thread_;

@@ -12,19 +12,20 @@
 namespace vigil::redis {
 namespace {
 
-// As if openssl.cnf had `settings` for all programs.
+// Applies `settings` as if they were the system-wide defaults in openssl.cnf.
 bool SetTlsDefaults(const std::string& settings) {
   const std::string text =
       "vigil=init\n[init]\nssl_conf=ssl\n[ssl]\nsystem_default=tls\n[tls]\n" + settings;
   const std::unique_ptr<BIO, int (*)(BIO*)> input(BIO_new_mem_buf(text.c_str(), -1), BIO_free);
   const std::unique_ptr<CONF, void (*)(CONF*)> file(NCONF_new(nullptr), NCONF_free);
-  // The system's file first, or it would replace these later.
+  // Load the system's openssl.cnf first. If it were loaded later, it would override `settings`.
   if (!OPENSSL_init_ssl(OPENSSL_INIT_LOAD_CONFIG, nullptr)) return false;
   OPENSSL_load_builtin_modules();
   if (NCONF_load_bio(file.get(), input.get(), nullptr) <= 0 ||
       CONF_modules_load(file.get(), "vigil", 0) <= 0)
     return false;
-  // OpenSSL skips bad defaults in silence, unless it is asked to apply them.
+  // Apply the defaults to a trial context, because OpenSSL otherwise ignores invalid defaults
+  // silently.
   const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> trial(SSL_CTX_new(TLS_method()), SSL_CTX_free);
   return trial && SSL_CTX_config(trial.get(), "system_default");
 }

@@ -1,5 +1,5 @@
-// Which versions and ciphers TLS may use in this process: on the Redis port, and in gRPC,
-// which has no options for them.
+// Sets the TLS versions and ciphers for the whole process. This covers both the Redis port and
+// gRPC, which has no options for them.
 #ifndef VIGIL_SERVER_PROCESS_OPENSSL_POLICY_H_
 #define VIGIL_SERVER_PROCESS_OPENSSL_POLICY_H_
 
@@ -8,11 +8,11 @@
 
 namespace vigil::redis {
 
-// Obeys tls-protocols, tls-ciphers, tls-ciphersuites and tls-prefer-server-ciphers.
+// Applies tls-protocols, tls-ciphers, tls-ciphersuites and tls-prefer-server-ciphers.
 // REQUIRES: the process has one thread, and has not used TLS.
 absl::Status SetTlsPolicy(const Config& config);
 
-// gRPC's threads may still use OpenSSL during exit(), so it must not clean up then.
+// Disables OpenSSL's cleanup at exit, because gRPC's threads may still use OpenSSL during exit().
 // REQUIRES: nothing has used OpenSSL yet.
 void KeepOpenSslAtExit();
 

@@ -18,7 +18,7 @@
 namespace vigil::redis {
 namespace {
 
-// sd_notify(3) is one datagram, so it needs no library.
+// Sends `state` to systemd as sd_notify(3) does. That is a single datagram, so it needs no library.
 void NotifySystemd(std::string_view state) {
   const char* const path = std::getenv("NOTIFY_SOCKET");
   const std::string_view name = path == nullptr ? "" : path;
@@ -31,7 +31,7 @@ void NotifySystemd(std::string_view state) {
          offsetof(sockaddr_un, sun_path) + name.size());
 }
 
-// For each line, as in Redis, so that logrotate needs no signal.
+// As in Redis, the log is reopened for each line, so that logrotate need not send a signal.
 Descriptor OpenLog(const std::string& path) {
   return Descriptor(open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644));
 }
@@ -53,7 +53,7 @@ void RaiseDescriptorLimit() {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
   limit.rlim_cur = limit.rlim_max;
-  // systemd's filter ~@resources allows this call, but not its older form.
+  // Use prlimit(), because systemd's system call filter ~@resources forbids setrlimit().
   prlimit(0, RLIMIT_NOFILE, &limit, nullptr);
 }
 
@@ -104,9 +104,10 @@ absl::Status Process::TakeSignals() {
 
 Process::~Process() {
   stop_.request_stop();
-  kill(getpid(), SIGINT);  // all threads block it, so it only ends sigwait
+  kill(getpid(), SIGINT);  // All threads block SIGINT, so this only wakes sigwait().
   signals_.Join();
-  // A start that has failed must not remove the file of a running server.
+  // Remove only this process' own pid file. After a failed start, the file may belong to a running
+  // server.
   const auto file = ReadFile(pidfile_);
   if (file.ok() && file->text == absl::StrCat(getpid(), "\n")) unlink(pidfile_.c_str());
 }
@@ -118,7 +119,8 @@ void Process::Log(LogSeverity severity, std::string_view text) const {
       absl::StrCat(getpid(), ":", std::string{role_},
                    absl::FormatTime(" %d %b %Y %H:%M:%E3S ", absl::Now(), absl::LocalTimeZone()),
                    std::string{".*#"[index]}, " ", std::string(text), "\n");
-  // Also if the process has no descriptor for the file, which the line may be about.
+  // Fall back to stdout if the log file cannot be opened. The line may be the report that
+  // descriptors have run out.
   const Descriptor file = logfile_.empty() ? Descriptor(-1) : OpenLog(logfile_);
   [[maybe_unused]] const ssize_t nobody_to_tell =
       write(file.get() < 0 ? STDOUT_FILENO : file.get(), line.data(), line.size());

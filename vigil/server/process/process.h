@@ -1,7 +1,7 @@
 // Process: vigil-server as its supervisor sees it: the log, the pid file, signals
 // and systemd's readiness protocol.
 //
-// Thread-safety: thread-safe. There is one, made before any other thread.
+// Thread-safety: thread-safe. The only instance must be created before any other thread starts.
 #ifndef VIGIL_SERVER_PROCESS_PROCESS_H_
 #define VIGIL_SERVER_PROCESS_PROCESS_H_
 
@@ -24,27 +24,28 @@ namespace vigil::redis {
 
 class Process {
  public:
-  // Enters `dir`, and with `daemonize` returns only in the child.
+  // Changes the working directory to `dir`. With `daemonize`, forks and returns only in the child.
   static absl::StatusOr<std::unique_ptr<Process>> Start(const Config& config, bool sentinel);
   ~Process();
 
   void Log(LogSeverity severity, std::string_view text) const;
-  // Obeys `loglevel`.
+  // Applies the `loglevel` directive.
   void SetLevel(const Config& config) const;
-  // Log, for the options of a node, a port or a follower.
+  // Returns Log() as a callback, for the options of a node, a port or a follower.
   auto logger() const { return std::bind_front(&Process::Log, this); }
   void Notice(std::string_view text) const { Log(LogSeverity::kNotice, text); }
   void Warn(std::string_view text) const { Log(LogSeverity::kWarning, text); }
-  // Unless `status` is OK, or `last`. For what is tried again and again.
+  // Logs a warning unless `status` is OK or equals `last`, and then updates `last`. Use this for
+  // operations that are retried repeatedly.
   void WarnOnce(const std::string& what, const absl::Status& status, absl::Status& last) const;
 
-  // The port is open.
+  // Reports that the port is open: writes the pid file and notifies systemd.
   void Ready() const;
-  // As SIGTERM and SIGINT do.
+  // Begins the shutdown, as SIGTERM and SIGINT do.
   void Stop();
   std::stop_token stopping() const { return stop_.get_token(); }
   bool got_sigint() const { return got_sigint_; }
-  // Returns false, at once, when it is stopping.
+  // Sleeps for `time` and returns true. Returns false as soon as the process is stopping.
   bool Sleep(absl::Duration time) const;
 
  private:

@@ -50,15 +50,16 @@ absl::StatusOr<std::vector<ConfigFile>> ReadMatches(const std::string& path) {
 }
 
 bool WriteAndSync(const Descriptor& file, std::string_view text, size_t at) {
-  errno = ENOSPC;  // a short write sets none
+  errno = ENOSPC;  // Report a short write, which does not set errno, as a full disk.
   return pwrite(file.get(), text.data(), text.size(), at) == std::ssize(text) &&
          fsync(file.get()) == 0;
 }
 
-// Atomic. False: nothing has changed. A mount point cannot be replaced, for example.
+// Replaces the file atomically. Returns false and changes nothing if that is impossible, for
+// example for a mount point.
 bool RenameOver(const std::string& path, const std::string& text) {
   struct stat old;
-  // A new file would lack the other names and the access control list.
+  // Give up if the file has hard links or an access control list, which a new file would lose.
   if (stat(path.c_str(), &old) != 0 || old.st_nlink > 1 ||
       getxattr(path.c_str(), "system.posix_acl_access", nullptr, 0) > 0)
     return false;
@@ -66,7 +67,8 @@ bool RenameOver(const std::string& path, const std::string& text) {
   const Descriptor file(mkostemp(next.data(), O_CLOEXEC));
   struct stat made;
   if (fstat(file.get(), &made) != 0) return false;
-  // No chown: systemd's filter ~@privileged ends a process for it.
+  // Give up if the owner differs. systemd's system call filter ~@privileged kills a process that
+  // calls chown().
   const bool done = made.st_uid == old.st_uid && made.st_gid == old.st_gid &&
                     fchmod(file.get(), old.st_mode & 07777) == 0 && WriteAndSync(file, text, 0) &&
                     rename(next.c_str(), path.c_str()) == 0;
@@ -74,8 +76,9 @@ bool RenameOver(const std::string& path, const std::string& text) {
   return done;
 }
 
-// The file is valid after each step: it grows by empty lines first, which is where a
-// full disk shows, then gets the text in one write, and then shrinks.
+// Overwrites the file in place, keeping it valid after each step. The file is first padded with
+// empty lines, which detects a full disk. The text is then written in one call, and the padding is
+// truncated.
 absl::Status Overwrite(const ConfigFile& old, const std::string& text) {
   const Descriptor file(open(old.path.c_str(), O_WRONLY | O_CLOEXEC));
   const size_t had = old.text.size(), room = std::max(had, text.size());
@@ -154,13 +157,13 @@ std::string MachineName() {
 }
 
 std::string LocalHostTowards(const Endpoint& to) {
-  // Connecting a UDP socket sends nothing.
+  // Let the kernel choose the route by connecting a UDP socket, which sends nothing.
   const auto routed = FirstSocket(to, SOCK_DGRAM, ConnectTo);
   return routed.ok() ? LocalHostOf(*routed) : "";
 }
 
 std::string PrimaryHost() {
-  // An address that RFC 5737 reserves.
+  // Find the default route by routing to an address that RFC 5737 reserves for documentation.
   if (std::string routed = LocalHostTowards({"192.0.2.1", 9}); !routed.empty()) return routed;
   std::string host = "127.0.0.1";
   ifaddrs* all = nullptr;
@@ -170,7 +173,7 @@ std::string PrimaryHost() {
     if ((family != AF_INET && family != AF_INET6) ||
         (each->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP)
       continue;
-    // IPv4 first. A link-local address, which has a zone, means nothing to others.
+    // Prefer IPv4. Skip link-local addresses (those with a %zone), which other machines cannot use.
     const std::string text = HostText(each->ifa_addr);
     if (family == AF_INET || (IsLoopback(host) && text.find('%') == text.npos)) host = text;
     if (family == AF_INET) break;

@@ -1,4 +1,4 @@
-// What vigil-server needs of its machine: files, sockets and its own addresses.
+// Operating system access for vigil-server: files, sockets and the machine's own addresses.
 #ifndef VIGIL_SERVER_PROCESS_SYSTEM_H_
 #define VIGIL_SERVER_PROCESS_SYSTEM_H_
 
@@ -19,30 +19,31 @@
 namespace vigil::redis {
 
 absl::StatusOr<ConfigFile> ReadFile(const std::string& path);
-// The lines of `path` (empty: none; "-": standard input) and then `more`, with
-// their includes.
+// Returns the lines of the file `path` followed by `more`, with includes expanded. An empty `path`
+// means no file, and "-" means standard input.
 ConfigLines ReadConfigLines(const std::string& path, const ConfigLines& more, Faults& faults);
-// Changes the file of `source`, or the target of that link, and keeps its owner and mode.
-// Its text is read here; includes are relative to `start_dir`.
-//   kFailedPrecondition  it is not a writable file
+// Reads the file named by `source`, and replaces its text with the result of `rewrite`. Follows
+// symbolic links, and preserves the owner and mode. Includes are relative to `start_dir`. Errors:
+//   kFailedPrecondition  the path is not a writable file
 //   kUnavailable         the disk is full, or has failed
 absl::Status RewriteFile(ConfigSource source, const std::string& start_dir,
                          const Rewriter& rewrite);
 
-// The IP address of this end.
+// Returns the socket's local IP address.
 std::string LocalHostOf(const Descriptor& socket);
 
 bool IsLoopback(const std::string& host);
-// The IP addresses of a name, or of an IP address.
+// Returns the IP addresses of `host`, which is a host name or an IP address.
 std::vector<std::string> Resolve(const std::string& host);
 bool IsThisMachine(const std::string& host);
-// The address of the default route, or else of any network, or else loopback.
+// Returns the local address for the default route. Falls back to any interface's address, and then
+// to loopback.
 std::string PrimaryHost();
-// The address from which this machine would call `to`. Empty: it has no route.
+// Returns the local address that a connection to `to` would use. Empty if there is no route.
 std::string LocalHostTowards(const Endpoint& to);
 std::string MachineName();
 
-// Gives the system the free pages that malloc keeps, as after a burst of messages.
+// Releases malloc's free pages to the operating system, for example after a burst of messages.
 void ReturnFreeMemory();
 
 }  // namespace vigil::redis

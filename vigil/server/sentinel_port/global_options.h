@@ -21,9 +21,10 @@ class GlobalOptions {
   Endpoint announce() const;
   // Returns the options whose names match one of the glob patterns.
   std::map<std::string, std::string> Get(const std::vector<std::string>& patterns) const;
-  // `words` are names and values in turn. After an error, no option has changed.
+  // `words` alternates between names and values. After an error, no option has changed.
   absl::Status Set(const std::vector<std::string>& words);
-  // A Rewriter that saves every option that Set has named.
+  // Returns the text of the config file, updated with every option that was passed to Set(). Usable
+  // as a Rewriter.
   absl::StatusOr<std::string> Rewrite(ConfigSource source) const;
 
  private:

@@ -14,7 +14,8 @@ std::shared_ptr<Client> GroupLink::client() {
   return client_;
 }
 
-// In both, the old one ends with `next`, under no lock: it waits for its callbacks.
+// Both setters swap the old object into `next`, so that it is destroyed after the lock is released.
+// Its destructor waits for its callbacks.
 void GroupLink::SetWitness(std::shared_ptr<Witness> next) {
   const MutexLock lock(mutex_);
   witness_.swap(next);
@@ -64,7 +65,7 @@ absl::Status GroupLink::Update(WitnessOptions options, const std::vector<std::st
   client_options_.on_event = [this](const std::string&, const Event& event) {
     listener_.on_event(event);
   };
-  SetClient(nullptr);  // two would report each event twice
+  SetClient(nullptr);  // Drop the old client first, or each event would be reported twice.
   auto made = ConnectOn(runtime_, client_options_, absl::ZeroDuration());
   if (!made.ok()) return made.status();
   SetClient(*std::move(made));

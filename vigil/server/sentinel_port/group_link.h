@@ -1,11 +1,12 @@
 // GroupLink: a sentinel's connections to the nodes of one group.
 //
-// Its Witness judges the master, but only pings. Its Client hears of each change at once, and
-// wakes the witness; it also carries the operator's commands.
+// The link's Witness decides whether the master is up, but learns of changes only by polling. The
+// link's Client is notified of each change immediately, and wakes the witness. The client also
+// sends the operator's commands.
 //
-// Thread-safety: Update and Reset one at a time; the rest on any.
-// Lifetime: the destructor waits for the callbacks, which run under none of its locks.
-// Those of all links share two threads, so they must not wait.
+// Thread-safety: calls of Update() and Reset() must not overlap. The other methods are thread-safe.
+// Lifetime: the destructor waits for running callbacks. Callbacks run without the link's lock. They
+// must not block, because the callbacks of all links share two threads.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_GROUP_LINK_H_
 #define VIGIL_SERVER_SENTINEL_PORT_GROUP_LINK_H_
 
@@ -33,12 +34,12 @@ class GroupLink {
       : runtime_(std::move(runtime)), listener_(std::move(listener)) {}
   ~GroupLink() { Reset(); }
 
-  // Connects, or applies what has changed. `nodes`: the addresses that the witness has reported.
+  // Connects, or applies changed options. `nodes` are the addresses that the witness has reported.
   absl::Status Update(WitnessOptions options, const std::vector<std::string>& nodes);
-  // The next Update begins anew.
+  // Disconnects. The next Update() creates a new witness and a new client.
   void Reset();
 
-  // Null: not connected.
+  // Both methods return null while not connected.
   std::shared_ptr<Witness> witness();
   std::shared_ptr<Client> client();
 

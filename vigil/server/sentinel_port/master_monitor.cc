@@ -13,13 +13,16 @@
 namespace vigil::redis {
 namespace {
 
-// A round follows each change at once, and further ones ever more slowly.
+// Each change triggers a polling round immediately. The pause between rounds then doubles from the
+// minimum to the maximum.
 constexpr absl::Duration kRoundPauseMin = absl::Milliseconds(20);
 constexpr absl::Duration kRoundPauseMax = absl::Seconds(1);
-// A Redis that is failed over goes on taking writes, which are lost.
+// A real Redis is polled often, because a deposed Redis master keeps accepting writes that will be
+// lost.
 constexpr absl::Duration kSurveyPause = absl::Milliseconds(100);
 
-// A master drops a server that has detached within about a second.
+// How long SENTINEL RESET waits for the master to drop a server that has detached with REPLICAOF NO
+// ONE. That normally takes about a second.
 constexpr absl::Duration kResetDelayMax = absl::Seconds(4);
 
 bool AreItsTwoPorts(const ServerInfo& info, int one, int other) {
@@ -68,7 +71,8 @@ void MasterMonitor::OnReport(const WitnessReport& report) {
         view.report().epoch != 0 && (report.master.empty() || report.epoch != view.report().epoch);
     view.OnReport(report, SteadyNow());
   });
-  if (!is_failover) OnNews();  // questions would slow a failover down
+  // Poll the servers now, except during a failover, which polling would slow down.
+  if (!is_failover) OnNews();
 }
 
 absl::StatusOr<ServerConnection> MasterMonitor::ConnectTo(const Endpoint& server,
@@ -101,7 +105,8 @@ void MasterMonitor::Reset() {
   OnNews();
 }
 
-// Sentinels that do this at the same time choose the same servers, so the floor holds.
+// Removes unreachable servers from the group. Sentinels that do this concurrently choose the same
+// servers, so at least min_members voters remain.
 void MasterMonitor::RemoveTheDead(const MasterView& seen) {
   const std::shared_ptr<Client> client = link_.client();
   if (!client || !seen.master()) return;
@@ -111,7 +116,8 @@ void MasterMonitor::RemoveTheDead(const MasterView& seen) {
         Answers(server.address, seen.config()))
       continue;
     if (Votes(server.kind) && --spare_voters < 0) continue;
-    // It fails while another sentinel does the same. At the latest, the autopilot does it.
+    // Ignore a failure, which occurs while another sentinel is removing a member. The master's
+    // autopilot removes the server eventually in any case.
     if (client->admin().RemoveMember(name, absl::Seconds(2)).ok())
       owner_.process.Notice(server.address.ToString() + " is removed from the group");
   }
@@ -140,7 +146,8 @@ MonoTime MasterMonitor::Step() {
   pause = has_news_.exchange(false) ? kRoundPauseMin : std::min(2 * pause, kRoundPauseMax);
   const MonoTime now = SystemClock().Mono();
   if (resetting_.exchange(false)) own_.reset_by = now + kResetDelayMax;
-  // While the group lists a server that has detached, a new witness would learn of it again.
+  // Delay the reset while the group still lists a detached server, because the sentinel would learn
+  // of that server again right after the reset.
   if (own_.reset_by && (now >= *own_.reset_by || !ListsASecondMaster(Snapshot()))) {
     own_.reset_by.reset();
     RemoveTheDead(Snapshot());
@@ -169,12 +176,13 @@ void MasterMonitor::Round() {
   }
   if (const auto master = own_.connections.find(seen.last_master().ToString());
       master != own_.connections.end()) {
-    // As in Redis, an open connection outlasts a change of the password.
+    // Ask the master for the group's current secret. This works after a password change too,
+    // because an open connection stays authenticated, as in Redis.
     if (!LearnSecret(master->second, seen.config())) own_.connections.erase(master);
     Link(Snapshot());
   }
   PassOnTimes(Snapshot());
-  // One a round, because each dead host takes a while.
+  // Try only one missing server per round, because each dead host costs a timeout.
   if (const std::vector<Endpoint> missing = seen.MissingServers(); !missing.empty())
     Identify(missing[own_.turn++ % missing.size()], seen);
 }
@@ -188,7 +196,7 @@ void MasterMonitor::SurveyRedis(const MonitorConfig& config) {
   OnNews();
 }
 
-// Asks a Redis port for its node's address, and how to get in there.
+// Asks a server's Redis port for its node's address, and for the group's name and secret.
 void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
   const MonitorConfig& config = seen.config();
   auto connection = ConnectTo(server, config);
@@ -203,29 +211,32 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
                         " is a Redis. Only Redis' own sentinels can replace it");
     return WithView([](MasterView& view) { view.OnRedisFound(); });
   }
-  // The error of a dead host varies.
+  // Use a fixed message for a dead host. Its error text varies, which would defeat WarnOnce().
   WarnOnce("Cannot watch " + server.ToString(), absl::IsUnavailable(info.status()) && seen.master()
                                                     ? absl::UnavailableError("it does not answer")
                                                     : info.status());
   if (!info.ok()) return;
   const auto node = Endpoint::Parse(info->Text("address"));
   WithView([&](MasterView& view) {
-    // In a move to TLS, the port that is not the node's will be closed. Clients must not get it.
+    // During a migration to TLS, the port that the node does not use will be closed. Give clients
+    // the node's port.
     if (node && AreItsTwoPorts(*info, server.port, node->port))
       view.OnFound(info->Text("address"), {server.host, node->port},
                    /*one_port=*/true);
     view.OnFound(info->Text("address"), server, node && node->port == info->Number("tcp_port"));
   });
-  // It may have only the hash of the password, and so keep the witness and its group out.
+  // Ask the master to send this server the password. A server that has only the password's hash
+  // cannot derive the group's secret, so it rejects both this sentinel and its own group.
   if (const auto master = own_.connections.find(seen.last_master().ToString());
       master != own_.connections.end() && !connection->has_no_password())
     master->second.Call({"REPLCONF", "OFFER", server.host, absl::StrCat(server.port)})
         .IgnoreError();
-  // It may be a stranger.
+  // An unknown server may belong to another deployment. Use its secret only if all known servers
+  // are down.
   const bool is_lost =
       std::ranges::all_of(seen.servers(), [](const auto& each) { return each.second.down; });
   if (!is_lost && !seen.servers().contains(info->Text("node_id"))) return;
-  // Or it may have missed a change of the password.
+  // Prefer the master's secret, because another server may have missed a password change.
   if (!is_lost && server != seen.last_master() && (seen.master() || connection->has_no_password()))
     return;
   if (!LearnSecret(*connection, config)) return;
@@ -236,7 +247,7 @@ void MasterMonitor::Identify(const Endpoint& server, const MasterView& seen) {
 bool MasterMonitor::LearnSecret(ServerConnection& server, const MonitorConfig& config) {
   const auto told = server.Call({"REPLCONF", "WITNESS"});
   if (absl::IsUnavailable(told.status())) return false;
-  // A passing error must not replace a secret that works.
+  // A transient error must not replace a secret that works.
   if (!told.ok() && !own_.group.empty() && own_.password == config.auth_pass) return true;
   own_.secret = told.value_or("");
   if (own_.secret.empty()) own_.secret = SecretOf(config.auth_pass);
@@ -297,7 +308,8 @@ void MasterMonitor::Ask(const std::string& name, const Endpoint& address,
   }
 }
 
-// Once for each run of a node, so that sentinels whose files differ do not fight.
+// Sends the timeouts from sentinel.conf to the nodes. The same values are sent only once for each
+// run of a node, so that sentinels with different files do not keep overwriting each other.
 void MasterMonitor::PassOnTimes(const MasterView& seen) {
   const std::shared_ptr<Client> client = link_.client();
   const OptionChanges times = TimesOf(seen.config());

@@ -1,12 +1,13 @@
-// MasterMonitor: a sentinel's watch over one master. The shell of MasterView.
+// MasterMonitor: monitors one master for a sentinel. It performs the I/O for the pure MasterView.
 //
-// A witness says who is master (GroupLink). In its rounds, the monitor learns the group's name and
-// secret on a Redis port. Once a second it asks each server for INFO, greets the other sentinels
-// there, and passes on the times of sentinel.conf. A round blocks, on a thread that the monitors
-// share. No failover waits for a round.
+// A witness (see GroupLink) reports which server is master. The monitor also polls the servers'
+// Redis ports in "rounds", at least about once a second. A round learns the group's name and
+// secret, asks each server for INFO, exchanges addresses with the other sentinels through the
+// servers, and sends the servers the timeouts from sentinel.conf. Rounds block, on threads that all
+// monitors share. A failover never waits for a round.
 //
-// Thread-safety: thread-safe. `on_event` is called under its lock.
-// Lifetime: the destructor waits for the round, for seconds if servers hang.
+// Thread-safety: thread-safe. `on_event` is called under the monitor's lock.
+// Lifetime: the destructor waits for the current round, which can take seconds if servers hang.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_MASTER_MONITOR_H_
 #define VIGIL_SERVER_SENTINEL_PORT_MASTER_MONITOR_H_
 
@@ -32,29 +33,30 @@ namespace vigil::redis {
 
 class MasterMonitor {
  public:
-  // The sentinel. It outlives its monitors.
+  // The parts of the sentinel that monitors use. The Owner must outlive its monitors.
   struct Owner {
     const Config& config;
     const Addresses& addresses;
     const Process& process;
     std::string id;
     const GlobalOptions& globals;
-    std::optional<TlsOptions> tls;  // towards the servers
+    std::optional<TlsOptions> tls;  // For connections to the servers.
     std::function<void(MasterView&, const PublishedEvent&)> on_event;
-    std::shared_ptr<ClientRuntime> runtime;  // for the links
+    std::shared_ptr<ClientRuntime> runtime;  // Shared by all GroupLinks.
     Scheduler& rounds;
   };
 
   MasterMonitor(const MonitorConfig& config, const Owner& owner);
   ~MasterMonitor();
 
-  // kResourceExhausted: the system refuses a thread.
+  // Returns kResourceExhausted if no thread can be started.
   absl::Status Start() { return job_.Start(); }
   // Runs `use` under the lock, and then reports the events of the view.
   void WithView(absl::FunctionRef<void(MasterView&)> use);
-  // SENTINEL FAILOVER. It waits for a handover, but not for the replacement of a silent master.
+  // Executes SENTINEL FAILOVER. If the master responds, waits for the handover. Otherwise starts a
+  // failover and returns without waiting.
   absl::Status Failover();
-  // SENTINEL RESET. Does not wait.
+  // Starts SENTINEL RESET, and returns without waiting.
   void Reset();
 
  private:
@@ -68,7 +70,7 @@ class MasterMonitor {
                                              const MonitorConfig& config) const;
   bool Answers(const Endpoint& server, const MonitorConfig& config) const;
   void Identify(const Endpoint& server, const MasterView& seen);
-  // False: the connection is broken.
+  // Asks `server` for the group's secret. Returns false if the connection is broken.
   bool LearnSecret(ServerConnection& server, const MonitorConfig& config);
   void Link(const MasterView& seen);
   void Ask(const std::string& name, const Endpoint& address, const MonitorConfig& config);
@@ -85,22 +87,24 @@ class MasterMonitor {
   MasterView view_ ABSL_GUARDED_BY(mutex_);
   std::atomic<bool> stopping_ = false;
   std::atomic<bool> resetting_ = false;
-  std::atomic<bool> has_news_ = true;  // a report, or a reset
+  // True if a witness report or a reset followed the last round.
+  std::atomic<bool> has_news_ = true;
 
-  struct {              // the job's
-    std::string group;  // empty: no server has answered
+  struct {              // Used only by job_.
+    std::string group;  // Empty until a server has answered.
     std::string secret;
-    std::string password;  // the auth-pass with which these two were learnt
-    size_t turn = 0;       // among the servers to identify
-    std::map<std::string, ServerConnection> connections;  // by address
-    std::map<std::string, std::string> passed_on;         // to each run of a node
-    std::map<std::string, absl::Status> errors;           // the last of each kind
-    std::optional<MonoTime> reset_by;  // the deadline of a pending SENTINEL RESET
+    std::string password;  // The auth-pass with which `group` and `secret` were learnt.
+    size_t turn = 0;       // The round-robin counter for choosing a missing server.
+    std::map<std::string, ServerConnection> connections;  // Indexed by address.
+    // For each node, its run ID and the timeouts that were last sent to it.
+    std::map<std::string, std::string> passed_on;
+    std::map<std::string, absl::Status> errors;  // The last error of each kind.
+    std::optional<MonoTime> reset_by;            // The deadline of a pending SENTINEL RESET.
     RedisSurveyor surveyor;
-    absl::Duration pause;  // after the last round
+    absl::Duration pause;  // The delay between the last round and the next.
   } own_;
   Scheduler::Job job_{owner_.rounds, [this] { return Step(); }};
-  GroupLink link_;  // its callbacks use the above
+  GroupLink link_;  // Declared last, because its callbacks use the members above.
 };
 
 }  // namespace vigil::redis

@@ -12,14 +12,17 @@
 namespace vigil::redis {
 namespace {
 
-// Of servers that have left, only the latest are remembered.
+// Limits the remembered servers. The servers that left the group longest ago are forgotten first.
 constexpr size_t kKnownServersMax = 16;
-// The members of a group ping each other at least once a second.
+// A new master without other nodes is reported as down until it has run for this long. It may be a
+// member that has restarted empty, and its group finds such a member within this time.
 constexpr int64_t kClaimSecondsMax = 3;
-// Sentinels greet each server once a second, or every two while a host is dead.
+// Another sentinel counts as down only after at least this time. Sentinels contact each server
+// every second, or every two seconds while a host is dead.
 constexpr absl::Duration kSentinelSilenceMin = absl::Seconds(5);
 
-// Only the node that leads a failover reports these, so each comes once.
+// The prefixes of the servers' events that are republished to clients. Only the node that leads a
+// failover reports them, so they arrive without duplicates.
 constexpr std::string_view kLeaderEvents[] = {
     "+try-failover",     "+elected-leader",      "+failover-state-", "+selected-replica",
     "+promoted-replica", "+replica-reconf-done", "+failover-end",    "-failover-abort-"};
@@ -63,14 +66,14 @@ void WriteFields(const InstanceFields& fields, const InstanceFields& more, Reply
 
 MasterView::MasterView(MonitorConfig config) : config_(std::move(config)) {
   master_.address = config_.servers.front();
-  config_.sentinels.clear();  // OnSentinel names them
+  config_.sentinels.clear();  // OnSentinel() adds the sentinels back.
   Announce("+monitor", absl::StrCat("quorum ", config_.quorum));
 }
 
 void MasterView::OnFound(const std::string& node, const Endpoint& address, bool one_port) {
   if (one_port && !address.has_host_name() && address.ToString() != node)
     mapped_.insert(address.ToString());
-  // A host name may have led to another node before.
+  // Drop any older mapping, because a host name may have pointed to another node before.
   std::erase_if(spellings_, [&](const auto& each) { return each.second == address; });
   const Endpoint& spelt = spellings_.try_emplace(node, address).first->second;
   if (spelt != address && address != master_.address) std::erase(config_.servers, address);
@@ -79,7 +82,9 @@ void MasterView::OnFound(const std::string& node, const Endpoint& address, bool 
 void MasterView::OnTopology(const Topology& topology) {
   for (const TopologyNode& node : topology.nodes) {
     if (!node.reachable.ok()) continue;
-    // The label of a node that has moved may be older than its address.
+    // Use the Redis address from the node's labels if it has a different port than the node, or if
+    // the node published it at its current address. The label of a node that has moved may be
+    // outdated.
     const Endpoint published = RedisAddressOf(node);
     const auto by = node.labels.find(kAnnouncedByLabel);
     if ((by != node.labels.end() && by->second == node.address) ||
@@ -118,7 +123,8 @@ void MasterView::UpdateServers() {
     RedisInstance& server = servers_[node.name];
     Endpoint address = RedisAddressOf({.address = node.address});
     if (const auto spelt = spellings_.find(node.address); spelt != spellings_.end()) {
-      // Under its name, it may return with another IP address.
+      // Switch to the host name when a server goes down, because the server may return with another
+      // IP address.
       if (node.down && !server.down && address.has_host_name() && !spelt->second.has_host_name())
         spelt->second.host = address.host;
       address = spelt->second;
@@ -129,7 +135,8 @@ void MasterView::UpdateServers() {
     server.promotable = node.promotable;
     SetDown(server, node.down, DescribeServer(node.name));
   }
-  // As in Redis, a server that has left stays on the list.
+  // As in Redis, keep listing a server that has left the group, as down. Forget it once another
+  // node has its address, or the address is no longer remembered.
   for (auto it = servers_.begin(); it != servers_.end();) {
     auto& [name, server] = *it;
     const bool has_left = !std::ranges::count(report_.nodes, name, &WitnessReport::Node::name);
@@ -163,7 +170,8 @@ void MasterView::JudgeMaster() {
   const auto named = servers_.find(report_.master);
   const bool was_confirmed = std::exchange(master_.confirmed, false);
   if (named == servers_.end()) return;
-  // By its first INFO, it is known how sentinel.conf spells it.
+  // Report the first master as up only after its first INFO reply. By then, its address as spelled
+  // in sentinel.conf is known.
   const RedisInstance& server = named->second;
   const bool may_be_wiped = !was_confirmed && report_.nodes.size() == 1 &&
                             server.info.Number("uptime_in_seconds") < kClaimSecondsMax;
@@ -197,12 +205,14 @@ void MasterView::OnSurvey(const RedisSurvey& survey, absl::Time now) {
   master_.name = master_.address.ToString();
   servers_[master_.name].address = master_.address;
   bool has_resigned = NoteAnswers(survey, now);
-  // The answers may be older than the promotion.
+  // A hello message that names a new master overrides the INFO replies, which may predate the
+  // promotion.
   for (const std::string& hello : survey.hellos) {
     if (ObeyHello(hello, now)) has_resigned = false;
   }
-  // The hello may have been missed. But a replica that is promoted beside a master
-  // that goes on is only somebody's copy.
+  // Detect a promotion whose hello message was missed: exactly one replica has become master, and
+  // the old master is down, demoted or restarted. A replica that is promoted while the master keeps
+  // running is only an independent copy.
   std::vector<Endpoint> promoted;
   for (const RedisInstance* replica : Replicas()) {
     if (replica->info.is_master() && replica->address != master_.deposed)
@@ -214,14 +224,16 @@ void MasterView::OnSurvey(const RedisSurvey& survey, absl::Time now) {
   const RedisInstance& master = servers_.at(master_.name);
   master_.confirmed = !master.down;
   if (master.info.Text("address").empty() || !master.info.Text("redis_source").empty()) return;
-  // The others may still have groups of their own, which the witness must not take for this one.
+  // The master is now a vigil-server. Forget the other servers, because they may still have their
+  // own groups, which the witness must not mistake for the master's group.
   config_.servers = {master_.address};
   master_ = {.name = "", .address = config_.servers.front()};
   servers_.clear();
   watches_redis_ = false;
 }
 
-// Returns whether the master has become a replica, or has restarted.
+// Records the servers' INFO replies. Returns true if the master has become a replica, or has
+// restarted.
 bool MasterView::NoteAnswers(const RedisSurvey& survey, absl::Time now) {
   bool has_resigned = false;
   for (const auto& [address, info] : survey.answers) {
@@ -246,7 +258,8 @@ bool MasterView::NoteAnswers(const RedisSurvey& survey, absl::Time now) {
   return has_resigned;
 }
 
-// "ip,port,id,epoch,name,master's ip,port,epoch". Returns whether it names a new master.
+// Handles a hello message of a Redis sentinel: "ip,port,id,epoch,master name,master ip,master
+// port,master epoch". Returns true if the message names a new master.
 bool MasterView::ObeyHello(const std::string& hello, absl::Time now) {
   const std::vector<std::string> words = absl::StrSplit(hello, ',');
   if (words.size() != 8 || words[4] != config_.name) return false;
@@ -271,7 +284,8 @@ void MasterView::Adopt(const Endpoint& promoted, absl::Time now) {
 }
 
 void MasterView::OnSentinel(const std::string& id, const Endpoint& address, absl::Time heard) {
-  // Without `sentinel myid`, one that restarts has a new id.
+  // Also match by address, because a sentinel without `sentinel myid` gets a new ID when it
+  // restarts.
   const auto same = [&](const auto& each) {
     return each.first == id || each.second.address == address;
   };
@@ -296,7 +310,7 @@ void MasterView::OnServerEvent(const Event& event) {
     master_.given_up = true;
     JudgeMaster();
   }
-  // The election of a group's first master is no failover to clients.
+  // Do not report the election of a group's first master to clients as a failover.
   if (master_.name.empty() || std::ranges::none_of(kLeaderEvents, [&](std::string_view prefix) {
         return event.name.starts_with(prefix);
       }))
@@ -309,7 +323,8 @@ void MasterView::OnServerEvent(const Event& event) {
 }
 
 void MasterView::Tick(absl::Time now) {
-  // To a new witness, all servers are down until they have answered.
+  // Wait briefly after a reset, because a new witness reports all servers as down until they
+  // answer.
   if (!watches_redis_ && now - reset_at_ > absl::Milliseconds(500)) {
     UpdateServers();
     JudgeMaster();
@@ -341,7 +356,8 @@ void MasterView::Announce(const std::string& name, const std::string& details) {
 std::vector<PublishedEvent> MasterView::TakeEvents() { return std::exchange(events_, {}); }
 
 void MasterView::SetDown(RedisInstance& instance, bool down, const std::string& description) {
-  if (down) instance.info = {};  // it may return as another
+  // Forget the INFO of a server that is down, because it may come back with another role or data.
+  if (down) instance.info = {};
   if (std::exchange(instance.down, down) != down && instance.answered)
     events_.push_back({down ? "+sdown" : "-sdown", description});
 }
@@ -373,7 +389,7 @@ int MasterView::voters() const {
 }
 
 int MasterView::quorum() const {
-  constexpr int kQuorumMax = 16;  // of a witness
+  constexpr int kQuorumMax = 16;  // The largest quorum that a witness accepts.
   const int majority = static_cast<int>(sentinels_.size() + 1) / 2 + 1;
   return std::min(std::max(config_.quorum, majority), kQuorumMax);
 }
@@ -408,7 +424,8 @@ std::string MasterView::WhyNoSuccessor() const {
     has_successor |= replica->promotable;
   }
   if (!has_successor) return "No replica is up that has the data and a replica-priority above 0";
-  // The servers also count those that have lost their disks. Of two, the sentinels replace one.
+  // Use the servers' own count of voters, which includes voters that have lost their disks. In a
+  // group of two, the sentinels stand in for the missing vote.
   auto recorded = static_cast<int64_t>(voters());
   for (const auto& [name, server] : servers_)
     recorded = std::max<int64_t>(recorded, server.info.Facts().voters());
@@ -469,7 +486,8 @@ void MasterView::WriteReplicas(Reply& reply, absl::Time now) const {
   for (const RedisInstance* replica : replicas) {
     const ServerInfo& info = replica->info;
     RedisInstance shown = *replica;
-    // Clients would read from one that lacks the data.
+    // Flag a joining node as down. Otherwise clients would read from a replica that has no data
+    // yet.
     shown.down |= replica->kind == MemberKind::kNewcomer || info.Text("member_kind") == "newcomer";
     WriteFields(CommonFields(shown.address.ToString(), shown, "slave", config_.down_after, now),
                 {{"master-link-status",

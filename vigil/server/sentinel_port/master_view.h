@@ -1,12 +1,13 @@
-// MasterView: what a sentinel tells its clients about one monitored master.
+// MasterView: the state that a sentinel reports to its clients about one monitored master.
 //
-// The sentinel's witness says who is master. While it names none, the last one is flagged as
-// down. So is a new master that has always been alone, for its first seconds: it may be a member
-// that has lost its disk, and is about to be claimed.
+// The sentinel's witness reports which server is master. While the witness names no master, the
+// last master is flagged as down. A new master without other nodes is also flagged as down for its
+// first few seconds, because it may be a member that has lost its disk and is about to rejoin its
+// group.
 //
-// While a deployment is being replaced, the master may be a real Redis, which has no witness. The
-// view then reports what surveys find, and follows the failovers of Redis' sentinels, until the
-// master is a vigil-server.
+// During a migration from Redis, the master may be a real Redis, which a witness cannot watch. The
+// view then relies on polling (RedisSurvey), and follows the failovers of Redis' sentinels, until
+// the master is a vigil-server.
 //
 // Pure. Thread-compatible.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_MASTER_VIEW_H_
@@ -30,7 +31,7 @@
 
 namespace vigil::redis {
 
-// In Redis' words. The name is also the channel.
+// An event in the format of Redis Sentinel. `name` is also the Pub/Sub channel.
 struct PublishedEvent {
   std::string name;
   std::string text;
@@ -42,17 +43,18 @@ struct RedisInstance {
   Endpoint address = {};
   std::string run_id = {};
   bool down = true;
-  std::optional<absl::Time> answered = {};  // last
-  // Of a server:
+  std::optional<absl::Time> answered = {};  // The time of the last answer.
+  // The remaining fields apply only to servers.
   MemberKind kind = MemberKind::kMember;
   bool promotable = false;
   ServerInfo info = {};
 };
 
-// What the Redis ports of the known servers have said since the last survey.
+// The results of polling the known servers' Redis ports once.
 struct RedisSurvey {
   std::vector<std::pair<Endpoint, ServerInfo>> answers = {};
-  std::vector<std::string> hellos = {};  // of Redis' sentinels
+  // The hello messages of Redis' sentinels since the last poll.
+  std::vector<std::string> hellos = {};
 };
 
 class MasterView {
@@ -61,58 +63,63 @@ class MasterView {
 
   // --- Inputs.
 
-  // The server at `address` of config() has its node at `node`. Clients get the former.
-  // `one_port`: the node has the port of the Redis clients, so `address` leads to it, too.
+  // Records that the configured server `address` has its node at the address `node`. Clients are
+  // given `address`. `one_port` is true if the node shares the Redis port, so that `address` also
+  // reaches the node.
   void OnFound(const std::string& node, const Endpoint& address, bool one_port = false);
-  // Only for the Redis ports of applications, which their nodes publish.
+  // Records the Redis addresses that nodes publish in their labels. The rest of `topology` is
+  // ignored.
   void OnTopology(const Topology& topology);
   void OnReport(WitnessReport latest, absl::Time now);
   void OnInfo(const std::string& name, ServerInfo info, absl::Time now);
-  // A server has heard from this other sentinel at `heard`.
+  // Records that a server last heard from the sentinel `id` at the time `heard`.
   void OnSentinel(const std::string& id, const Endpoint& address, absl::Time heard);
-  // last_master() is a real Redis. REQUIRES: no witness has reported.
+  // Records that last_master() is a real Redis. REQUIRES: no witness has reported.
   void OnRedisFound() { watches_redis_ = true; }
   // REQUIRES: watches_redis().
   void OnSurvey(const RedisSurvey& survey, absl::Time now);
   void OnServerEvent(const Event& event);
   void Tick(absl::Time now);
-  // Forgets the sentinels, and the servers that are down. A new witness will report.
+  // Forgets the other sentinels and the servers that are down. The caller then starts a new
+  // witness.
   void Reset(absl::Time now);
-  // An event about the master.
+  // Queues an event about the master.
   void Announce(const std::string& name, const std::string& details = {});
 
   std::vector<PublishedEvent> TakeEvents();
 
   // --- Outputs.
 
-  // With the servers and sentinels that it knows now.
+  // Returns the configuration, including the currently known servers and sentinels.
   MonitorConfig& config() { return config_; }
   const MonitorConfig& config() const { return config_; }
   const WitnessReport& report() const { return report_; }
-  // For the witness: the addresses of nodes, the last master first; and how many must agree.
+  // Seeds() returns the node addresses for the witness, starting with the last master. quorum()
+  // returns how many witnesses must agree.
   std::vector<std::string> Seeds() const;
   int quorum() const;
-  // Those of config() that are not known to be up.
+  // Returns the servers in config() that are not known to be up.
   std::vector<Endpoint> MissingServers() const;
-  // Empty: a replica could take the master's place.
+  // Returns why no replica could replace the master. Empty if a replica could.
   std::string WhyNoSuccessor() const;
-  // nullopt: it is down.
+  // Returns the master's address, or nullopt if the master is down.
   std::optional<Endpoint> master() const;
   const Endpoint& last_master() const { return master_.address; }
   const std::map<std::string, RedisInstance>& servers() const { return servers_; }
   int voters() const;
   bool watches_redis() const { return watches_redis_; }
-  // Of all sentinels that are up, the one with this id has the lowest.
+  // Returns true if `id` is the lowest ID among the sentinels that are up.
   bool IsLeader(const std::string& id) const;
 
-  // The replies of INFO and of the subcommands of SENTINEL.
+  // The following methods produce the replies to INFO and to the SENTINEL subcommands.
   std::string Summary() const;
   void WriteMaster(Reply& reply, absl::Time now) const;
   void WriteReplicas(Reply& reply, absl::Time now) const;
   void WriteSentinels(Reply& reply, absl::Time now) const;
-  // The last master, also if it is down: to clients, nil means an unknown name.
+  // Writes the last master's address even if that master is down, because clients take nil to mean
+  // an unknown master name.
   void WriteMasterAddress(Reply& reply) const;
-  // OK only if the others would replace the master if it died now.
+  // Answers SENTINEL CKQUORUM. Replies OK only if a failover would succeed if the master died now.
   void WriteQuorumCheck(Reply& reply) const;
 
  private:
@@ -136,22 +143,25 @@ class MasterView {
   MonitorConfig config_;
   WitnessReport report_;
   absl::Time reset_at_ = absl::InfinitePast();
-  std::map<std::string, Endpoint> spellings_;  // by the address of the node
-  std::set<std::string> labelled_;             // those whose spelling is from a label
-  std::set<std::string> mapped_;               // those of them that lead to the node by another way
-  std::map<std::string, RedisInstance> servers_;    // by the name of the node
-  std::map<std::string, RedisInstance> sentinels_;  // by id
-  // The last one that was confirmed; at first the one of sentinel.conf.
+  // Maps a node's address to the address that clients are given for that node.
+  std::map<std::string, Endpoint> spellings_;
+  std::set<std::string> labelled_;  // The keys of spellings_ whose values come from a node's label.
+  // Redis addresses that also reach a node, but differ from the node's own address.
+  std::set<std::string> mapped_;
+  std::map<std::string, RedisInstance> servers_;    // Indexed by node name.
+  std::map<std::string, RedisInstance> sentinels_;  // Indexed by sentinel ID.
+  // The last server that was reported to clients as master. Initially the master in sentinel.conf.
   struct {
     std::string name;
     Endpoint address;
     uint64_t epoch = 0;
     bool confirmed = false;
     bool odown = false;
-    bool given_up = false;  // by the servers
-    Endpoint deposed = {};  // by Redis' sentinels; it may not know yet
+    bool given_up = false;  // True if the servers have reported +odown.
+    // The master that Redis' sentinels replaced. It may still act as master.
+    Endpoint deposed = {};
   } master_;
-  bool watches_redis_ = false;  // servers are then named by their addresses
+  bool watches_redis_ = false;  // If true, servers_ is indexed by address instead of node name.
   std::vector<PublishedEvent> events_;
 };
 

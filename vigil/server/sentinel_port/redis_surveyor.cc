@@ -5,9 +5,11 @@
 namespace vigil::redis {
 namespace {
 
-// Those that have arrived before the answer to a PING. False: the connection is broken.
+// Sends PING, and collects the hello messages that arrive before the reply. Returns false if the
+// connection is broken.
 bool ReadHellos(ServerConnection& subscriber, std::vector<std::string>& hellos) {
-  // If the server has closed the connection, its last messages can still be read.
+  // Ignore a failed send. If the server has closed the connection, its last messages can still be
+  // read.
   subscriber.Send("PING\r\n").IgnoreError();
   while (true) {
     const absl::StatusOr<Response> response = subscriber.ReadResponse();
@@ -24,7 +26,7 @@ void RedisSurveyor::Connect(const Endpoint& server, const ServerCredentials& cre
   auto commands = ServerConnection::Open(server, credentials);
   if (!commands.ok()) return;
   auto hellos = ServerConnection::Open(server, credentials);
-  // If the user may not subscribe, INFO must do.
+  // Keep the link even if the user may not subscribe. The survey then relies on INFO alone.
   if (!hellos.ok() ||
       absl::IsUnavailable(hellos->Ask({"SUBSCRIBE", "__sentinel__:hello"}).status()))
     return;

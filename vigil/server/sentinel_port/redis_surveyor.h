@@ -1,5 +1,5 @@
-// RedisSurveyor: asks a real Redis and its replicas for INFO, and listens there to the hello
-// messages of Redis' sentinels. MasterView draws the conclusions.
+// RedisSurveyor: polls a real Redis and its replicas with INFO, and collects the hello messages
+// that Redis' sentinels publish on them. MasterView interprets the results.
 //
 // Thread-safety: thread-compatible.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_REDIS_SURVEYOR_H_
@@ -17,8 +17,8 @@ namespace vigil::redis {
 
 class RedisSurveyor {
  public:
-  // `servers`: the master first. Of the others that it has no connection to, it tries only one,
-  // because each dead host takes a while.
+  // `servers` must start with the master. Each call tries to connect to the master and to at most
+  // one other server, because each dead host costs a timeout.
   RedisSurvey Survey(const std::vector<Endpoint>& servers, const ServerCredentials& credentials);
 
  private:
@@ -28,7 +28,7 @@ class RedisSurveyor {
   };
   void Connect(const Endpoint& server, const ServerCredentials& credentials);
 
-  std::map<std::string, Link> links_;  // by address
+  std::map<std::string, Link> links_;  // Indexed by address.
   size_t turn_ = 0;
 };
 

@@ -13,15 +13,15 @@
 namespace vigil::redis {
 namespace {
 
-// Redis' limits.
+// These limits are the same as in Redis Sentinel.
 constexpr size_t kQueuedScriptsMax = 256;
 constexpr size_t kRunningScriptsMax = 16;
 constexpr int kScriptRunsMax = 10;
 constexpr absl::Duration kScriptTimeMax = absl::Minutes(1);
 constexpr absl::Duration kFirstScriptPause = absl::Seconds(30);
 
-// 0: it could not be started. The script gets neither this process' handling of
-// signals, nor its sockets.
+// Starts a script and returns its pid, or 0 on failure. The script inherits neither this process'
+// signal settings nor its sockets.
 pid_t Spawn(std::vector<std::string>& words) {
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());

@@ -2,8 +2,7 @@
 // Redis' rules. A script that exits with 1, is killed, or takes more than a minute
 // is run again after a pause that doubles, up to ten times in all.
 //
-// Thread-safety: thread-compatible. Scripts that still run at the end are left to
-// finish.
+// Thread-safety: thread-compatible. The destructor neither kills nor waits for running scripts.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_SCRIPTS_H_
 #define VIGIL_SERVER_SENTINEL_PORT_SCRIPTS_H_
 
@@ -20,12 +19,13 @@ namespace vigil::redis {
 
 class Scripts {
  public:
-  // The path, and the arguments.
+  // Queues a script. `words` is the script's path followed by its arguments.
   void Add(std::vector<std::string> words);
-  // Starts and collects scripts, without waiting. Returns their failures.
+  // Starts due scripts and reaps finished scripts, without blocking. Returns an event for each
+  // failure.
   std::vector<PublishedEvent> Poll(absl::Time now);
 
-  size_t queued() const { return jobs_.size(); }  // with those that run
+  size_t queued() const { return jobs_.size(); }  // Includes the running scripts.
   size_t running() const;
 
  private:
@@ -33,7 +33,7 @@ class Scripts {
     std::vector<std::string> words;
     pid_t pid = 0;
     int runs = 0;
-    absl::Time due = absl::InfinitePast();  // to start, or to be killed
+    absl::Time due = absl::InfinitePast();  // When to start the script, or to kill it if it runs.
   };
   std::list<Job> jobs_;
 };

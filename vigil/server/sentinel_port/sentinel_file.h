@@ -1,7 +1,7 @@
-// SentinelFile: saves a sentinel's state in its sentinel.conf, so that no older state
-// overwrites a newer one.
+// SentinelFile: saves a sentinel's state in its sentinel.conf. Saves are serialized, so that an
+// older state never overwrites a newer state.
 //
-// Thread-safety: thread-safe. Its lock is held while the three functions run.
+// Thread-safety: thread-safe. The Owner's callbacks run under this object's lock.
 #ifndef VIGIL_SERVER_SENTINEL_PORT_SENTINEL_FILE_H_
 #define VIGIL_SERVER_SENTINEL_PORT_SENTINEL_FILE_H_
 
@@ -17,13 +17,14 @@ namespace vigil::redis {
 class SentinelFile {
  public:
   struct Owner {
-    std::function<absl::Status(const Rewriter&)> rewrite;  // as Host::rewrite
+    std::function<absl::Status(const Rewriter&)> rewrite;  // See ServerHost::rewrite.
     std::function<SentinelConfig()> present;
     std::function<void(const absl::Status&, absl::Status& last)> warn_once;
   };
   explicit SentinelFile(Owner owner) : owner_(std::move(owner)) {}
 
-  // Saves what it can. The arguments, of CheckMonitorSaved, name a change that must last.
+  // Saves the monitors as far as possible. If `changed` names a monitor, also verifies with
+  // CheckMonitorSaved() that the change to that monitor will survive a restart.
   absl::Status SaveMonitors(const std::string& changed = "", bool is_new = false) {
     const MutexLock lock(mutex_);
     const SentinelConfig present = owner_.present();
